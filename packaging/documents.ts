@@ -1,6 +1,6 @@
 // `npm run docs`: writes the parts of docs/ that come from the code: whole pages, and marked parts of others.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { DescService } from '@bufbuild/protobuf';
@@ -60,7 +60,7 @@ function read(path: string): string {
 
 /** docs/AGENTS.md: the purpose and the settings of each agent, from its agent.yaml. */
 function agentsPage(): string {
-  const names = readdirSync(join(ROOT, 'agents')).toSorted();
+  const names = readdirSync(join(ROOT, 'agents')).filter(isAgent).toSorted();
   return `# Agents
 An agent is a set of scripts that koi ships, for services that need no scripts of their own. The directory of such a
 service contains one file, \`koi-service.yaml\`, the same on every host:
@@ -75,6 +75,10 @@ A script in the service's directory replaces the agent's script of the same name
 describes the file, and how to write an agent. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.
 
 ${names.map(agentSection).join('\n')}`;
+}
+
+function isAgent(name: string): boolean {
+  return existsSync(join(ROOT, 'agents', name, AGENT_FILE));
 }
 
 function agentSection(name: string): string {

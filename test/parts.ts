@@ -28,7 +28,8 @@ export const LANES: readonly Lane[] = [
     parts: {
       e2e: ['test/e2e'],
       clients: ['test/certificates', 'test/http', 'test/foreign', 'test/fuzz', 'test/package'],
-      hosts: ['test/hosts', 'test/redis', 'test/mariadb', 'test/alone'],
+      hosts: ['test/hosts', 'test/redis', 'test/alone'],
+      mysql: ['test/mysql-family'],
       postgresql: ['test/postgresql'],
     },
   },

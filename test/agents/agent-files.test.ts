@@ -3,14 +3,17 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ACTIONS } from '@koi/lib/base/service-action';
-import { parseAgent } from '@koi/lib/settings/agent-file';
+import { agentNames, parseAgent } from '@koi/lib/settings/agent-file';
 import { parseServiceFile } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
 import test from 'ava';
 import { ROOT } from './trial-service.ts';
 
 const folder = join(ROOT, 'agents');
-const names = readdirSync(folder);
+const names = await agentNames(folder);
+
+/** The directory with the scripts that two agents share. */
+const FAMILY = 'mysql-family';
 
 /** The files in an agent's folder with their contents. */
 function textsOf(name: string): ReadonlyMap<string, string> {
@@ -29,6 +32,7 @@ for (const name of names) {
 
   test(`${name}: its scripts read every setting`, (t) => {
     const scripts = [...texts].filter(([file]) => file !== 'agent.yaml').map(([, text]) => text);
+    if (scripts.some((text) => text.includes(FAMILY))) scripts.push(...textsOf(FAMILY).values());
     const read = scripts.join('\n').match(/KOI_SET_[A-Z_]+/g) ?? [];
     t.deepEqual([...new Set(read)].toSorted(), settings.map(variableOf).toSorted());
   });
@@ -54,7 +58,7 @@ const installed = spawnSync('shellcheck', ['--version']).error === undefined;
     const options = { cwd: home, encoding: 'utf8' } as const;
     t.is(spawnSync('shellcheck', ['--external-sources', ...files], options).stdout, '', home);
   };
-  for (const name of names) {
+  for (const name of [...names, FAMILY]) {
     const scripts = [...textsOf(name)].filter(([, text]) => {
       return /^#!\/bin\/(ba)?sh|^# shellcheck shell=(ba)?sh/m.test(text);
     });

@@ -18,7 +18,7 @@ import { idleFigure } from './idle.ts';
 import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
-import { mariadbFigures } from './mariadb.ts';
+import { mysqlFamilyFigures } from './mysql-family.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
 import { patroni, patroniQuick } from './postgresql/patroni.ts';
 import { pgAutoFailover } from './postgresql/pg-auto-failover.ts';
@@ -56,7 +56,7 @@ const figures: readonly Figure[] = [
   groupCostFigure,
   ...hostFigures,
   ...[koiPostgres, koiPostgresFast, patroni, patroniQuick, pgAutoFailover].flatMap(postgresFigures),
-  ...mariadbFigures,
+  ...mysqlFamilyFigures,
   ...(withoutSystemd ? [] : [handoverSystemdFigure]),
 ];
 

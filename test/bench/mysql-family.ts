@@ -1,25 +1,30 @@
-// Measures MariaDB under koi: how long no server accepts writes after a fault, and whether a confirmed row is lost.
+// Measures MariaDB and MySQL under koi: how long no server accepts writes after a fault, and whether a confirmed row is lost.
 import type { Duration } from '@koi/lib/base/time';
-import { MariadbCluster } from '../mariadb/mariadb-cluster.ts';
-import { missing } from '../mariadb/mariadb-files.ts';
+import { MARIADB, MYSQL, type ServerKind } from '../mysql-family/server-kind.ts';
+import { SqlCluster } from '../mysql-family/sql-cluster.ts';
 import { FAULTS, type Fault, playFault, resultsOf } from './database-faults.ts';
 import type { Figure, Result } from './figure.ts';
 
-export const mariadbFigures: readonly Figure[] = FAULTS.map((fault) => ({
-  name: `mariadb-koi-${fault.name}`,
-  measure: (rounds, note) => measure(fault, rounds, note),
-}));
+export const mysqlFamilyFigures: readonly Figure[] = [MARIADB, MYSQL].flatMap((kind) =>
+  FAULTS.map(
+    (fault): Figure => ({
+      name: `${kind.agent}-koi-${fault.name}`,
+      measure: (rounds, note) => measure(kind, fault, rounds, note),
+    }),
+  ),
+);
 
 async function measure(
+  kind: ServerKind,
   fault: Fault,
   rounds: number,
   note: (text: string) => void,
 ): Promise<readonly Result[]> {
-  if (missing !== undefined) {
-    console.log(`MariaDB is not measured: ${missing}`);
+  if (kind.missing !== undefined) {
+    console.log(`${kind.name} is not measured: ${kind.missing}`);
     return [];
   }
-  const servers = await MariadbCluster.open();
+  const servers = await SqlCluster.open(kind);
   try {
     const gaps: Duration[] = [];
     for (let round = 0; round < rounds; round += 1) {
@@ -34,7 +39,7 @@ async function measure(
     const lost = { what, value: length, unit: '', bound: 0, remark: 'over all rounds' };
     return [...resultsOf(fault, gaps), lost].map((one) => ({
       ...one,
-      what: `MariaDB: ${one.what}`,
+      what: `${kind.name}: ${one.what}`,
     }));
   } finally {
     await servers.close();

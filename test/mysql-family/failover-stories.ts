@@ -1,19 +1,11 @@
-// Tests MariaDB on three hosts with koi, and clients that write all the time. After each failure of the primary,
+// Tests MariaDB or MySQL on three hosts with koi, and clients that write all the time. After each failure of the primary,
 // another host accepts writes, and every confirmed row is there.
 import anyTest, { type ExecutionContext } from 'ava';
 import { FAULTS, playFault } from '../bench/database-faults.ts';
-import { MariadbCluster } from './mariadb-cluster.ts';
-import { missing } from './mariadb-files.ts';
+import type { ServerKind } from './server-kind.ts';
+import { SqlCluster } from './sql-cluster.ts';
 
-const test = missing === undefined ? anyTest.serial : anyTest.serial.skip;
-
-let servers: MariadbCluster;
-
-anyTest.before('start', async (t) => {
-  if (missing === undefined) servers = await MariadbCluster.open();
-  else t.log(missing);
-});
-anyTest.after.always('remove', () => servers?.close());
+let servers: SqlCluster;
 
 /** When the last row of a host and the first one of any other were confirmed. */
 function changeFrom(primary: string, since: number): readonly [number, number] {
@@ -37,6 +29,14 @@ async function survive(t: ExecutionContext, name: string): Promise<void> {
   t.deepEqual(servers.koi.faults(), []);
 }
 
-test('a planned switchover', (t) => survive(t, 'switchover'));
-test('the server is killed', (t) => survive(t, 'server-killed'));
-test('its host dies, and comes back', (t) => survive(t, 'host-killed'));
+export function testFailover(kind: ServerKind): void {
+  const test = kind.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+  anyTest.before('start', async (t) => {
+    if (kind.missing === undefined) servers = await SqlCluster.open(kind);
+    else t.log(kind.missing);
+  });
+  anyTest.after.always('remove', () => servers?.close());
+  test('a planned switchover', (t) => survive(t, 'switchover'));
+  test('the server is killed', (t) => survive(t, 'server-killed'));
+  test('its host dies, and comes back', (t) => survive(t, 'host-killed'));
+}

@@ -11,10 +11,10 @@ const askEvery: Duration = 25;
 const connectEvery: Duration = 200;
 
 /** The table and the user for these clients. */
-export const ROWS = `create database shop; create table shop.row (text varchar(40) primary key);
+export const ROWS = `create database shop; create table shop.deed (text varchar(40) primary key);
   create user app@'%' identified by 'app'; grant select, insert on shop.* to app@'%'`;
 
-export class MariadbWriter {
+export class SqlWriter {
   readonly #host: string;
   readonly #command: readonly string[];
   readonly #confirmed: Confirmation[];
@@ -24,7 +24,7 @@ export class MariadbWriter {
   #ended = false;
 
   /** All writers of a cluster add their rows to `confirmed`. */
-  constructor(network: TestNetwork, host: string, confirmed: Confirmation[]) {
+  constructor(client: string, network: TestNetwork, host: string, confirmed: Confirmation[]) {
     const options = [
       '--no-defaults',
       '-uapp',
@@ -35,7 +35,7 @@ export class MariadbWriter {
     ];
     const output = ['--unbuffered', '--force', '--skip-reconnect', '-NB', 'shop'];
     this.#host = host;
-    this.#command = [...network.enter(host), 'mariadb', ...options, ...output];
+    this.#command = [...network.enter(host), client, ...options, ...output];
     this.#confirmed = confirmed;
     this.#connect();
   }
@@ -57,7 +57,7 @@ export class MariadbWriter {
       const row = `${this.#host}${this.#row}`;
       // A refused or interrupted INSERT has no row count.
       client.stdin.write(
-        `insert into row values ('${row}'); select '${row}' from dual where row_count() = 1;\n`,
+        `insert into deed values ('${row}'); select '${row}' from dual where row_count() = 1;\n`,
       );
     };
     createInterface({ input: client.stdout }).on('line', (row) => {

@@ -1,4 +1,4 @@
-// Three hosts with koi and MariaDB, and a client on each that writes all the time.
+// Three hosts with koi and MariaDB or MySQL, and a client on each that writes all the time.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
@@ -8,39 +8,42 @@ import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
-import { MariadbFiles } from './mariadb-files.ts';
-import { MariadbWriter, ROWS } from './mariadb-writer.ts';
+import type { ServerKind } from './server-kind.ts';
+import { SqlFiles } from './sql-files.ts';
+import { ROWS, SqlWriter } from './sql-writer.ts';
 
 const hosts = ['a', 'b', 'c'] as const;
 export const patience: Duration = 120_000;
 
-export class MariadbCluster {
+export class SqlCluster {
   readonly confirmed: Confirmation[] = [];
   readonly network: TestNetwork;
   readonly koi: TestCluster;
-  readonly #files: MariadbFiles;
-  #writers: readonly MariadbWriter[] = [];
+  readonly #files: SqlFiles;
+  #writers: readonly SqlWriter[] = [];
 
-  private constructor(network: TestNetwork, koi: TestCluster, files: MariadbFiles) {
+  private constructor(network: TestNetwork, koi: TestCluster, files: SqlFiles) {
     this.network = network;
     this.koi = koi;
     this.#files = files;
   }
 
-  static async open(): Promise<MariadbCluster> {
-    const files = new MariadbFiles(hosts);
+  static async open(kind: ServerKind): Promise<SqlCluster> {
+    const files = new SqlFiles(kind, hosts);
     const network = await TestNetwork.open(hosts);
     const koi = await TestCluster.start({
       ...{ network, patience, web: false },
       addServices: (host, services) => {
-        // MariaDB must be the only service, since only it is measured.
+        // The database must be the only service, since only it is measured.
         rmSync(join(services, '10-store'), { recursive: true });
-        writeAgentFolder(services, 'mariadb', files.settingsOf(host));
+        writeAgentFolder(services, kind.agent, files.settingsOf(host));
       },
     });
-    const cluster = new MariadbCluster(network, koi, files);
+    const cluster = new SqlCluster(network, koi, files);
     files.sql(await cluster.#untilInSync(), ROWS);
-    cluster.#writers = hosts.map((host) => new MariadbWriter(network, host, cluster.confirmed));
+    cluster.#writers = hosts.map(
+      (host) => new SqlWriter(kind.client, network, host, cluster.confirmed),
+    );
     return cluster;
   }
 
@@ -55,7 +58,7 @@ export class MariadbCluster {
   async lost(): Promise<readonly string[]> {
     const primary = await this.untilReady();
     const rows = this.confirmed.map(({ row }) => row);
-    const there = new Set(this.#files.sql(primary, 'select text from shop.row').split('\n'));
+    const there = new Set(this.#files.sql(primary, 'select text from shop.deed').split('\n'));
     return rows.filter((row) => !there.has(row));
   }
 

@@ -12,33 +12,25 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Settings } from '../agents/trial-service.ts';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
-
-/** Why these tests cannot run here; undefined: they can. */
-export const missing: string | undefined = !['/usr/sbin/mariadbd', '/usr/bin/mariadb-backup'].every(
-  existsSync,
-)
-  ? 'left out: this machine has no MariaDB (apt install mariadb-server mariadb-backup)'
-  : process.env[WITHOUT_NAMESPACES] === '1'
-    ? `left out: they need network namespaces, and ${WITHOUT_NAMESPACES} is set`
-    : undefined;
+import type { ServerKind } from './server-kind.ts';
 
 /** SQL, shells and configuration files read some of these characters differently. */
 const PASSWORD = `it's "a" \\ $HOME # secret`;
 
-/** As on Debian, the server listens only on loopback and writes no binary log. The rest makes it small. */
+/** As on Debian, the server listens only on loopback. The rest makes it small. */
 const CONFIGURATION = `bind-address = 127.0.0.1
 character-set-server = utf8mb4
-innodb_log_file_size = 16M
 innodb_buffer_pool_size = 24M
 performance_schema = OFF
 `;
 
-export class MariadbFiles {
-  readonly folder = mkdtempSync(join(tmpdir(), 'koi-mariadb-'));
+export class SqlFiles {
+  readonly folder = mkdtempSync(join(tmpdir(), 'koi-sql-'));
+  readonly kind: ServerKind;
 
   /** Each host has a server as Debian installs it, which has never run. */
-  constructor(hosts: readonly string[]) {
+  constructor(kind: ServerKind, hosts: readonly string[]) {
+    this.kind = kind;
     chmodSync(this.folder, 0o755);
     writeFileSync(join(this.folder, 'password'), `${PASSWORD}\n`, { mode: 0o600 });
     for (const host of hosts) {
@@ -51,7 +43,10 @@ export class MariadbFiles {
         pid_file: this.#place(host, 'pid'),
       });
       const text = lines.map(([name, value]) => `${name} = ${value}\n`).join('');
-      writeFileSync(this.#place(host, 'my.cnf'), `[mariadbd]\n${text}${CONFIGURATION}`);
+      writeFileSync(
+        this.#place(host, 'my.cnf'),
+        `[mysqld]\n${text}${CONFIGURATION}${kind.configuration}`,
+      );
       this.install(host);
     }
   }
@@ -61,20 +56,18 @@ export class MariadbFiles {
     return {
       ...{ 'first-host': 'a', 'password-file': join(this.folder, 'password'), port: '3306' },
       ...{ synchronous: 'available', configuration: this.#place(host, 'my.cnf') },
+      ...this.kind.settings,
       ...changes,
     };
   }
 
   /** Gives a host the empty database of a new installation. It is created once for all tests of this process. */
   install(host: string): void {
+    const template = join(tmpdir(), `koi-${this.kind.agent}-template-${process.pid}`);
     if (!existsSync(template)) {
-      run(
-        'mariadb-install-db',
-        '--no-defaults',
-        '--user=mysql',
-        '--skip-test-db',
-        `--datadir=${template}`,
-      );
+      run(...this.kind.initialize, '--user=mysql', `--datadir=${template}`);
+      // Each MySQL server needs an identity of its own.
+      rmSync(join(template, 'auto.cnf'), { force: true });
       process.once('exit', () => rmSync(template, { recursive: true, force: true }));
     }
     this.wipe(host);
@@ -89,7 +82,7 @@ export class MariadbFiles {
   /** The command that runs a statement as root on a host's server. */
   clientOf(host: string, statement: string): readonly string[] {
     const options = ['--no-defaults', '--user=root', `--socket=${this.#place(host, 'socket')}`];
-    return ['timeout', '30', 'mariadb', ...options, '-NB', '-e', statement];
+    return ['timeout', '30', this.kind.client, ...options, '-NB', '-e', statement];
   }
 
   /** Runs it; throws if it fails. */
@@ -116,8 +109,6 @@ export class MariadbFiles {
     return join(this.folder, host, name);
   }
 }
-
-const template = join(tmpdir(), `koi-mariadb-template-${process.pid}`);
 
 function run(command: string, ...words: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync(command, words, { encoding: 'utf8', cwd: '/' });

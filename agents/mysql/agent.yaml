@@ -1,0 +1,38 @@
+summary: MySQL with replication, with the only writable server on the master
+description: |
+  The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
+  [MYSQL](MYSQL.md) explains the installation, the guarantees and the limits.
+settings:
+  first-host:
+    summary: the host that is the first primary, and whose data all others copy
+    type: text
+    required: true
+    example: a
+  password-file:
+    summary: a file with the password of the user koi, at most 32 bytes, the same on all hosts; only root needs to read it
+    type: path
+    required: true
+    example: /etc/koi/mysql.password
+  synchronous:
+    summary: |
+      whether commits wait for a standby; without any, `available` continues alone and `strict` waits; with `off` a
+      failure may lose the last commits
+    type: choice
+    choices: [available, strict, "off"]
+    default: available
+  port:
+    summary: the server's port, the same on all hosts
+    type: number
+    default: 3306
+  configuration:
+    summary: the server's configuration file; by default that of the installed package
+    type: path
+  programs:
+    summary: the directory of the server's programs; by default that of the installed package
+    type: path
+    example: /usr/local/mysql/bin
+example: |
+  agent: mysql
+  first-host: a
+  password-file: /etc/koi/mysql.password
+  status: { every: 1s }

@@ -1,0 +1,73 @@
+// The tests of data that the agents `mariadb` and `mysql` must both pass.
+import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import anyTest from 'ava';
+import { HOSTS } from '../agents/replicated-trial.ts';
+import type { ServerKind } from './server-kind.ts';
+import { SqlTrial } from './sql-trial.ts';
+
+export function testData(kind: ServerKind): void {
+  const test = kind.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+
+  test('after a power cut of all hosts, standbys that may have lost rows wait for the last primary', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    await trial.settle();
+    // A standby that has executed everything just continues.
+    trial.cutPower('b');
+    const { code, said } = trial.run('b', 'start');
+    t.is(code, 0, said);
+    trial.write('a', '0');
+    await trial.untilHas('b', 'a');
+
+    for (const host of ['b', 'c'] as const) trial.sql(host, `stop ${kind.replica} sql_thread`);
+    trial.write('a', '1');
+    for (const host of HOSTS) trial.cutPower(host);
+    trial.master = '';
+    // A standby confirms rows that are not on its disk yet.
+    for (const host of ['b', 'c'] as const) {
+      const data = join(trial.files.folder, host, 'data');
+      const log = readdirSync(data).findLast((name) => /^koi-relay\.0/.test(name)) ?? '';
+      truncateSync(join(data, log), statSync(join(data, log)).size - 100);
+      trial.run(host, 'start');
+    }
+    t.regex(trial.promote('b').said, /waits for a/);
+    trial.run('a', 'start');
+    await trial.until('b has fetched the row', () => {
+      if (trial.promote('b').code === 0) return true;
+      // The search continues, as it does with koi.
+      trial.leader.seek(false);
+      return false;
+    });
+    t.is(trial.rows('b'), '0 1');
+  });
+
+  test('standbys follow again after a seal, and keep what they have received when they crash', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    await trial.settle();
+    // The master was silent for a moment, and stays master.
+    for (const host of ['b', 'c'] as const) trial.run(host, 'status', { KOI_SEAL: '1' });
+    for (const host of ['b', 'c'] as const) trial.run(host, 'status');
+    trial.write('a', '1');
+    for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
+
+    trial.sql(
+      'a',
+      'create event shop.daily on schedule every 1 day starts now() + interval 1 day do do 1',
+    );
+    for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
+    for (const host of ['b', 'c'] as const) trial.sql(host, `stop ${kind.replica} sql_thread`);
+    trial.write('a', '2');
+    for (const host of HOSTS) trial.kill(host);
+    trial.master = '';
+    for (const host of ['b', 'c'] as const) trial.run(host, 'start');
+    const host = trial.rows('b') === '1 2' ? 'b' : 'c';
+    trial.mustPromote(host);
+    t.is(trial.rows(host), '1 2');
+    const event = 'select status, definer from information_schema.events';
+    await trial.until('the event runs', () => trial.sql(host, event).startsWith('ENABLED'), [
+      'b',
+      'c',
+    ]);
+    t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
+  });
+}

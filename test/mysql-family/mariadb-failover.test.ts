@@ -1,0 +1,5 @@
+// Tests that MariaDB under koi loses no confirmed row when its primary fails.
+import { testFailover } from './failover-stories.ts';
+import { MARIADB } from './server-kind.ts';
+
+testFailover(MARIADB);

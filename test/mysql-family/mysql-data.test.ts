@@ -1,0 +1,179 @@
+// Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose a commit or to delay a failover.
+import { appendFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import anyTest from 'ava';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
+import { testData } from './data-stories.ts';
+import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
+import { COPIES, SqlTrial } from './sql-trial.ts';
+
+const test = MYSQL.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+
+testData(MYSQL);
+
+function configure(trial: SqlTrial, host: Host, lines: string): void {
+  appendFileSync(join(trial.files.folder, host, 'my.cnf'), `${lines}\n`);
+}
+
+test('an old primary is copied only if it has commits that nobody has confirmed', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  // The copy must not inherit the old binary logs.
+  configure(trial, 'a', `log_bin = ${join(trial.files.folder, 'a/outside')}`);
+  configure(trial, 'c', 'skip-log-bin');
+  await trial.settle();
+  trial.sql('a', 'set persist max_connections = 77');
+  trial.write('a', '1');
+  trial.network.unplug('a');
+  const { answer } = await trial.beginAlone(
+    "insert into shop.deed values ('unknown to the others')",
+  );
+  const waiting = "select id from information_schema.processlist where state like '%sync ACK%'";
+  trial.sql('a', `kill query ${trial.sql('a', waiting)}`);
+  await sleep(300);
+  t.is(trial.rows('a'), '1', 'a cancelled commit continues to wait');
+  trial.kill('a');
+  t.not(await answer, 0);
+  trial.mustPromote('b');
+  await trial.untilConfirmed('c');
+  trial.network.plug('a');
+  trial.write('b', '2');
+  await trial.untilHas('a', 'b');
+  t.is(trial.rows('a'), '1 2');
+  t.regex(trial.said('a'), /has changes that b does not have/);
+  t.is(trial.sql('a', 'select @@max_connections'), '77');
+
+  await trial.untilInStep(...HOSTS);
+  const before = trial.filesOf('b');
+  trial.kill('b');
+  trial.mustPromote('c');
+  await trial.untilConfirmed('a');
+  trial.write('c', '3');
+  await trial.untilHas('b', 'c');
+  t.is(trial.filesOf('b'), before);
+
+  // Its own transaction would make this standby look more advanced than it is.
+  trial.sql(
+    'b',
+    "set global super_read_only=0; insert into shop.deed values ('stray'); set global super_read_only=1",
+  );
+  t.regex(trial.run('b', 'status').said, /somebody has written to this standby/);
+  await trial.untilHas('b', 'c');
+  t.is(trial.rows('b'), '1 2 3');
+});
+
+test('half a transaction does not delay a failover', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  await trial.settle();
+  trial.sql('a', 'create table shop.bulk (number int primary key, text longtext)');
+  for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
+  const slow = 'tc qdisc add dev eth0 root tbf rate 2mbit burst 32k latency 1s'.split(' ');
+  trial.network.run('a', 'env', ...slow);
+  const numbers = 'with recursive n (i) as (select 1 union all select i + 1 from n where i < 900)';
+  await trial.beginAlone(`insert into shop.bulk ${numbers} select i, repeat('x', 20000) from n`);
+  for (const host of ['b', 'c'] as const) {
+    await trial.untilAnswer(host, "select @@global.gtid_owned <> ''", '1');
+  }
+  trial.network.unplug('a');
+  trial.kill('a');
+  // The script gives up before MySQL would.
+  trial.mustPromote('b');
+  await trial.untilConfirmed('c');
+  trial.write('b', '1');
+  await trial.untilHas('c', 'b');
+  t.is(trial.sql('c', 'select count(*) from shop.bulk'), '0');
+});
+
+test('replication made by hand continues without a copy, whatever it has persisted', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  for (const [index, host] of HOSTS.entries()) {
+    configure(trial, host, `server_id = ${index + 1}\nbind-address = *`);
+    configure(trial, host, 'gtid_mode = ON\nenforce_gtid_consistency = ON');
+  }
+  const servers = await Promise.all(HOSTS.map((host) => trial.startByHand(host)));
+  const table = 'create database shop; create table shop.deed (text varchar(100) primary key)';
+  const user =
+    "create user copier identified by 'copier'; grant replication slave on *.* to copier";
+  trial.sql('a', `${user}; ${table}; insert into shop.deed values ('before')`);
+  // Older guides install these, and Ubuntu's root needs the last one.
+  trial.sql(
+    'a',
+    `install plugin rpl_semi_sync_master soname 'semisync_master.so';
+    install plugin auth_socket soname 'auth_socket.so'; set persist rpl_semi_sync_master_timeout = 1000`,
+  );
+  const source = `source_host='${trial.network.addressOf('a')}', source_user='copier', source_password='copier'`;
+  trial.sql(
+    'b',
+    `change replication source to ${source}, source_ssl=1, source_auto_position=1; start replica;
+    install plugin rpl_semi_sync_slave soname 'semisync_slave.so'; set persist super_read_only = 0, sync_binlog = 0;
+    set persist_only skip_replica_start = 0; set persist max_connections = 77`,
+  );
+  configure(trial, 'b', 'rpl_semi_sync_slave_enabled = 1');
+  trial.sql('c', `${table}; insert into shop.deed values ('only here')`);
+  await trial.untilAnswer('b', 'select text from shop.deed', 'before');
+  for (const end of servers) await end();
+
+  const first = trial.run('b', 'promote', { KOI_SET_FIRST_HOST: 'b' });
+  t.regex(first.said, /its server is a replica/);
+  const before = trial.filesOf('b');
+  for (const host of HOSTS) trial.run(host, 'start');
+  trial.mustPromote('a');
+  trial.write('a', 'later');
+  await trial.untilInStep('a', 'b');
+  await trial.untilHas('b', 'a');
+  t.is(trial.rows('b'), 'before later');
+  t.is(trial.filesOf('b'), before);
+  t.notRegex(trial.said('b'), COPIES);
+  t.is(trial.sql('b', 'select @@super_read_only, @@sync_binlog, @@max_connections'), '1\t1\t77');
+  t.throws(() => trial.write('b', 'by root'), { message: /super-read-only/ });
+
+  t.regex(trial.run('c', 'start').said, /has databases that a copy would replace: shop\. Move/);
+  rmSync(join(trial.files.folder, 'c', 'data/shop'), { recursive: true });
+  await trial.untilHas('c', 'a');
+  t.is(trial.rows('c'), 'before later');
+});
+
+test('a replica without GTIDs is refused, and keeps its data', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  const hosts = ['a', 'b'] as const;
+  for (const [index, host] of hosts.entries()) {
+    configure(trial, host, `server_id = ${index + 1}\nbind-address = *`);
+  }
+  const servers = await Promise.all(hosts.map((host) => trial.startByHand(host)));
+  trial.sql(
+    'a',
+    'create user copier; grant replication slave on *.* to copier; create database shop',
+  );
+  const source = `source_host='${trial.network.addressOf('a')}', source_user='copier'`;
+  trial.sql('b', `change replication source to ${source}, source_ssl=1; start replica`);
+  await trial.untilAnswer('b', "show databases like 'shop'", 'shop');
+  for (const end of servers) await end();
+  trial.mustPromote('a');
+  for (const _ of [1, 2]) t.regex(trial.run('b', 'start').said, /has no GTIDs: move its data away/);
+  t.true(existsSync(join(trial.files.folder, 'b/data/shop')));
+});
+
+test('hosts on which MySQL cannot work are refused with the reason, and a slow start is awaited', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  const { folder } = trial.files;
+  const refusal = (changes = {}) => trial.run('b', 'start', changes).said;
+  writeFileSync(join(folder, 'long'), 'x'.repeat(33));
+  t.regex(refusal({ KOI_SET_PASSWORD_FILE: join(folder, 'long') }), /allows 32 bytes/);
+  configure(trial, 'b', `innodb_undo_directory = ${join(folder, 'b/data/')}`);
+  t.is(refusal(), '');
+  configure(trial, 'b', 'innodb-log-group-home-dir = /srv/redo');
+  t.regex(refusal(), /remove innodb-log-group-home-dir from the configuration/);
+  configure(trial, 'c', 'replicate_ignore_db = shop');
+  t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
+
+  // Crash recovery and upgrades can take longer than a script has by default.
+  const programs = join(folder, 'programs');
+  mkdirSync(programs);
+  for (const name of ['mysql', 'my_print_defaults']) {
+    symlinkSync(join(MYSQL_PROGRAMS, name), join(programs, name));
+  }
+  const slow = `#!/bin/sh\ncase $* in *--port*) sleep 3 ;; esac\nexec '${MYSQL.server}' "$@"\n`;
+  writeFileSync(join(programs, 'mysqld'), slow, { mode: 0o755 });
+  trial.enter('a', [], { programs });
+  t.is(trial.promote('a', { KOI_TIME: '3000' }).code, 0, trial.tell());
+});

@@ -1,0 +1,56 @@
+// The differences between MariaDB and MySQL that the tests of their agents have to know.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+
+export interface ServerKind {
+  readonly agent: 'mariadb' | 'mysql';
+  readonly name: string;
+  /** Why its tests cannot run here; undefined: they can. */
+  readonly missing: string | undefined;
+  readonly server: string;
+  readonly client: string;
+  /** The command that creates an empty database. */
+  readonly initialize: readonly [string, ...string[]];
+  /** The lines of my.cnf, and the settings of the service, that only this kind has. */
+  readonly configuration: string;
+  readonly settings: Readonly<Record<string, string>>;
+  /** The word in `start slave`. */
+  readonly replica: string;
+  /** The variable that shows how far a server has executed transactions. */
+  readonly executed: string;
+}
+
+function missingOf(files: readonly string[], remedy: string): string | undefined {
+  if (!files.every(existsSync)) return `left out: this machine has no ${remedy}`;
+  return process.env[WITHOUT_NAMESPACES] === '1'
+    ? `left out: they need network namespaces, and ${WITHOUT_NAMESPACES} is set`
+    : undefined;
+}
+
+export const MARIADB: ServerKind = {
+  ...{ agent: 'mariadb', name: 'MariaDB', server: 'mariadbd', client: 'mariadb' },
+  missing: missingOf(
+    ['/usr/sbin/mariadbd', '/usr/bin/mariadb-backup'],
+    'MariaDB (apt install mariadb-server mariadb-backup)',
+  ),
+  initialize: ['mariadb-install-db', '--no-defaults', '--skip-test-db'],
+  configuration: 'innodb_log_file_size = 16M\n',
+  settings: {},
+  replica: 'slave',
+  executed: '@@gtid_binlog_pos',
+};
+
+/** Debian has no MySQL. .ci/run installs conda-forge's here. */
+export const MYSQL_PROGRAMS = process.env['KOI_TEST_MYSQL'] ?? '/var/cache/koi-test/mysql/bin';
+const server = join(MYSQL_PROGRAMS, 'mysqld');
+
+export const MYSQL: ServerKind = {
+  ...{ agent: 'mysql', name: 'MySQL', server, client: join(MYSQL_PROGRAMS, 'mysql') },
+  missing: missingOf([server], 'MySQL (set KOI_TEST_MYSQL to the directory of its programs)'),
+  initialize: [server, '--no-defaults', '--initialize-insecure', '--innodb-redo-log-capacity=8M'],
+  configuration: 'innodb_redo_log_capacity = 8M\nmysqlx = OFF\n',
+  settings: { programs: MYSQL_PROGRAMS },
+  replica: 'replica',
+  executed: '@@gtid_executed',
+};

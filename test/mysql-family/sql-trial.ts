@@ -1,0 +1,121 @@
+// Runs the scripts of the agent `mariadb` or `mysql` on three hosts with real servers, as koi would.
+import { spawn } from 'node:child_process';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ExecutionContext } from 'ava';
+import { HOSTS, type Host, ReplicatedTrial } from '../agents/replicated-trial.ts';
+import type { Settings } from '../agents/trial-service.ts';
+import { TestNetwork } from '../cluster/test-network.ts';
+import type { ServerKind } from './server-kind.ts';
+import { SqlFiles } from './sql-files.ts';
+
+export const COPIES = /copies all data/;
+
+export class SqlTrial extends ReplicatedTrial<SqlFiles> {
+  /** Three hosts with new servers, for one test. */
+  static async openFor(
+    t: ExecutionContext,
+    kind: ServerKind,
+    settings: Settings = {},
+  ): Promise<SqlTrial> {
+    const network = await TestNetwork.open(HOSTS);
+    const trial = new SqlTrial(kind.agent, network, new SqlFiles(kind, HOSTS));
+    t.teardown(() => trial.close());
+    for (const host of HOSTS) trial.enter(host, [], settings);
+    return trial;
+  }
+
+  /** Makes a the first primary, with an empty table `deed`, and waits until all hosts are in sync. */
+  async settle(): Promise<void> {
+    for (const host of HOSTS) this.run(host, 'start');
+    this.mustPromote('a');
+    this.sql('a', 'create database shop; create table shop.deed (text varchar(100) primary key)');
+    await this.untilInStep(...HOSTS);
+    for (const host of ['b', 'c'] as const) await this.untilHas(host, 'a');
+  }
+
+  sql(host: Host, statement: string): string {
+    return this.files.sql(host, statement);
+  }
+
+  /** Writes a row, which must never be lost from then on. */
+  write(host: Host, text: string): void {
+    this.sql(host, `insert into shop.deed values ('${text}')`);
+  }
+
+  rows(host: Host): string {
+    return this.sql(
+      host,
+      "select ifnull(group_concat(text order by text separator ' '), '') from shop.deed",
+    );
+  }
+
+  /** Identifies the data: a copy has other files. */
+  filesOf(host: Host): string {
+    const { ino, birthtimeMs } = statSync(join(this.files.folder, host, 'data/ibdata1'));
+    return `${ino} ${birthtimeMs}`;
+  }
+
+  /** Starts a statement on a whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
+  async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
+    const [command = '', ...words] = this.files.clientOf('a', statement);
+    const client = spawn(command, words, { stdio: 'ignore' });
+    const answer = new Promise<number | null>((resolve) => client.once('exit', resolve));
+    const state =
+      "select count(*) from information_schema.processlist where state like '%semi-sync ACK%'";
+    await this.untilAnswer('a', state, '1');
+    return { answer };
+  }
+
+  /** Waits for an answer of a server, and runs no script meanwhile. */
+  async untilAnswer(host: Host, statement: string, wanted: string): Promise<void> {
+    const deadline = performance.now() + 30_000;
+    for (;;) {
+      let answer: string;
+      try {
+        answer = this.sql(host, statement);
+      } catch (error) {
+        answer = String(error);
+      }
+      if (answer === wanted) return;
+      if (performance.now() > deadline) throw new Error(`${statement}: ${answer}\n${this.tell()}`);
+      await sleep(50);
+    }
+  }
+
+  /** Starts a host's server without koi. Returns a function that stops it in order. */
+  async startByHand(host: Host): Promise<() => Promise<void>> {
+    const file = `--defaults-file=${join(this.files.folder, host, 'my.cnf')}`;
+    const server = this.network.start(host, this.files.kind.server, file, '--user=mysql');
+    await this.untilAnswer(host, 'select 1', '1');
+    return async () => {
+      server.kill('SIGTERM');
+      while (server.exitCode === null && server.signalCode === null) await sleep(50);
+    };
+  }
+
+  /** Waits until a standby confirms the commits of the primary. */
+  async untilConfirmed(standby: Host): Promise<void> {
+    const { master } = this;
+    if (master === '') throw new Error('nobody is master');
+    const followers =
+      "select count(*) from information_schema.processlist where command like 'Binlog Dump%'";
+    const follows = () => this.sql(master, `${followers} and user = 'koi-${standby}'`) === '1';
+    await this.until(`${standby} confirms commits of ${master}`, follows, [standby]);
+  }
+
+  /** Waits until a host has executed everything that another one has now. */
+  async untilHas(host: Host, source: Host): Promise<void> {
+    const question = `select ${this.files.kind.executed}`;
+    const position = this.sql(source, question);
+    const has = () => {
+      try {
+        return this.sql(host, question) === position;
+      } catch {
+        return false;
+      }
+    };
+    await this.until(`${host} has ${position}`, has);
+  }
+}
