@@ -82,8 +82,8 @@ export async function startFake(
 ): Promise<FakeElector> {
   const fake = new Fake(answers);
   const server = createServer();
-  server.add(adminDefinition, fake.admin());
-  server.add(localDefinition, fake.local());
+  server.add(AdminService, fake.admin());
+  server.add(LocalService, fake.local());
   const folder = mkdtempSync(join(tmpdir(), 'koi-cli-'));
   const address = kind === 'port' ? '127.0.0.1:0' : `unix:${folder}/elector.sock`;
   const listener = await listen(server, address);

@@ -2,11 +2,12 @@
 // time, and the real admin service on real sockets. The test controls the time. It stands still until every watching
 // command has read the last change, so that the output is always the same.
 
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { koiError } from '@koi/lib/rpc/errors';
 import { createServer, type Listener, listen } from '@koi/lib/server/server';
 import { createAdminService } from '../../services/elector/src/io/admin/admin-service.ts';
 import type { OpenOrders } from '../../services/elector/src/io/admin/leader-call.ts';
-import { adminDefinition, createRelay } from '../../services/elector/src/io/admin/relay.ts';
+import { createRelay } from '../../services/elector/src/io/admin/relay.ts';
 import { Cluster } from '../sim/cluster/cluster.ts';
 import type { SimElector } from '../sim/hosts/sim-elector.ts';
 import type { SimHost } from '../sim/hosts/sim-host.ts';
@@ -148,7 +149,7 @@ export class ServedCluster {
     const port = this.addresses.get(name) ?? '127.0.0.1:0';
     for (const address of [port, `unix:${this.socketOf(name)}`]) {
       const server = createServer();
-      server.add(adminDefinition, service);
+      server.add(AdminService, service);
       listeners.push(await listen(server, address));
     }
     this.addresses.set(name, listeners[0]?.address ?? port);

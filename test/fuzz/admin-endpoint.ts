@@ -5,14 +5,17 @@ import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
 import type { Identity } from '@koi/lib/base/identity';
 import { KoiError, koiError } from '@koi/lib/rpc/errors';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import type { CallContext } from '@koi/lib/server/caller';
 import { createAdminService } from '../../services/elector/src/io/admin/admin-service.ts';
-import { adminDefinition, type Relay } from '../../services/elector/src/io/admin/relay.ts';
+import type { Relay } from '../../services/elector/src/io/admin/relay.ts';
 import type { SimElector } from '../sim/hosts/sim-elector.ts';
 import { CLUSTER } from '../sim/network/packet.ts';
 import { callBy, requireRight } from './caller-context.ts';
 import { ELECTORS } from './calm-plan.ts';
 import type { HostileTally } from './hostile-tally.ts';
+
+const adminDefinition = grpcDefinition(AdminService);
 
 /** All methods of the admin API. */
 export const ADMIN_METHODS = Object.keys(adminDefinition) as readonly AdminMethod[];

@@ -2,9 +2,9 @@
 
 import { type Identity, writeIdentity } from '@koi/lib/base/identity';
 import { koiError } from '@koi/lib/rpc/errors';
-import { CALLER_KEY } from '@koi/lib/server/caller';
+import type { CallContext } from '@koi/lib/server/caller';
 import { rolesFor } from '@koi/lib/server/rights';
-import { type CallContext, Metadata } from 'nice-grpc';
+import { Metadata } from 'nice-grpc';
 
 /** The address of every hostile caller. */
 const ADDRESS = '192.0.2.66';
@@ -20,20 +20,10 @@ export function callBy(
   identities: readonly Identity[],
   entries: Readonly<Record<string, string>> = {},
 ): OpenCall {
-  const metadata = Metadata(entries);
-  const peer = `${ADDRESS}:50000`;
-  const caller = { trust: 'certificates', identities, address: ADDRESS };
-  metadata.set(CALLER_KEY, JSON.stringify(caller));
+  const caller = { trust: 'certificates', identities, address: ADDRESS } as const;
   const ending = new AbortController();
   return {
-    context: {
-      metadata,
-      peer,
-      header: Metadata(),
-      trailer: Metadata(),
-      sendHeader: () => {},
-      signal: ending.signal,
-    },
+    context: { metadata: Metadata(entries), caller, signal: ending.signal },
     hangUp: () => ending.abort(),
   };
 }

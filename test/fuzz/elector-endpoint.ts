@@ -1,5 +1,6 @@
 // Serves the streams of a simulated elector inside the fuzzer's process, with the production services, the
 // production access rights and a real core. Only the sockets are missing, so messages are decoded here.
+
 import {
   type ConverseResponse,
   ElectionService,
@@ -10,19 +11,18 @@ import type { Assignment } from '@koi/lib/protocol/report';
 import { KoiError } from '@koi/lib/rpc/errors';
 import { MESSAGE_BYTES_MAX } from '@koi/lib/rpc/limits';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import type { CallContext } from '@koi/lib/server/caller';
 import type { Input } from '../../services/elector/src/core/facts/input.ts';
 import type { Message } from '../../services/elector/src/core/facts/message.ts';
 import { Credibility } from '../../services/elector/src/io/peers/credibility.ts';
 import {
   createPeerService,
-  electionDefinition,
   type PeerService,
 } from '../../services/elector/src/io/peers/peer-service.ts';
 import {
   createRunnerService,
   type RunnerAttachments,
-  runnerDefinition,
 } from '../../services/elector/src/io/peers/runner-service.ts';
 import { responseFromWire } from '../../services/elector/src/io/wire/wire.ts';
 import type { SimElector } from '../sim/hosts/sim-elector.ts';
@@ -31,6 +31,9 @@ import { callBy, type OpenCall, requireRight } from './caller-context.ts';
 import { ELECTORS } from './calm-plan.ts';
 import { FedStream } from './fed-stream.ts';
 import type { HostileTally } from './hostile-tally.ts';
+
+const runnerDefinition = grpcDefinition(RunnerService);
+const electionDefinition = grpcDefinition(ElectionService);
 
 /** The knowledge of an elector that is gone. */
 const NOTHING_KNOWN = { term: 0, epoch: 0, maintenanceChange: 0, masters: [] };

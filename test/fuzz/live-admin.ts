@@ -1,10 +1,11 @@
 // Calls the admin API of real daemons: without permission and with false identities, and as an administrator
 // with random read requests. None of these calls may change anything.
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { IdentityRole } from '@koi/lib/base/identity';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import fc from 'fast-check';
-import { adminDefinition } from '../../services/elector/src/io/admin/relay.ts';
 import { shownOf } from '../attacks/attack-orders.ts';
 import { ADMIN_METHODS, type AdminMethod } from './admin-endpoint.ts';
 import { bend, bendArbitrary } from './bent-bytes.ts';
@@ -13,6 +14,8 @@ import { type LiveStage, targetOf } from './live-stage.ts';
 import { LiveStream, openSession } from './live-stream.ts';
 import { HOSTS } from './live-witness.ts';
 import { Grammar } from './message-arbitrary.ts';
+
+const adminDefinition = grpcDefinition(AdminService);
 
 interface LiveCaller {
   readonly name: string;

@@ -1,21 +1,28 @@
 // Generates the messages of a hostile elector to daemons that trust it: random answers, and outdated ones for
 // the time in which nothing may change.
+
 import { create, toBinary } from '@bufbuild/protobuf';
-import { ConverseResponseSchema } from '@koi/gen/koi/election/v1/election_service_pb';
+import {
+  ConverseResponseSchema,
+  ElectionService,
+} from '@koi/gen/koi/election/v1/election_service_pb';
 import {
   type AttachResponse,
   AttachResponseSchema,
+  RunnerService,
   Target,
 } from '@koi/gen/koi/runner/v1/runner_service_pb';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import fc, { type Arbitrary } from 'fast-check';
 import { Credibility } from '../../services/elector/src/io/peers/credibility.ts';
-import { electionDefinition } from '../../services/elector/src/io/peers/peer-service.ts';
-import { runnerDefinition } from '../../services/elector/src/io/peers/runner-service.ts';
 import { responseFromWire } from '../../services/elector/src/io/wire/wire.ts';
 import { inputOf } from '../../services/runner/src/io/elector-link.ts';
 import { bend, bendArbitrary } from './bent-bytes.ts';
 import { LIVE_VOCABULARY, type LiveMessage } from './live-message.ts';
 import { Grammar } from './message-arbitrary.ts';
+
+const runnerDefinition = grpcDefinition(RunnerService);
+const electionDefinition = grpcDefinition(ElectionService);
 
 /** The name of the hostile elector. */
 export const ROGUE = 'm';

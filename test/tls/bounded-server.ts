@@ -1,5 +1,6 @@
 // A server for tests of limits, with or without certificates, with the test's own clock and time limits. It serves
 // health checks and an echo. Functions for callers that break the rules are here too.
+
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -7,13 +8,14 @@ import {
   type IncomingHttpHeaders,
 } from 'node:http2';
 import type { Socket } from 'node:net';
+import { Health } from '@koi/gen/grpc/health/v1/health_pb';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
 import type { Clock } from '@koi/lib/base/time';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { EchoService } from '@koi/lib/server/echo-service.fixture';
-import { createHealthService, healthDefinition } from '@koi/lib/server/health';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer, listen } from '@koi/lib/server/server';
+import { createHealthService } from '@koi/lib/server/standard-services';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import type { ExecutionContext } from 'ava';
 import type { ServiceImplementation } from 'nice-grpc';
@@ -75,8 +77,8 @@ export async function serveBounded(
   const server = createServer({ clock, refusals, tls: keeper, rolesFor });
   const changes = createChangeSignal();
   let serving = true;
-  server.add(healthDefinition, createHealthService([], { serves: () => serving, changes }));
-  server.add(echoDefinition, {
+  server.add(Health, createHealthService([], { serves: () => serving, changes }));
+  server.add(EchoService, {
     unary: async ({ value }) => ({ value: value ?? '' }),
     async *countUp() {},
     countAll: async () => ({ value: 0 }),

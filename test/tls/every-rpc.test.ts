@@ -11,9 +11,8 @@ import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import type { IdentityRole } from '@koi/lib/base/identity';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { Status } from '@koi/lib/rpc/status-code';
-import type { CallContext } from '@koi/lib/server/caller';
-import { type Caller, callerOf } from '@koi/lib/server/caller';
-import { REFLECTION_ALPHA, reflectionAlphaDefinition } from '@koi/lib/server/reflection';
+import type { CallContext, Caller } from '@koi/lib/server/caller';
+import { REFLECTION_ALPHA } from '@koi/lib/server/reflection';
 import { RIGHTS } from '@koi/lib/server/rights';
 import { createServer, listen, type Server } from '@koi/lib/server/server';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
@@ -37,21 +36,22 @@ const PATHS = (await knownServices()).flatMap(({ name, methods }) =>
 
 /** Adds every service. Each call is recorded, and gets the shortest possible answer. */
 function addAll(server: Server, calls: Caller[]): void {
-  const definitions = SERVICES.map((service) => grpcDefinition(service));
-  for (const definition of [...definitions, reflectionAlphaDefinition]) {
+  const named = SERVICES.map((service) => [service, service.typeName] as const);
+  for (const [service, typeName] of [...named, [ServerReflection, REFLECTION_ALPHA] as const]) {
+    const definition = grpcDefinition<DescService>(service);
     const methods = Object.entries(definition).map(([name, { responseStream }]) => {
       const unary = async (_request: unknown, context: CallContext) => {
-        calls.push(callerOf(context));
+        calls.push(context.caller);
         return {};
       };
       const stream = async function* (_request: unknown, context: CallContext) {
-        calls.push(callerOf(context));
+        calls.push(context.caller);
         yield* [];
       };
       return [name, responseStream ? stream : unary];
     });
     // There is no common type for services with different kinds of methods.
-    server.add(definition, Object.fromEntries(methods) as never);
+    server.add(service, Object.fromEntries(methods) as never, typeName);
   }
 }
 

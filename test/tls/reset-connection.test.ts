@@ -2,7 +2,7 @@
 // could confuse them with each other.
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect } from 'node:tls';
-import { Edge } from '@koi/lib/server/edge';
+import { openEdge } from '@koi/lib/server/edge';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import test from 'ava';
@@ -15,10 +15,10 @@ test('a connection that was reset is dropped, and the others keep their addresse
   const taken: (string | undefined)[] = [];
   const refusals = new RefusalLog(clock, log);
   const take = ({ remoteAddress }: Socket) => void taken.push(remoteAddress);
-  const edge = new Edge({ trust: 'certificates', tls, clock, refusals, take });
-  const port = await edge.listen('127.0.0.1:0');
-  t.teardown(() => {
-    edge.stopListening();
+  const edge = await openEdge('127.0.0.1:0', { tls, clock, refusals, take });
+  const { port } = edge;
+  t.teardown(async () => {
+    await edge.stopListening();
     edge.close();
   });
   const { ca, cert, key } = tls.current.options;

@@ -1,6 +1,7 @@
 // Tests which calls a certificate allows: electors and runners use their own names, administrators use the admin API,
 // and electors relay calls for administrators. All other calls are refused with a reason.
 
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { ElectionService } from '@koi/gen/koi/election/v1/election_service_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
@@ -18,22 +19,13 @@ import type { Input } from '../../services/elector/src/core/facts/input.ts';
 import { createAdminService } from '../../services/elector/src/io/admin/admin-service.ts';
 import { emptyView } from '../../services/elector/src/io/admin/admin-stage.fixture.ts';
 import { createOpenOrders } from '../../services/elector/src/io/admin/leader-call.ts';
-import {
-  AUTHOR_KEY,
-  adminDefinition,
-  createRelay,
-  RELAYED_KEY,
-} from '../../services/elector/src/io/admin/relay.ts';
-import {
-  createPeerService,
-  electionDefinition,
-} from '../../services/elector/src/io/peers/peer-service.ts';
-import {
-  createRunnerService,
-  runnerDefinition,
-} from '../../services/elector/src/io/peers/runner-service.ts';
+import { AUTHOR_KEY, createRelay, RELAYED_KEY } from '../../services/elector/src/io/admin/relay.ts';
+import { createPeerService } from '../../services/elector/src/io/peers/peer-service.ts';
+import { createRunnerService } from '../../services/elector/src/io/peers/runner-service.ts';
 import type { TestPki } from '../cluster/test-pki.ts';
 import { CLUSTER, clock, dialWith, pkiWith, recordingLog, WAIT_MAX } from './tls-stage.ts';
+
+const adminDefinition = grpcDefinition(AdminService);
 
 const ELECTORS = ['a', 'b', 'c'];
 
@@ -62,7 +54,7 @@ async function serveElector(
   });
   const server = createServer({ clock, tls, refusals });
   server.add(
-    adminDefinition,
+    AdminService,
     createAdminService({
       self,
       book,
@@ -84,8 +76,8 @@ async function serveElector(
   const served = { self, clock, feed, refusals };
   const peers = createPeerService({ ...served, silenceMax: WAIT_MAX, electors: ELECTORS });
   const runners = createRunnerService(served);
-  server.add(electionDefinition, peers.implementation);
-  server.add(runnerDefinition, runners.implementation);
+  server.add(ElectionService, peers.implementation);
+  server.add(RunnerService, runners.implementation);
   const listener = await listen(server, '127.0.0.1:0');
   addresses.set(name, listener.address);
   t.teardown(async () => {

@@ -1,4 +1,5 @@
 // Functions for tests of certificates: a server and clients with valid and invalid ones, over real TLS on loopback.
+
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,15 +11,18 @@ import { createClock } from '@koi/lib/loop/clock';
 import { connected, openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { Http2Connection } from '@koi/lib/rpc/http2-client';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import type { EdgeTls } from '@koi/lib/server/edge';
-import { createHealthService, healthDefinition } from '@koi/lib/server/health';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer, type Listener, listen } from '@koi/lib/server/server';
+import { createHealthService } from '@koi/lib/server/standard-services';
 import type { DialTls } from '@koi/lib/tls/tls-dial';
 import { readTlsMaterial, TLS_VERSION, type TlsMaterial } from '@koi/lib/tls/tls-files';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import type { ExecutionContext } from 'ava';
 import { makeTestPki, type TestNode, type TestPki, type TestTls } from '../cluster/test-pki.ts';
+
+const healthDefinition = grpcDefinition(Health);
 
 export const CLUSTER = 'shop';
 
@@ -90,10 +94,7 @@ export async function serveHealth(
   const tls = shown === undefined ? keeper : unchanging(shown);
   const server = createServer({ clock, tls, refusals });
   const changes = { async *watch() {} };
-  server.add(
-    healthDefinition,
-    createHealthService([Health.typeName], { serves: () => true, changes }),
-  );
+  server.add(Health, createHealthService([Health.typeName], { serves: () => true, changes }));
   const listener = await listen(server, '127.0.0.1:0');
   t.teardown(async () => {
     keeper.close();

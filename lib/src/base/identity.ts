@@ -12,9 +12,6 @@ export interface Identity {
   readonly name: string;
 }
 
-/** The roles that a certificate can grant. */
-const CERTIFIED: readonly IdentityRole[] = ['elector', 'runner', 'admin'];
-
 /** The identity as a URI of a certificate: `spiffe://shop/elector/a`. */
 export function identityUri(cluster: string, { role, name }: Identity): string {
   return `spiffe://${cluster}/${role}/${name}`;
@@ -42,10 +39,9 @@ export function certifiedNames(alternativeNames: string, cluster: string) {
   const identities: Identity[] = [];
   const strangers = new Set<string>();
   for (const uri of urisIn(alternativeNames)) {
-    const match = /^spiffe:\/\/([^/]+)\/([^/]+)\/([^/]+)$/.exec(uri);
-    const [, owner = '', role = '', name = ''] = match ?? [];
-    const found = readIdentity(`${role}/${name}`);
-    if (found === undefined || !CERTIFIED.includes(found.role)) continue;
+    const [, owner = '', written = ''] = /^spiffe:\/\/([^/]+)\/(.+)$/.exec(uri) ?? [];
+    const found = readIdentity(written);
+    if (found === undefined || found.role === 'root') continue;
     if (owner === cluster) identities.push(found);
     else strangers.add(owner);
   }

@@ -15,11 +15,8 @@ import { createServer, listen } from '../server/server.ts';
 import { koiError, koiReason } from './errors.ts';
 import { Http2Connection } from './http2-client.ts';
 import { MESSAGE_BYTES_MAX } from './limits.ts';
-import { grpcDefinition } from './rpc-definition.ts';
 import { RpcError } from './rpc-error.ts';
 import { Status } from './status-code.ts';
-
-const definition = grpcDefinition(EchoService);
 
 const forever = new AbortController().signal;
 const PATIENT = { within: 20_000, signal: forever };
@@ -27,7 +24,7 @@ const PATIENT = { within: 20_000, signal: forever };
 async function serve(t: ExecutionContext) {
   const server = createServer();
   const state = { ended: false };
-  server.add(definition, {
+  server.add(EchoService, {
     async unary({ value }) {
       if (value === 'reason') throw koiError('NO_LEADER', 'größer als nichts: 100 % niemand');
       if (value === 'fault') throw new RpcError(Status.UNKNOWN, 'a fault');

@@ -10,9 +10,7 @@ import { koiError } from './errors.ts';
 import { Link, type LinkOptions } from './link.ts';
 import { renewOnChange } from './link-renewal.ts';
 import { reconnectPolicyOf } from './reconnect-policy.ts';
-import { grpcDefinition } from './rpc-definition.ts';
 
-const definition = grpcDefinition(EchoService);
 const clock = createClock();
 const SILENCE_MAX = 200;
 /** Longer than anybody waits on a busy machine. */
@@ -32,7 +30,7 @@ async function startPeer(t: ExecutionContext, answer: (word: string) => string |
     const value = answer(word.value);
     if (value !== undefined) stream.send({ value });
   };
-  server.add(definition, {
+  server.add(EchoService, {
     unary: async (request) => request,
     async *countUp() {},
     countAll: async () => ({ value: 0 }),

@@ -7,7 +7,6 @@ import { type ServedStream, serveStream } from '../server/served-stream.ts';
 import { createServer, listen } from '../server/server.ts';
 import { Link } from './link.ts';
 import { reconnectPolicyOf } from './reconnect-policy.ts';
-import { grpcDefinition } from './rpc-definition.ts';
 import { SharedConnection } from './shared-connection.ts';
 
 interface Word {
@@ -30,7 +29,7 @@ async function until(condition: () => boolean): Promise<void> {
 async function startPeer(t: ExecutionContext, mute: readonly string[] = []) {
   const streams: string[] = [];
   const server = createServer();
-  server.add(grpcDefinition(EchoService), {
+  server.add(EchoService, {
     unary: async (request) => request,
     async *countUp() {},
     countAll: async () => ({ value: 0 }),

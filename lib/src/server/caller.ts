@@ -1,7 +1,9 @@
-// Identifies the caller of a call. The listener writes its identity into the metadata of the call, under a key that
-// the caller cannot set.
+// The caller of a call, as its listener has identified it, and the roles and names that it may use.
+import type { DescService } from '@bufbuild/protobuf';
+import type { ServiceImplementation } from 'nice-grpc';
 import { type Identity, type IdentityRole, writeIdentity } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
+import type { GrpcDefinition } from '../rpc/rpc-definition.ts';
 
 /** How a listener identifies its callers. */
 export type Trust =
@@ -19,27 +21,19 @@ export interface Caller {
   readonly address: string;
 }
 
-/** The metadata key for the caller, as JSON. The listener replaces anything that the caller itself has sent there. */
-export const CALLER_KEY = 'koi-caller';
-
 /** What a service knows about a call besides its request. */
 export interface CallContext {
   readonly metadata: { get(key: string): unknown; has(key: string): boolean };
-  /** The address of the caller. */
-  readonly peer: string;
+  readonly caller: Caller;
   /** Aborted when the caller has left. */
   readonly signal: AbortSignal;
 }
 
-type CallSigns = Pick<CallContext, 'metadata' | 'peer'>;
-
-/** The caller of a call. A call without a listener, as in tests, counts as `open`. */
-export function callerOf({ metadata, peer }: CallSigns): Caller {
-  const written = metadata.get(CALLER_KEY);
-  return written === undefined
-    ? { trust: 'open', identities: [], address: peer }
-    : JSON.parse(String(written));
-}
+/** The functions that answer the calls of a service. */
+export type Service<Of extends DescService> = ServiceImplementation<
+  GrpcDefinition<Of>,
+  CallContext
+>;
 
 /** The identities in a caller's certificate: `elector/b+runner/b`. */
 export function namesOf({ identities }: Caller): string {
@@ -62,8 +56,7 @@ export function mayBe(caller: Caller, role: IdentityRole, name?: string): boolea
 }
 
 /** Throws if a caller uses a name that its certificate does not contain. */
-export function requireName(context: CallSigns, role: IdentityRole, name: string): void {
-  const caller = callerOf(context);
+export function requireName(caller: Caller, role: IdentityRole, name: string): void {
   if (mayBe(caller, role, name)) return;
   throw koiError(
     'PERMISSION_DENIED',

@@ -6,7 +6,7 @@ import {
   HANDSHAKES_OF_STRANGERS,
   HANDSHAKES_PER_ADDRESS,
 } from '../rpc/limits.ts';
-import { type Admission, ConnectionLimits } from './connection-limits.ts';
+import { ConnectionLimits } from './connection-limits.ts';
 
 const SECOND = 1_000;
 
@@ -17,18 +17,18 @@ function stage(expected: readonly string[] = []) {
   const clock = new FakeClock();
   const limits = new ConnectionLimits(clock, expected);
   /** Admits a connection. A refusal fails the test. */
-  const letIn = (from: string): Admission => {
-    const admission = limits.admit(from);
-    if (typeof admission === 'string') throw new Error(`${from} is refused: ${admission}`);
-    return admission;
+  const letIn = (from: string) => {
+    const refusal = limits.admit(from);
+    if (refusal !== undefined) throw new Error(`${from} is refused: ${refusal}`);
+    return { prove: () => limits.prove(from), release: () => limits.release(from) };
   };
   /** Opens connections and proves each of them until one is refused. Returns them and the refusal. */
   const fill = (from: (n: number) => string, max: number) => {
     for (let n = 0; n < max; n += 1) {
       clock.pass(SECOND);
-      const admission = limits.admit(from(n));
-      if (typeof admission === 'string') return { count: n, refusal: admission };
-      admission.prove();
+      const refusal = limits.admit(from(n));
+      if (refusal !== undefined) return { count: n, refusal };
+      limits.prove(from(n));
     }
     return { count: max, refusal: '' };
   };

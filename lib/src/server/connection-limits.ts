@@ -8,13 +8,6 @@ import * as limits from '../rpc/limits.ts';
 /** How many addresses are remembered. Above that, strangers without a connection are forgotten. */
 const ADDRESSES_MAX = 1_024;
 
-export interface Admission {
-  /** The caller has shown a valid certificate. */
-  prove(): void;
-  /** The connection has ended. */
-  release(): void;
-}
-
 interface Address {
   readonly bucket: TokenBucket;
   connections: number;
@@ -38,8 +31,8 @@ export class ConnectionLimits {
     }
   }
 
-  /** Admits a connection from an address, or returns the limit that it exceeds. */
-  admit(from: string): Admission | string {
+  /** Counts a connection from an address until `release`. If it is refused, returns the limit that it exceeds. */
+  admit(from: string): string | undefined {
     const now = this.#clock.now();
     const address = this.#address(from);
     if (address.connections >= limits.CONNECTIONS_PER_ADDRESS_MAX) {
@@ -50,12 +43,11 @@ export class ConnectionLimits {
       return 'too many connections are opened within a second';
     }
     address.connections += 1;
-    return {
-      prove: () => this.prove(from),
-      release: () => {
-        address.connections -= 1;
-      },
-    };
+    return undefined;
+  }
+
+  release(from: string): void {
+    this.#address(from).connections -= 1;
   }
 
   /** A caller at this address has shown a valid certificate. */

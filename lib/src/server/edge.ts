@@ -1,13 +1,9 @@
 // Accepts connections and checks their certificates. Connections of strangers are limited before they cost anything.
+
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import {
-  createServer as createTlsServer,
-  type TLSSocket,
-  type Server as TlsServer,
-} from 'node:tls';
-import { asError } from '../base/caught-error.ts';
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { writeIdentity } from '../base/identity.ts';
 import type { Clock, WallTime } from '../base/time.ts';
 import { readAddress } from '../config/config-address.ts';
@@ -15,9 +11,10 @@ import { type KoiError, koiError } from '../rpc/errors.ts';
 import { STRANGER_WAIT_MAX } from '../rpc/limits.ts';
 import { describeCallerError, judgePeer, type ProvenPeer } from '../tls/peer-verdict.ts';
 import { ALPN_PROTOCOLS, signedByAny, TLS_VERSION, type TlsMaterial } from '../tls/tls-files.ts';
-import type { Caller, Trust } from './caller.ts';
+import type { Caller } from './caller.ts';
 import { ConnectionLimits } from './connection-limits.ts';
 import type { RefusalLog } from './refusal-log.ts';
+import { claimSocket } from './unix-socket.ts';
 
 /** The certificates of a listener. */
 export interface EdgeTls {
@@ -27,8 +24,7 @@ export interface EdgeTls {
 }
 
 export interface EdgeOptions {
-  readonly trust: Trust;
-  /** Set if `trust` is `certificates`. */
+  /** Undefined: every caller is trusted. A socket file needs none. */
   readonly tls: EdgeTls | undefined;
   readonly clock: Clock;
   readonly refusals: RefusalLog;
@@ -45,181 +41,140 @@ const PLAINTEXT =
   'it speaks plain text, and TLS is required here: configure `tls` on its host (koi-admin pki makes the files)';
 const TLS_UNEXPECTED = 'it uses TLS, but `tls` is not configured here: configure both hosts alike';
 
-export class Edge {
-  readonly #options: EdgeOptions;
-  readonly #limits: ConnectionLimits;
-  readonly #server: Server;
-  readonly #tls: TlsServer | undefined;
-  readonly #open = new Set<Socket>();
+/** Listens on `host:port` or on `unix:/path`. Rejects with a sentence. */
+export async function openEdge(address: string, options: EdgeOptions) {
+  const { tls, clock, refusals, take } = options;
+  const path = /^unix:(\/.*)$/.exec(address)?.[1];
+  const file = path === undefined ? undefined : await claimSocket(path);
+  const limits = new ConnectionLimits(clock, options.expected);
+  const secure = tls && serveTls(tls);
+  const open = new Set<Socket>();
+  const proven = new Map<TLSSocket, ProvenPeer>();
   /** Resolves when the next handshake may start. */
-  #handshakes: Promise<void> = Promise.resolve();
-  readonly #proven = new Map<TLSSocket, ProvenPeer>();
+  let handshakes: Promise<void> = Promise.resolve();
 
-  constructor(options: EdgeOptions) {
-    const { clock, expected, tls } = options;
-    this.#options = options;
-    this.#limits = new ConnectionLimits(clock, expected);
-    this.#server = createServer({ noDelay: true }, (socket) => this.#admit(socket));
-    // Also for errors while it listens: a process that has run out of file descriptors cannot accept, but must
-    // continue.
-    this.#server.on('error', () => {});
-    this.#tls = tls === undefined ? undefined : this.#createTls(tls);
+  /** Closes a connection without telling its caller why. */
+  function drop(socket: Socket, reason: string, from: string | undefined): void {
+    if (from !== undefined) refusals.note(from, reason);
+    socket.destroy();
   }
 
-  /** Resolves to the port. Rejects with a sentence, and can then be called again. */
-  async listen(address: string): Promise<number> {
-    const path = /^unix:(\/.*)$/.exec(address)?.[1];
-    this.#server.listen(path === undefined ? whereOf(address) : { path });
-    try {
-      await once(this.#server, 'listening');
-    } catch (error) {
-      throw new Error(`cannot listen on ${address}: ${whyNot(asError(error))}`, { cause: error });
-    }
-    this.#options.tls?.onChange((material) => {
-      this.#tls?.setSecureContext(material.options);
-      this.#judgeAgain(material);
-    });
-    const bound = this.#server.address();
-    return typeof bound === 'object' && bound !== null ? bound.port : 0;
-  }
-
-  stopListening(): void {
-    this.#server.close();
-  }
-
-  close(): void {
-    for (const socket of this.#open) socket.destroy();
-  }
-
-  /** When the certificates of the connected peers expire, by identity: `elector/b`. */
-  expiries(): ReadonlyMap<string, WallTime> {
-    return new Map(
-      [...this.#proven.values()].flatMap(({ identities, expires }) =>
-        identities.map((identity) => [writeIdentity(identity), expires] as const),
-      ),
-    );
-  }
-
-  #admit(socket: Socket): void {
-    const { trust, refusals, take } = this.#options;
+  function admit(socket: Socket) {
     // The other side notices when its connection breaks. Here the error must only not end the process.
     socket.on('error', () => socket.destroy());
-    this.#open.add(socket);
-    socket.once('close', () => this.#open.delete(socket));
-    if (trust === 'socket') {
-      take(socket, { trust, identities: [], address: 'socket' });
-      return;
-    }
+    open.add(socket);
+    socket.once('close', () => open.delete(socket));
+    if (file !== undefined)
+      return take(socket, { trust: 'socket', identities: [], address: 'socket' });
     const { remoteAddress: from = '' } = socket;
-    const admission = this.#limits.admit(from);
-    if (typeof admission === 'string') {
-      refusals.note(from, admission);
-      socket.destroy();
-      return;
-    }
-    socket.once('close', admission.release);
-    const cancel = this.#closeAfterWait(socket, () =>
-      refusals.note(from, 'it connected and sent nothing'),
-    );
+    const excess = limits.admit(from);
+    if (excess !== undefined) return drop(socket, excess, from);
+    socket.once('close', () => limits.release(from));
+    const cancel = afterWait(socket, () => drop(socket, 'it connected and sent nothing', from));
     // The first byte shows whether the caller uses TLS. It is put back for the actual reader.
     socket.once('readable', () => {
       cancel();
       const first: Buffer | null = socket.read();
-      if (first === null) {
-        socket.destroy();
-        return;
-      }
+      if (first === null) return socket.destroy();
       socket.unshift(first);
-      this.#begin(socket, first[0] === HANDSHAKE_RECORD, from);
+      return begin(socket, first[0] === HANDSHAKE_RECORD, from);
     });
   }
 
-  #begin(socket: Socket, encrypted: boolean, from: string): void {
-    const { refusals, take } = this.#options;
-    if (encrypted && this.#tls !== undefined) this.#shakeHands(socket, this.#tls);
-    else if (encrypted) {
-      refusals.note(from, TLS_UNEXPECTED);
-      socket.destroy();
-    } else if (this.#tls !== undefined) this.#refuse(socket, from, PLAINTEXT);
+  function begin(socket: Socket, encrypted: boolean, from: string): void {
+    if (encrypted && secure !== undefined) {
+      // One handshake starts in each turn of the loop, so that heartbeats are read between them.
+      handshakes = handshakes.then(() => {
+        if (!socket.destroyed) secure.emit('connection', socket);
+        return setImmediate();
+      });
+    } else if (encrypted) drop(socket, TLS_UNEXPECTED, from);
+    else if (secure !== undefined) refuse(socket, from, PLAINTEXT);
     else {
-      this.#limits.prove(from);
+      limits.prove(from);
       take(socket, { trust: 'open', identities: [], address: from });
     }
   }
 
-  /** Starts one handshake in each turn of the loop, so that heartbeats are read between them. */
-  #shakeHands(socket: Socket, tls: TlsServer): void {
-    this.#handshakes = this.#handshakes.then(() => {
-      if (!socket.destroyed) tls.emit('connection', socket);
-      return setImmediate();
-    });
-  }
-
-  #createTls(tls: EdgeTls): TlsServer {
-    const server = createTlsServer({
-      ...tls.current.options,
+  function serveTls({ current, cluster }: EdgeTls) {
+    return createTlsServer({
+      ...current.options,
       minVersion: TLS_VERSION,
       ALPNProtocols: ALPN_PROTOCOLS,
       requestCert: true,
       // The certificate is checked below, so that a refusal can give the reason as a sentence.
       rejectUnauthorized: false,
       handshakeTimeout: STRANGER_WAIT_MAX,
-    });
-    server.on('secureConnection', (socket) => this.#judge(socket, tls.cluster));
-    server.on('tlsClientError', (error, socket) => {
-      const from = socket.remoteAddress;
-      if (from !== undefined) this.#options.refusals.note(from, describeCallerError(error));
-      socket.destroy();
-    });
-    return server;
+    })
+      .on('secureConnection', (socket) => judge(socket, cluster))
+      .on('tlsClientError', (error, socket) =>
+        drop(socket, describeCallerError(error), socket.remoteAddress),
+      );
   }
 
-  #judge(socket: TLSSocket, cluster: string): void {
+  function judge(socket: TLSSocket, cluster: string) {
     socket.on('error', () => socket.destroy());
     const from = socket.remoteAddress;
     // The connection was already reset.
-    if (from === undefined) {
-      socket.destroy();
-      return;
-    }
+    if (from === undefined) return socket.destroy();
     const verdict = judgePeer(socket, cluster);
-    if (typeof verdict === 'string') {
-      this.#refuse(socket, from, verdict);
-      return;
-    }
-    this.#limits.prove(from);
-    this.#proven.set(socket, verdict);
-    socket.once('close', () => this.#proven.delete(socket));
-    const { identities } = verdict;
-    this.#options.take(socket, { trust: 'certificates', identities, address: from });
+    if (typeof verdict === 'string') return refuse(socket, from, verdict);
+    limits.prove(from);
+    proven.set(socket, verdict);
+    socket.once('close', () => proven.delete(socket));
+    return take(socket, { trust: 'certificates', identities: verdict.identities, address: from });
   }
 
-  #refuse(socket: Socket, from: string, text: string): void {
-    this.#options.refusals.note(from, text);
-    this.#closeAfterWait(socket);
-    this.#options.take(socket, koiError('PEER_UNAUTHENTICATED', text));
+  /** Keeps a connection only for telling its caller the reason. */
+  function refuse(socket: Socket, from: string, text: string): void {
+    refusals.note(from, text);
+    afterWait(socket, () => socket.destroy());
+    take(socket, koiError('PEER_UNAUTHENTICATED', text));
   }
 
-  /** Closes the connection of a stranger that takes too long. Returns a function that cancels this. */
-  #closeAfterWait(socket: Socket, onClose = () => {}): () => void {
-    const { clock } = this.#options;
-    const cancel = clock.at(clock.now() + STRANGER_WAIT_MAX, () => {
-      onClose();
-      socket.destroy();
-    });
+  /** Calls `end` if the connection of a stranger takes too long. Returns a function that cancels this. */
+  function afterWait(socket: Socket, end: () => void): () => void {
+    const cancel = clock.at(clock.now() + STRANGER_WAIT_MAX, end);
     socket.once('close', cancel);
     return cancel;
   }
 
-  /** Closes the connections whose certificates were signed by a CA that is no longer trusted. */
-  #judgeAgain(material: TlsMaterial): void {
-    for (const [socket, { certificate }] of this.#proven) {
+  // Errors while it listens are ignored: a process without free file descriptors cannot accept, but must continue.
+  const server = createServer({ noDelay: true }, admit).on('error', () => {});
+  server.listen(file === undefined ? whereOf(address) : { path: file.temporaryPath });
+  await once(server, 'listening').catch((error: Error) => {
+    throw new Error(`cannot listen on ${address}: ${whyNot(error)}`, { cause: error });
+  });
+  tls?.onChange((material) => {
+    secure?.setSecureContext(material.options);
+    for (const [socket, { certificate }] of proven) {
       if (signedByAny(certificate, material.authorities)) continue;
-      const text = 'its certificate is signed by a CA that is no longer trusted';
-      this.#options.refusals.note(socket.remoteAddress ?? '', text);
-      socket.destroy();
+      drop(
+        socket,
+        'its certificate is signed by a CA that is no longer trusted',
+        socket.remoteAddress ?? '',
+      );
     }
-  }
+  });
+  await file?.publish();
+  const bound = server.address();
+  return {
+    port: typeof bound === 'object' && bound !== null ? bound.port : 0,
+    /** When the certificates of the connected peers expire, by identity: `elector/b`. */
+    expiries: (): ReadonlyMap<string, WallTime> =>
+      new Map(
+        [...proven.values()].flatMap(({ identities, expires }) =>
+          identities.map((identity) => [writeIdentity(identity), expires] as const),
+        ),
+      ),
+    async stopListening(): Promise<void> {
+      await file?.release();
+      server.close();
+    },
+    close(): void {
+      for (const socket of open) socket.destroy();
+    },
+  };
 }
 
 /** Explains the errors that come from a wrong configuration. */

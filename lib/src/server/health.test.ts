@@ -1,4 +1,5 @@
 // Tests the health service over a listener: Check, List and Watch follow the state of the daemon's services.
+
 import {
   Health,
   HealthCheckResponse_ServingStatus as Status,
@@ -7,10 +8,12 @@ import test, { type ExecutionContext } from 'ava';
 import { Status as GrpcStatus } from 'nice-grpc';
 import { createChangeSignal } from '../base/change-signal.ts';
 import { openChannel, openClient } from '../rpc/channel.fixture.ts';
+import { grpcDefinition } from '../rpc/rpc-definition.ts';
 import { EchoService } from './echo-service.fixture.ts';
-import { healthDefinition } from './health.ts';
 import { createServer, listen } from './server.ts';
 import { addStandardServices } from './standard-services.ts';
+
+const healthDefinition = grpcDefinition(Health);
 
 const ECHO = EchoService.typeName;
 
@@ -19,7 +22,8 @@ async function serve(t: ExecutionContext) {
   const changes = createChangeSignal();
   const server = createServer();
   const serves = (service: string) => service === ECHO || state.leads;
-  addStandardServices(server, [EchoService], { serves, changes });
+  server.services.add(EchoService);
+  addStandardServices(server, { serves, changes });
   const listener = await listen(server, '127.0.0.1:0');
   const channel = openChannel(listener.address);
   t.teardown(async () => {

@@ -4,13 +4,18 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { create, createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import type { ServerReflectionRequestSchema } from '@koi/gen/grpc/reflection/v1/reflection_pb';
+import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
 import test, { type ExecutionContext } from 'ava';
 import { createChangeSignal } from '../base/change-signal.ts';
 import { openChannel, openClient } from '../rpc/channel.fixture.ts';
+import { grpcDefinition } from '../rpc/rpc-definition.ts';
 import { EchoService } from './echo-service.fixture.ts';
-import { reflectionAlphaDefinition, reflectionDefinition } from './reflection.ts';
+import { REFLECTION_ALPHA } from './reflection.ts';
 import { createServer, listen } from './server.ts';
 import { addStandardServices } from './standard-services.ts';
+
+const reflectionAlphaDefinition = grpcDefinition(ServerReflection, REFLECTION_ALPHA);
+const reflectionDefinition = grpcDefinition(ServerReflection);
 
 type Question = NonNullable<
   MessageInitShape<typeof ServerReflectionRequestSchema>['messageRequest']
@@ -18,7 +23,8 @@ type Question = NonNullable<
 
 async function serve(t: ExecutionContext, definition = reflectionDefinition) {
   const server = createServer();
-  addStandardServices(server, [EchoService], {
+  server.services.add(EchoService);
+  addStandardServices(server, {
     serves: () => true,
     changes: createChangeSignal(),
   });

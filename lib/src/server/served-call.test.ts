@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import { grpcDefinition } from '../rpc/rpc-definition.ts';
 import { Status } from '../rpc/status-code.ts';
 import { EchoService } from './echo-service.fixture.ts';
 import { createServer, listen } from './server.ts';
@@ -16,7 +15,7 @@ async function begin(t: ExecutionContext) {
     yield { value: 'begun' };
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
   };
-  server.add(grpcDefinition(EchoService), {
+  server.add(EchoService, {
     async unary({ value }) {
       heard.push(value);
       return { value };

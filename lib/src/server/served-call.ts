@@ -9,25 +9,25 @@ import { MESSAGE_BYTES_MAX } from '../rpc/limits.ts';
 import { framed, MessageDecoder, writeMessages } from '../rpc/message-decoder.ts';
 import { RpcError } from '../rpc/rpc-error.ts';
 import { Status } from '../rpc/status-code.ts';
-import { type CallContext, callerOf, describeCaller } from './caller.ts';
+import { type CallContext, type Caller, describeCaller } from './caller.ts';
 import type { CallerRates } from './caller-rates.ts';
 import type { RefusalLog } from './refusal-log.ts';
 import { requireRole } from './rights.ts';
-
-export type AnyMethod = MethodDefinition<unknown, unknown, unknown, unknown>;
 
 /** Returns a promise of the answer, or an iterable of answers. */
 export type Implementation = (request: never, context: never) => unknown;
 
 export interface ServedMethod {
-  readonly method: AnyMethod;
+  readonly method: MethodDefinition<unknown, unknown, unknown, unknown>;
   readonly implementation: Implementation;
 }
 
-export interface ServedCallOptions {
+interface ServedCall extends ServedMethod {
+  readonly caller: Caller;
+  /** The roles that may call the method. Undefined: as in `rights.ts`. */
+  readonly roles: readonly IdentityRole[] | undefined;
   readonly rates: CallerRates;
   readonly refusals: Pick<RefusalLog, 'note'>;
-  readonly rolesFor?: ((path: string) => readonly IdentityRole[]) | undefined;
 }
 
 const HEADERS = {
@@ -40,18 +40,12 @@ const HEADERS = {
 export async function serveCall(
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,
-  { method, implementation }: ServedMethod,
-  { rates, refusals, rolesFor }: ServedCallOptions,
+  { method, implementation, caller, roles, rates, refusals }: ServedCall,
 ): Promise<void> {
   const gone = new AbortController();
   stream.once('close', () => gone.abort());
-  const { remoteAddress = 'unknown', remotePort = '' } = stream.session?.socket ?? {};
-  const context: CallContext = {
-    metadata: new Map(Object.entries(headers)),
-    peer: `${remoteAddress}:${remotePort}`,
-    signal: gone.signal,
-  };
-  const caller = callerOf(context);
+  const metadata = new Map(Object.entries(headers));
+  const context: CallContext = { metadata, caller, signal: gone.signal };
 
   async function* readRequests(): AsyncGenerator<unknown, void, undefined> {
     const countMessage = rates.messageCounter(caller, method.path);
@@ -81,7 +75,7 @@ export async function serveCall(
 
   let leave = (): void => {};
   try {
-    requireRole(caller, method.path, rolesFor?.(method.path));
+    requireRole(caller, method.path, roles);
     leave = rates.enter(caller, method.path);
     const requests = readRequests();
     const request = method.requestStream ? requests : (await requests.next()).value;

@@ -15,7 +15,7 @@ const definition = grpcDefinition(EchoService);
 function echoServer(): Server {
   // The table of rights does not contain this service.
   const server = createServer({ rolesFor: () => ['root'] });
-  server.add(definition, {
+  server.add(EchoService, {
     async unary(request) {
       if (request.value === '') throw koiError('RUNNER_UNKNOWN', 'no runner is called "x"');
       return { value: request.value };

@@ -1,24 +1,61 @@
-// Adds the services that every listener offers besides its own: health and reflection.
-import type { DescService } from '@bufbuild/protobuf';
-import { Health } from '@koi/gen/grpc/health/v1/health_pb';
-import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
-import { createHealthService, type HealthSource, healthDefinition } from './health.ts';
 import {
-  createReflectionService,
-  reflectionAlphaDefinition,
-  reflectionDefinition,
-} from './reflection.ts';
+  Health,
+  HealthCheckResponse_ServingStatus as Status,
+} from '@koi/gen/grpc/health/v1/health_pb';
+import type { ChangeSignal } from '../base/change-signal.ts';
+import { quoted } from '../base/escape-control-characters.ts';
+import { RpcError } from '../rpc/rpc-error.ts';
+import { Status as GrpcStatus } from '../rpc/status-code.ts';
+import type { Service } from './caller.ts';
+import { addReflection } from './reflection.ts';
 import type { Server } from './server.ts';
 
-/** Adds both. `services` are those that the server has or will get. */
-export function addStandardServices(
-  server: Server,
-  services: readonly DescService[],
-  health: HealthSource,
-): void {
-  const names = services.map(({ typeName }) => typeName);
-  server.add(healthDefinition, createHealthService(names, health));
-  const reflection = createReflectionService([...services, Health, ServerReflection]);
-  server.add(reflectionDefinition, reflection);
-  server.add(reflectionAlphaDefinition, reflection);
+export interface HealthSource {
+  /** Whether a service can be used now. The empty name stands for the whole daemon. */
+  serves(service: string): boolean;
+  /** Signals each possible change of this. */
+  readonly changes: Pick<ChangeSignal, 'watch'>;
+}
+
+/** Reports the health of the daemon and of these services, by their full names. */
+export function createHealthService(
+  services: readonly string[],
+  source: HealthSource,
+): Service<typeof Health> {
+  const known = new Set(['', ...services]);
+
+  function statusOf(service: string): Status {
+    if (!known.has(service)) return Status.SERVICE_UNKNOWN;
+    return source.serves(service) ? Status.SERVING : Status.NOT_SERVING;
+  }
+
+  return {
+    async check({ service }) {
+      if (known.has(service)) return { status: statusOf(service) };
+      const names = services.join(', ');
+      throw new RpcError(
+        GrpcStatus.NOT_FOUND,
+        `there is no service ${quoted(service)} here: there are ${names}`,
+      );
+    },
+    async list() {
+      const told = [...known].map((service) => [service, { status: statusOf(service) }] as const);
+      return { statuses: Object.fromEntries(told) };
+    },
+    async *watch({ service }, { signal }) {
+      let told: Status | undefined;
+      for await (const _occasion of source.changes.watch(signal)) {
+        const status = statusOf(service);
+        if (status !== told) yield { status };
+        told = status;
+      }
+    },
+  };
+}
+
+/** Adds both to a server that has all its own services. */
+export function addStandardServices(server: Server, health: HealthSource): void {
+  const names = [...server.services].map(({ typeName }) => typeName);
+  server.add(Health, createHealthService(names, health));
+  addReflection(server);
 }

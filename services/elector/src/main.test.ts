@@ -1,18 +1,20 @@
 // Tests koi-elector as a process: its arguments, exit codes, signals and local socket.
+
 import { spawn } from 'node:child_process';
 import { appendFile, mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { HealthCheckResponse_ServingStatus } from '@koi/gen/grpc/health/v1/health_pb';
+import { Health, HealthCheckResponse_ServingStatus } from '@koi/gen/grpc/health/v1/health_pb';
 import { ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import { healthDefinition } from '@koi/lib/server/health';
 import test, { type ExecutionContext } from 'ava';
+
+const healthDefinition = grpcDefinition(Health);
 
 const MAIN = fileURLToPath(new URL('../dist/koi-elector.js', import.meta.url));
 

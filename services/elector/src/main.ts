@@ -12,7 +12,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
 import type { Duration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
-import { readAddress } from '@koi/lib/config/config-address';
+import { electorHosts } from '@koi/lib/config/config-address';
 import { clusterDigest, timesDigest } from '@koi/lib/config/config-digest';
 import { type DaemonContext, runDaemon, StartRefusal } from '@koi/lib/daemon/daemon';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
@@ -35,21 +35,16 @@ import type { ChangeableOptions, ElectorOptions } from './core/facts/options.ts'
 import { createAdminService } from './io/admin/admin-service.ts';
 import { createCertificateDates } from './io/admin/certificate-dates.ts';
 import { createOpenOrders } from './io/admin/leader-call.ts';
-import { adminDefinition, createRelay } from './io/admin/relay.ts';
-import {
-  createElectorLocalService,
-  describeElector,
-  localDefinition,
-} from './io/elector-local-service.ts';
+import { createRelay } from './io/admin/relay.ts';
+import { createElectorLocalService, describeElector } from './io/elector-local-service.ts';
 import { createHttpAnswers } from './io/http/http-answers.ts';
 import { listenHttp } from './io/http/http-server.ts';
-import { withMasterQuestions } from './io/http/master-questions.ts';
 import { createElectorLoop } from './io/loop.ts';
 import { EventNotifier } from './io/notify/event-notifier.ts';
 import { Credibility } from './io/peers/credibility.ts';
 import { createPeerLink } from './io/peers/peer-link.ts';
-import { createPeerService, electionDefinition } from './io/peers/peer-service.ts';
-import { createRunnerService, runnerDefinition } from './io/peers/runner-service.ts';
+import { createPeerService } from './io/peers/peer-service.ts';
+import { createRunnerService } from './io/peers/runner-service.ts';
 import { RecordFile, readRecord } from './io/record-file.ts';
 
 /** How long a stopping elector waits until its resignation is sent. */
@@ -154,30 +149,21 @@ async function start(context: DaemonContext): Promise<() => void> {
       !ending && (core.leader !== undefined || !['', AdminService.typeName].includes(service)),
   };
   const socketServer = createServer({ clock, refusals });
-  socketServer.add(adminDefinition, admin);
-  socketServer.add(
-    localDefinition,
-    createElectorLocalService({ ...shared, name, reload, links, lag, tls }),
-  );
-  addStandardServices(socketServer, [AdminService, LocalService], health);
-  const expected = electors.flatMap((elector) => {
-    const read = readAddress(elector.address);
-    return typeof read === 'string' ? [] : [read.host];
-  });
+  socketServer.add(AdminService, admin);
+  const local = createElectorLocalService({ ...shared, name, reload, links, lag, tls });
+  socketServer.add(LocalService, local);
+  addStandardServices(socketServer, health);
+  const expected = electorHosts(electors).map(({ host }) => host);
   const server = createServer({ clock, refusals, tls, expected });
-  server.add(electionDefinition, peers.implementation);
-  server.add(runnerDefinition, runners.implementation);
-  server.add(adminDefinition, admin);
-  addStandardServices(server, [AdminService, ElectionService, RunnerService], health);
+  server.add(AdminService, admin);
+  server.add(ElectionService, peers.implementation);
+  server.add(RunnerService, runners.implementation);
+  addStandardServices(server, health);
   const place = await wait.until(() => findOwnAddress(config, address));
   if (place.remark !== '') log[place.reachable ? 'info' : 'warn'](place.remark);
   listening = await wait.until(() => listen(server, place.address));
   const socket = await openLocalSocket(socketServer, config.elector.socket, { clock, log });
-  const notificationsFailed = () => events.failed;
-  const answer = withMasterQuestions(
-    shared,
-    createHttpAnswers({ ...shared, certificates, lag, notificationsFailed }),
-  );
+  const answer = createHttpAnswers({ ...shared, certificates, lag, notifications: events });
   const http =
     config.http === undefined
       ? undefined

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { koiError } from '@koi/lib/rpc/errors';
-import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 
@@ -136,7 +135,7 @@ test('its first log line says where it continues, or that there is no record', a
 test('a copied host that is refused again and again logs each message once', async (t) => {
   let attempts = 0;
   const server = createServer();
-  server.add(grpcDefinition(RunnerService), {
+  server.add(RunnerService, {
     async *attach() {
       attempts += 1;
       const text = 'another runner named a is connected and heard';

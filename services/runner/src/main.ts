@@ -17,11 +17,7 @@ import { SharedConnection } from '@koi/lib/rpc/shared-connection';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
-import {
-  createRunnerLocalService,
-  describeRunner,
-  localDefinition,
-} from './io/runner-local-service.ts';
+import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
 import { ServiceGroups } from './io/service-groups.ts';
 import { STAND_IN_MAX, startStandIn, takeStandInMark } from './io/stand-in.ts';
@@ -86,10 +82,10 @@ async function start(context: DaemonContext): Promise<() => void> {
   const own = { name: config.name, reload, clock, links, core, lag, tls, refusals };
   const local = createRunnerLocalService({ ...own, groups: () => groups.all });
   const server = createServer({ clock, refusals });
-  server.add(localDefinition, local);
+  server.add(LocalService, local);
   // A running koi-runner serves requests, with or without a leader.
   const health = { serves: () => true, changes: createChangeSignal() };
-  addStandardServices(server, [LocalService], health);
+  addStandardServices(server, health);
   const listener = await openLocalSocket(server, config.runner.socket, { clock, log });
   await groups.review();
   begin(main);

@@ -1,22 +1,18 @@
 // Serves the local API (koi.local.v1) on the elector's own socket. It shows this daemon's state, even without a
 // leader.
-import { ElectorStandingSchema, LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
+
+import { ElectorStandingSchema, type LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import type { Clock } from '@koi/lib/base/time';
 import { createLocalApi, type LocalOptions } from '@koi/lib/daemon/local-api';
-import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import type { ServiceImplementation } from 'nice-grpc';
+import type { Service } from '@koi/lib/server/caller';
 import type { Elector } from '../core/elector.ts';
 import { viewToWire } from './admin/wire-view.ts';
 
-export const localDefinition = grpcDefinition(LocalService);
-
-export interface ElectorLocalOptions extends LocalOptions {
-  readonly core: Pick<Elector, 'cluster' | 'standing'>;
-}
+type Core = Pick<Elector, 'cluster' | 'standing'>;
 
 export function createElectorLocalService(
-  options: ElectorLocalOptions,
-): ServiceImplementation<typeof localDefinition> {
+  options: LocalOptions & { readonly core: Core },
+): Service<typeof LocalService> {
   const { core, clock } = options;
   return createLocalApi('koi-elector', options, () => {
     const standing = core.standing(clock.now());
@@ -29,11 +25,7 @@ export function createElectorLocalService(
 }
 
 /** The state of an elector in one line, for `koi-admin local` and systemd. */
-export function describeElector(
-  core: Pick<Elector, 'cluster' | 'standing'>,
-  clock: Pick<Clock, 'now'>,
-  detail = '',
-): string {
+export function describeElector(core: Core, clock: Pick<Clock, 'now'>, detail = ''): string {
   const { role, term, problem } = core.standing(clock.now());
   const view = core.cluster(clock.now());
   const leader = view.leader === undefined ? 'nobody leads' : `${view.leader} leads`;

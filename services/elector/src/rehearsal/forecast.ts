@@ -2,12 +2,7 @@
 // a copy of the current cluster.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { ClusterSnapshot } from '../core/views/view-source.ts';
-import { Rehearsal } from './rehearsal.ts';
-
-export interface SingleFault {
-  readonly fault: 'host-dies' | 'elector-dies' | 'runner-dies' | 'service-fails';
-  readonly subject: string;
-}
+import { Rehearsal, type SingleFault } from './rehearsal.ts';
 
 export interface Forecast extends SingleFault {
   /** The leader afterwards. Undefined if nobody can lead. */
@@ -54,11 +49,8 @@ export async function forecasts(present: ClusterSnapshot): Promise<readonly Fore
 }
 
 /** An elector and a runner with the same name are one host. */
-export function singleFaults({
-  electors,
-  runners,
-  charter: { master = '' },
-}: ClusterSnapshot): readonly SingleFault[] {
+export function singleFaults({ electors, runners, charter }: ClusterSnapshot): SingleFault[] {
+  const { master = '' } = charter;
   const running = runners.map(({ name }) => name);
   const faults = [...new Set([...electors, ...running])].sort().map((subject): SingleFault => {
     if (!running.includes(subject)) return { fault: 'elector-dies', subject };
@@ -84,9 +76,7 @@ export async function forecast(
 
   const before = rehearsal.promoted;
   const struckAt = rehearsal.now;
-  if (fault === 'service-fails') rehearsal.failService(subject);
-  if (fault === 'elector-dies' || fault === 'host-dies') rehearsal.killElector(subject);
-  if (fault === 'runner-dies' || fault === 'host-dies') rehearsal.killRunner(subject);
+  rehearsal.strike({ fault, subject });
   const hit = before?.name === subject && fault !== 'elector-dies';
   const next = () => {
     const { promoted } = rehearsal;

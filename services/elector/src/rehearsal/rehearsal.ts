@@ -15,6 +15,11 @@ const DELAY = 1;
 /** The longest time for which a rehearsal may block the event loop: no heartbeat of the elector waits for it. */
 const SLICE_MAX: Duration = 5;
 
+export interface SingleFault {
+  readonly fault: 'host-dies' | 'elector-dies' | 'runner-dies' | 'service-fails';
+  readonly subject: string;
+}
+
 export class Rehearsal {
   /** Virtual time. It never waits for a real clock. */
   now: Instant = 0;
@@ -69,24 +74,21 @@ export class Rehearsal {
     }
   }
 
-  /** Removes an elector without notice, as a crash does. */
-  killElector(name: string): void {
-    this.electors.delete(name);
-    this.tellAll({ kind: 'peer-lost', peer: name });
-  }
-
-  /** Removes a runner without notice, as a crash does. */
-  killRunner(name: string): void {
-    const { session = '' } = this.runners.get(name) ?? {};
-    this.runners.delete(name);
-    this.tellAll({ kind: 'runner-lost', runner: name, session });
-  }
-
-  /** Lets a service of a runner fail. The runner reports it. */
-  failService(name: string): void {
+  /** Lets a failure happen. A daemon dies without notice, as in a crash; a runner reports a failed service. */
+  strike({ fault, subject: name }: SingleFault): void {
     const runner = this.runners.get(name);
-    runner?.fail();
-    if (runner !== undefined) this.report(runner);
+    if (fault === 'elector-dies' || fault === 'host-dies') {
+      this.electors.delete(name);
+      this.tellAll({ kind: 'peer-lost', peer: name });
+    }
+    if (runner === undefined || fault === 'elector-dies') return;
+    if (fault === 'service-fails') {
+      runner.change({ state: 'failed', promoted: false, sinceFailure: 0 });
+      this.report(runner);
+    } else {
+      this.runners.delete(name);
+      this.tellAll({ kind: 'runner-lost', runner: name, session: runner.session });
+    }
   }
 
   get leader(): string | undefined {
@@ -150,7 +152,7 @@ export class Rehearsal {
  * The model of a runner: it starts from the runner's last report and continues as a healthy runner would. Its scripts
  * take no time, so the measured time is only koi's share of a failover.
  */
-export class RehearsedRunner {
+class RehearsedRunner {
   readonly name: string;
   readonly session: string;
   /** When it was promoted in this rehearsal, if at all. */
@@ -169,7 +171,7 @@ export class RehearsedRunner {
     this.leaseEnd = report.promoted ? NEVER : LONG_AGO;
   }
 
-  private change(part: Partial<Report>): void {
+  change(part: Partial<Report>): void {
     this.report = { ...this.report, ...part };
   }
 
@@ -202,10 +204,6 @@ export class RehearsedRunner {
       return { ...service, replication: { ...told, sealed: request, position } };
     });
     this.change({ services });
-  }
-
-  fail(): void {
-    this.change({ state: 'failed', promoted: false, sinceFailure: 0 });
   }
 
   private hold({ epoch, duration }: Lease, now: Instant): void {

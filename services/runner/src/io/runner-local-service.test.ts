@@ -1,20 +1,21 @@
 // Tests what koi-runner reports to `koi-admin local` through its socket.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { createClock } from '@koi/lib/loop/clock';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
-import {
-  createRunnerLocalService,
-  localDefinition,
-  type RunnerLocalOptions,
-} from './runner-local-service.ts';
+import { createRunnerLocalService, type RunnerLocalOptions } from './runner-local-service.ts';
+
+const localDefinition = grpcDefinition(LocalService);
 
 const clock = createClock();
 
@@ -52,7 +53,7 @@ async function serve(t: ExecutionContext, change: Partial<RunnerLocalOptions> = 
   const refusals = { counts: () => [] };
   const own = { name: 'n', reload, clock, links, core, lag: () => 40 };
   const options = { ...own, tls: undefined, refusals, ...change };
-  server.add(localDefinition, createRunnerLocalService(options));
+  server.add(LocalService, createRunnerLocalService(options));
   const listener = await listen(server, `unix:${join(folder, 'runner.sock')}`);
   const channel = openChannel(listener.address);
   t.teardown(async () => {

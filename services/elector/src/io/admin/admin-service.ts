@@ -4,28 +4,24 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import {
+  type AdminService,
   ExplainResponseSchema,
   ListEventsResponseSchema,
   ListFailuresResponseSchema,
-  type WatchEventsResponse,
   WatchEventsResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { KoiError, koiError } from '@koi/lib/rpc/errors';
 import { countFromWire, namePresent, optionalName, wallFromWire } from '@koi/lib/rpc/wire-value';
-import type { CallContext } from '@koi/lib/server/caller';
-import type { ServiceImplementation } from 'nice-grpc';
+import type { CallContext, Service } from '@koi/lib/server/caller';
 import { describeUnknown } from '../../core/choice/choice-text.ts';
-import type { ClusterView, GroupView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import { type Forecast, forecasts } from '../../rehearsal/forecast.ts';
 import { type AdminServiceOptions, createLeaderCalls, refuseSecondRelay } from './leader-call.ts';
-import { type adminDefinition, callAuthorOf } from './relay.ts';
+import { callAuthorOf } from './relay.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';
 
-export function createAdminService(
-  options: AdminServiceOptions,
-): ServiceImplementation<typeof adminDefinition> {
+export function createAdminService(options: AdminServiceOptions): Service<typeof AdminService> {
   const { self, core, clock } = options;
   const { look, order } = createLeaderCalls(options);
   const view = () => core.cluster(clock.now());
@@ -100,7 +96,13 @@ export function createAdminService(
       const epoch = countFromWire(request.epoch, 'epoch');
       const runner = optionalName(request.runner, 'runner');
       const group = optionalName(request.group, 'group');
-      const present = groupIn(view(), group);
+      const whole = view();
+      const { groups = [] } = whole;
+      const present = group === undefined ? whole : groups.find(({ name }) => name === group);
+      if (present === undefined) {
+        const known = groups.map(({ name }) => name).join(', ') || 'there are none';
+        throw koiError('GROUP_UNKNOWN', `there is no group named ${group}; known groups: ${known}`);
+      }
       const found = core.explain(runner, epoch, clock.now(), group);
       if (found.kind === 'refused') throw koiError(found.reason, found.text);
       const isPresent = epoch === 0 || epoch === present.epoch;
@@ -134,24 +136,11 @@ function named(runner: string): string {
   throw koiError('REQUEST_INVALID', 'the request names no runner');
 }
 
-/** The view of a group. Without a name: of the services in no group. */
-function groupIn(view: ClusterView, name: string | undefined): Omit<GroupView, 'name'> {
-  const { groups = [] } = view;
-  const found = name === undefined ? view : groups.find((group) => group.name === name);
-  if (found !== undefined) return found;
-  const known = groups.map((group) => group.name).join(', ') || 'there are none';
-  throw koiError('GROUP_UNKNOWN', `there is no group named ${name}; known groups: ${known}`);
-}
-
 /** After the leader's stream broke, this elector asks again after this time. */
 const RETRY_AFTER: Duration = 300;
 
 /** Serves one watch across any number of leaders. It sends the events in the order of their numbers, each once. */
-async function* watchEvents(
-  options: AdminServiceOptions,
-  after: number,
-  context: CallContext,
-): AsyncGenerator<WatchEventsResponse, void, undefined> {
+async function* watchEvents(options: AdminServiceOptions, after: number, context: CallContext) {
   const { self, core, changes, relay } = options;
   const orderedBy = callAuthorOf(context, options);
   /** The number of the last event that was sent. */
@@ -171,7 +160,7 @@ async function* watchEvents(
     else if (leader !== '') yield* relayedEvents(leader);
   }
 
-  function* ownEvents(): Generator<WatchEventsResponse, void, undefined> {
+  function* ownEvents() {
     if (core.events === undefined) return;
     const events = core.events.filter(({ number }) => number > last);
     const newest = events.at(-1)?.number ?? last;
@@ -187,16 +176,14 @@ async function* watchEvents(
   }
 
   /** Relays the events of another leader for as long as it leads. If its stream breaks, it is asked again. */
-  async function* relayedEvents(
-    leader: string,
-  ): AsyncGenerator<WatchEventsResponse, void, undefined> {
+  async function* relayedEvents(leader: string) {
     const over = new AbortController();
     const signal = AbortSignal.any([context.signal, over.signal]);
     const ended = abortAfter(leader, over);
     try {
       while (!signal.aborted) {
         try {
-          for await (const update of relay.watchEvents(leader, last, orderedBy, signal)) {
+          for await (const update of relay.watchEvents({ leader, orderedBy, signal }, last)) {
             last = Number(update.events.at(-1)?.number ?? last);
             if (update.events.length > 0) yield update;
           }

@@ -1,7 +1,10 @@
 // Starts electors that serve the admin API over real sockets. Instead of a core, the test decides who leads,
 // which events are committed and how commands end.
+
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { type ChangeSignal, createChangeSignal } from '@koi/lib/base/change-signal';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import type { ExecutionContext } from 'ava';
 import type { Client } from 'nice-grpc';
@@ -12,7 +15,9 @@ import type { ClusterSnapshot } from '../../core/views/view-source.ts';
 import { clock, WAIT_MAX } from '../elector-io.fixture.ts';
 import { createAdminService } from './admin-service.ts';
 import { createOpenOrders, type OpenOrders } from './leader-call.ts';
-import { adminDefinition, createRelay } from './relay.ts';
+import { createRelay } from './relay.ts';
+
+const adminDefinition = grpcDefinition(AdminService);
 
 /** Electors a and b are heard, c is not. */
 export const electors = ['a', 'b', 'c'].map((name) => ({
@@ -119,7 +124,7 @@ export async function serveAdmin(
       present: () => state.present,
     },
   });
-  server.add(adminDefinition, service);
+  server.add(AdminService, service);
   const listener = await listen(server, '127.0.0.1:0');
   addresses.set(name, listener.address);
   const channel = openChannel(listener.address, { connectTimeout: WAIT_MAX });

@@ -3,7 +3,6 @@
 import type { ChangeSignal } from '@koi/lib/base/change-signal';
 import type { Clock } from '@koi/lib/base/time';
 import { KoiError, koiError } from '@koi/lib/rpc/errors';
-import type { CallOptions } from '@koi/lib/rpc/http2-client';
 import { Status } from '@koi/lib/rpc/status-code';
 import { countToWire, optionalName } from '@koi/lib/rpc/wire-value';
 import type { CallContext } from '@koi/lib/server/caller';
@@ -13,7 +12,7 @@ import type { Command, Input } from '../../core/facts/input.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import type { Identity } from '../wire/wire.ts';
 import type { CertificateDates } from './certificate-dates.ts';
-import { type AdminClient, callAuthorOf, RELAYED_KEY, type Relay } from './relay.ts';
+import { type AdminMethod, callAuthorOf, RELAYED_KEY, type Relay } from './relay.ts';
 
 /** What the admin API needs from the rest of the elector. */
 export interface AdminServiceOptions {
@@ -29,61 +28,53 @@ export interface AdminServiceOptions {
   readonly certificates?: CertificateDates;
 }
 
-type Method = keyof AdminClient;
+type Committed = { readonly revision: bigint; readonly held?: boolean };
 
 /** Wraps a local implementation so that the leader answers the call. */
 export function createLeaderCalls(options: AdminServiceOptions) {
   const { self, book, relay, core, clock } = options;
-  return {
-    /** Carries out a command: here if this elector leads, otherwise at the leader. */
-    order<Request>(method: Method, commandOf: (request: Request) => Command) {
-      return async (
-        request: Request,
-        context: CallContext,
-      ): Promise<{ readonly revision: bigint; readonly held?: boolean }> => {
-        const command = commandOf(request);
-        const { group = '' } = Object(request) as { readonly group?: string };
-        const named = optionalName(group, 'group');
-        const orderedBy = callAuthorOf(context, options);
-        const { leader } = core;
-        if (leader === undefined) throw nobodyLeads(self, core.cluster(clock.now()));
-        if (leader === self.name) {
-          const { revision, held } = await book.order(command, context.signal, orderedBy, named);
-          return { revision: countToWire(revision), held };
-        }
-        refuseSecondRelay(context, self, leader);
-        return relay.call(leader, context, orderedBy, sameCall(method, request), 'order');
-      };
-    },
 
-    /** Returns the leader's answer, or this elector's own if the leader cannot be reached. */
-    look<Request, Response>(
-      method: Method,
-      here: (request: Request) => Response | Promise<Response>,
-    ) {
-      return async (request: Request, context: CallContext): Promise<Response> => {
-        const orderedBy = callAuthorOf(context, options);
-        const { leader } = core;
-        const relayed = context.metadata.has(RELAYED_KEY);
-        if (leader === undefined || leader === self.name || relayed) return here(request);
-        try {
-          const kind = method === 'explain' ? 'explain' : 'look';
-          return await relay.call(leader, context, orderedBy, sameCall(method, request), kind);
-        } catch (error) {
-          if (context.signal.aborted || isLeadersAnswer(error)) throw error;
-          // An answer from this elector's own view is better than none, and it names the elector.
-          return here(request);
-        }
-      };
-    },
-  };
-}
+  /** Carries out a command: here if this elector leads, otherwise at the leader. */
+  function order<Request>(method: AdminMethod, commandOf: (request: Request) => Command) {
+    return async (request: Request, context: CallContext): Promise<Committed> => {
+      const command = commandOf(request);
+      const group = optionalName(Object(request).group ?? '', 'group');
+      const orderedBy = callAuthorOf(context, options);
+      const { leader } = core;
+      const { signal } = context;
+      if (leader === undefined) throw nobodyLeads(self, core.cluster(clock.now()));
+      if (leader === self.name) {
+        const { revision, held } = await book.order(command, signal, orderedBy, group);
+        return { revision: countToWire(revision), held };
+      }
+      refuseSecondRelay(context, self, leader);
+      return relay.call({ leader, orderedBy, signal }, method, request, 'order');
+    };
+  }
 
-/** Makes the same call at the leader. */
-function sameCall<Response>(method: Method, request: unknown) {
-  // TypeScript cannot know which request belongs to which method.
-  type Call = (request: unknown, options: CallOptions) => Promise<Response>;
-  return (client: AdminClient, call: CallOptions) => (client[method] as Call)(request, call);
+  /** Returns the leader's answer, or this elector's own if the leader cannot be reached. */
+  function look<Request, Response>(
+    method: AdminMethod,
+    here: (request: Request) => Response | Promise<Response>,
+  ) {
+    return async (request: Request, context: CallContext): Promise<Response> => {
+      const orderedBy = callAuthorOf(context, options);
+      const { leader } = core;
+      const { metadata, signal } = context;
+      if (leader === undefined || leader === self.name || metadata.has(RELAYED_KEY))
+        return here(request);
+      try {
+        const kind = method === 'explain' ? 'explain' : 'look';
+        return await relay.call({ leader, orderedBy, signal }, method, request, kind);
+      } catch (error) {
+        if (signal.aborted || isLeadersAnswer(error)) throw error;
+        // An answer from this elector's own view is better than none, and it names the elector.
+        return here(request);
+      }
+    };
+  }
+
+  return { order, look };
 }
 
 /** Whether an error is the leader's answer, such as that a name is unknown, and not a failure to reach it. */
@@ -143,14 +134,8 @@ export function createOpenOrders(feed: (input: Input) => void) {
 
   return {
     /** Gives a command to the core, with its author. Resolves once it is committed, or rejects with the reason. */
-    order(
-      command: Command,
-      signal: AbortSignal,
-      orderedBy?: string,
-      group?: string,
-    ): Promise<OrderAnswer> {
-      last += 1;
-      const id = last;
+    order(command: Command, signal: AbortSignal, orderedBy?: string, group?: string) {
+      const id = ++last;
       const answer = Promise.withResolvers<OrderAnswer>();
       waiting.set(id, answer);
       // If the caller has gone, it gets no answer, but its command is still carried out.
@@ -159,8 +144,13 @@ export function createOpenOrders(feed: (input: Input) => void) {
         take(id)?.reject(koiError('OUTCOME_UNKNOWN', text));
       };
       signal.addEventListener('abort', gone, { once: true });
-      const from = orderedBy === undefined ? {} : { orderedBy };
-      feed({ kind: 'command', id, command, ...from, ...(group === undefined ? {} : { group }) });
+      feed({
+        kind: 'command',
+        id,
+        command,
+        ...(orderedBy && { orderedBy }),
+        ...(group && { group }),
+      });
       return answer.promise;
     },
     answer: (id: number, answer: OrderAnswer) => take(id)?.resolve(answer),

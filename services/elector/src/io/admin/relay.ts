@@ -1,18 +1,15 @@
 // Relays an administrator's call to the leader, once: if the receiver does not lead either, it refuses the call. The
 // leader checks the rights of the administrator whom the relaying elector names, and logs that name.
-import { AdminService, type WatchEventsResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { readIdentity, writeIdentity } from '@koi/lib/base/identity';
 import { KoiError, koiError } from '@koi/lib/rpc/errors';
 import { type CallOptions, type Http2Client, Http2Connection } from '@koi/lib/rpc/http2-client';
-import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { countToWire } from '@koi/lib/rpc/wire-value';
-import { type CallContext, callerOf, mayBe } from '@koi/lib/server/caller';
+import { type CallContext, mayBe } from '@koi/lib/server/caller';
 import type { DialTls } from '@koi/lib/tls/tls-dial';
 
-export const adminDefinition = grpcDefinition(AdminService);
-
 /** How long the leader may take, by kind of call. A shorter deadline of the caller still applies. */
-export const RELAY_TIMES = {
+const RELAY_TIMES = {
   connect: 500,
   order: 5_000,
   /** A read: after this time the elector that was asked answers from its own view. */
@@ -21,7 +18,14 @@ export const RELAY_TIMES = {
   explain: 6_000,
 };
 
-export type AdminClient = Http2Client<typeof AdminService>;
+export type AdminMethod = keyof Http2Client<typeof AdminService>;
+
+/** A call on its way to the leader. `orderedBy`: its author, as `callAuthorOf` returns it. */
+interface RelayedCall {
+  readonly leader: string;
+  readonly orderedBy: string | undefined;
+  readonly signal: AbortSignal;
+}
 
 export interface RelayOptions {
   readonly name: string;
@@ -32,9 +36,16 @@ export interface RelayOptions {
   readonly times?: typeof RELAY_TIMES;
 }
 
+type Call<Response> = (request: unknown, options: CallOptions) => Promise<Response>;
+
 export type Relay = ReturnType<typeof createRelay>;
 
 export function createRelay({ name, addressOf, tlsOf, times = RELAY_TIMES }: RelayOptions) {
+  const headersOf = ({ orderedBy }: RelayedCall) => ({
+    [RELAYED_KEY]: name,
+    ...(orderedBy !== undefined && { [AUTHOR_KEY]: orderedBy }),
+  });
+
   /** Connects to the leader. If this fails, the leader has received nothing. */
   async function reach(leader: string, signal: AbortSignal): Promise<Http2Connection> {
     const address = addressOf(leader);
@@ -55,27 +66,24 @@ export function createRelay({ name, addressOf, tlsOf, times = RELAY_TIMES }: Rel
   }
 
   return {
-    /**
-     * Calls the leader on behalf of `orderedBy`. LEADER_UNREACHABLE means that the leader received nothing;
-     * OUTCOME_UNKNOWN that the call may have taken effect.
-     */
+    /** LEADER_UNREACHABLE means that the leader received nothing; OUTCOME_UNKNOWN that it may have acted. */
     async call<Response>(
-      leader: string,
-      context: CallContext,
-      orderedBy: string | undefined,
-      call: (client: AdminClient, options: CallOptions) => Promise<Response>,
+      relayed: RelayedCall,
+      method: AdminMethod,
+      request: unknown,
       kind: Exclude<keyof typeof RELAY_TIMES, 'connect'>,
     ): Promise<Response> {
-      const signal = AbortSignal.any([context.signal, AbortSignal.timeout(times[kind])]);
-      const connection = await reach(leader, signal);
+      const signal = AbortSignal.any([relayed.signal, AbortSignal.timeout(times[kind])]);
+      const connection = await reach(relayed.leader, signal);
       try {
-        const headers = relayedHeaders(name, orderedBy);
-        return await call(connection.client(AdminService), { headers, signal });
+        // TypeScript cannot know which request belongs to which method.
+        const call = connection.client(AdminService)[method] as Call<Response>;
+        return await call(request, { headers: headersOf(relayed), signal });
       } catch (error) {
         if (error instanceof KoiError) throw error;
         throw koiError(
           'OUTCOME_UNKNOWN',
-          `the leader ${leader} did not answer: check "koi-admin get-cluster" before you repeat the command`,
+          `the leader ${relayed.leader} did not answer: check "koi-admin get-cluster" before you repeat the command`,
           error,
         );
       } finally {
@@ -83,17 +91,14 @@ export function createRelay({ name, addressOf, tlsOf, times = RELAY_TIMES }: Rel
       }
     },
     /** The leader's events after a number. */
-    async *watchEvents(
-      leader: string,
-      after: number,
-      orderedBy: string | undefined,
-      signal: AbortSignal,
-    ): AsyncGenerator<WatchEventsResponse, void, undefined> {
+    async *watchEvents(relayed: RelayedCall, after: number) {
+      const { leader, signal } = relayed;
       const connection = await reach(leader, signal);
       try {
-        const request = { afterNumber: countToWire(after) };
-        const headers = relayedHeaders(name, orderedBy);
-        yield* connection.client(AdminService).watchEvents(request, { headers, signal });
+        const options = { headers: headersOf(relayed), signal };
+        yield* connection
+          .client(AdminService)
+          .watchEvents({ afterNumber: countToWire(after) }, options);
       } finally {
         connection.close();
       }
@@ -107,23 +112,21 @@ export const RELAYED_KEY = 'koi-relayed-by';
 /** Metadata key for the original caller of a relayed call: `admin/alice`, or `root/a` for root on host a. */
 export const AUTHOR_KEY = 'koi-asker';
 
-/** The elector that receives the call. */
-interface Receiver {
-  readonly self: { readonly name: string };
-  /** The names in the elector list: only these electors may relay. */
-  readonly electors: readonly string[];
-}
-
 /**
  * Returns the caller as `role/name`, or undefined without certificates, when callers cannot be told apart.
- * Throws if the caller may not use the admin API.
+ * Throws if the caller may not use the admin API. Only `electors` may relay a call to `self`.
  */
-export function callAuthorOf(context: CallContext, receiver: Receiver): string | undefined {
-  const caller = callerOf(context);
+export function callAuthorOf(
+  context: CallContext,
+  {
+    self,
+    electors,
+  }: { readonly self: { readonly name: string }; readonly electors: readonly string[] },
+): string | undefined {
+  const { caller, metadata } = context;
   if (caller.trust === 'open') return undefined;
-  if (caller.trust === 'socket') return `root/${receiver.self.name}`;
-  const relayedBy = context.metadata.get(RELAYED_KEY);
-  if (relayedBy !== undefined) return relayedAuthor(context, String(relayedBy), receiver);
+  if (caller.trust === 'socket') return `root/${self.name}`;
+  if (metadata.has(RELAYED_KEY)) return relayedAuthor(context, electors);
   const admin = caller.identities.find(({ role }) => role === 'admin');
   if (admin !== undefined) return writeIdentity(admin);
   throw koiError(
@@ -133,14 +136,15 @@ export function callAuthorOf(context: CallContext, receiver: Receiver): string |
   );
 }
 
-function relayedAuthor(context: CallContext, relayedBy: string, receiver: Receiver): string {
-  if (!receiver.electors.includes(relayedBy) || !mayBe(callerOf(context), 'elector', relayedBy)) {
+function relayedAuthor({ caller, metadata }: CallContext, electors: readonly string[]): string {
+  const relayedBy = String(metadata.get(RELAYED_KEY));
+  if (!electors.includes(relayedBy) || !mayBe(caller, 'elector', relayedBy)) {
     throw koiError(
       'PERMISSION_DENIED',
       'only an elector in the elector list may relay calls, and only under its own name',
     );
   }
-  const orderedBy = readIdentity(String(context.metadata.get(AUTHOR_KEY)));
+  const orderedBy = readIdentity(String(metadata.get(AUTHOR_KEY)));
   const believed =
     orderedBy?.role === 'admin' || (orderedBy?.role === 'root' && orderedBy.name === relayedBy);
   if (orderedBy !== undefined && believed) return writeIdentity(orderedBy);
@@ -148,12 +152,4 @@ function relayedAuthor(context: CallContext, relayedBy: string, receiver: Receiv
     'PERMISSION_DENIED',
     `elector ${relayedBy} relayed a call without its author: install the same version of koi on both hosts`,
   );
-}
-
-/** The headers of a relayed call. */
-export function relayedHeaders(
-  by: string,
-  orderedBy: string | undefined,
-): Readonly<Record<string, string>> {
-  return { [RELAYED_KEY]: by, ...(orderedBy === undefined ? {} : { [AUTHOR_KEY]: orderedBy }) };
 }

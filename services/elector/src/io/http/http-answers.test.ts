@@ -1,9 +1,25 @@
-// Tests that the failover metric counts correctly with several service groups.
+// Tests that the failover metric counts correctly with several service groups, and that a client gets its answer only
+// when this elector can know whether the host is master.
 import test from 'ava';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { clock } from '../elector-io.fixture.ts';
-import { createHttpAnswers } from './http-answers.ts';
+import { createHttpAnswers, type HttpAnswersOptions } from './http-answers.ts';
+
+function answersOf(core: Partial<HttpAnswersOptions['core']>, feed = (_input: unknown) => {}) {
+  return createHttpAnswers({
+    ...{ self: { cluster: 'shop', name: 'a' }, clock, feed },
+    core: {
+      cluster: () => emptyView,
+      publicRolesOf: () => ({ master: () => undefined, of: () => 'none' }),
+      awaitsMaster: () => false,
+      ...core,
+    },
+    certificates: { expiryOf: () => undefined, warnings: () => [] },
+    lag: () => 0,
+    notifications: { failed: 0 },
+  });
+}
 
 /** The events of a failover: the master b dies, and c follows it. */
 function failover(epoch: number, group?: string): ClusterView['decisions'] {
@@ -23,16 +39,7 @@ test('each failover of each group counts once, in any order', async (t) => {
   const groups = [{ ...emptyView, name: 'web', master: 'c', epoch: 8 }];
   const past = failover(8, 'web');
   let view: ClusterView = { ...emptyView, master: 'c', epoch: 4, groups, decisions: past };
-  const answer = createHttpAnswers({
-    ...{ self: { cluster: 'shop', name: 'a' }, clock },
-    core: {
-      cluster: () => view,
-      publicRolesOf: () => ({ master: () => undefined, of: () => 'none' }),
-    },
-    certificates: { expiryOf: () => undefined, warnings: () => [] },
-    lag: () => 0,
-    notificationsFailed: () => 0,
-  });
+  const answer = answersOf({ cluster: () => view });
   const counted = async () => {
     const { text } = await answer({ path: '/metrics', parameters: [] });
     return /^koi_failovers_total\{.*planned="false"\} (\d+)$/m.exec(text)?.[1];
@@ -44,3 +51,25 @@ test('each failover of each group counts once, in any order', async (t) => {
   t.is(await counted(), '2');
   t.is(await counted(), '2');
 });
+
+for (const [path, host] of [
+  ['/primary', 'a'],
+  ['/metrics', 'a'],
+  ['/hosts/b/primary', 'b'],
+  ['/groups/web/hosts/c/replica', 'c'],
+  ['/cluster', undefined],
+] as const) {
+  test(`${path} waits for the reports of ${host ?? 'any master'}`, async (t) => {
+    const steps: unknown[] = [];
+    let stepsAtAnswer = 0;
+    const cluster = () => {
+      stepsAtAnswer = steps.length;
+      return emptyView;
+    };
+    const awaitsMaster = (asked?: string) => steps.push(asked) < 3;
+    const ask = answersOf({ cluster, awaitsMaster }, (input) => void steps.push(input));
+    await ask({ path, parameters: [] });
+    t.is(stepsAtAnswer, 3);
+    t.deepEqual(steps, [{ kind: 'master-asked', host }, host, host]);
+  });
+}

@@ -1,20 +1,21 @@
 // Answers the HTTP requests of load balancers (health checks), Prometheus (metrics) and browsers (the status page).
+
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { toJson } from '@bufbuild/protobuf';
 import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { FailoverSchema } from '@koi/gen/koi/cluster/v1/event_pb';
-import type { Clock, Duration } from '@koi/lib/base/time';
+import type { Duration } from '@koi/lib/base/time';
 import type { RunnerState } from '@koi/lib/protocol/report';
 import type { PublicRole } from '../../core/choice/public-role.ts';
 import type { Elector } from '../../core/elector.ts';
-import type { ClusterView, GroupView } from '../../core/facts/view.ts';
+import type { Input } from '../../core/facts/input.ts';
+import type { RunnerView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
-import type { CertificateDates } from '../admin/certificate-dates.ts';
 import { clusterToWire, viewToWire } from '../admin/wire-view.ts';
-import type { Identity } from '../wire/wire.ts';
 import type { Asked, Reply } from './http-server.ts';
-import { metricsText } from './metrics.ts';
+import { createMetrics, type MetricsSource } from './metrics.ts';
 
 const PAGE = new URL('./page.html', import.meta.url);
 
@@ -28,26 +29,22 @@ function policyFor(page: string): string {
   return `default-src 'none'; ${own}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
 }
 
-export interface HttpAnswersOptions {
-  readonly self: Identity;
-  readonly clock: Pick<Clock, 'now'>;
-  readonly core: Pick<Elector, 'cluster' | 'publicRolesOf'>;
-  readonly certificates: CertificateDates;
-  readonly lag: () => Duration;
-  readonly notificationsFailed: () => number;
+/** How often a waiting request checks whether the reports have arrived. */
+const CHECK_EVERY: Duration = 20;
+
+export interface HttpAnswersOptions extends MetricsSource {
+  readonly core: Pick<Elector, 'cluster' | 'publicRolesOf' | 'awaitsMaster'>;
+  readonly feed: (input: Input) => void;
 }
 
 export function createHttpAnswers(options: HttpAnswersOptions) {
-  const { self, clock, core, certificates } = options;
+  const { self, clock, core, certificates, feed } = options;
   const view = () => core.cluster(clock.now());
-  /** The epochs that began before this elector started. All service groups share one count of epochs. */
-  const earlier = new Set(completedChanges(view()).map(({ epoch }) => epoch));
-  /** The later ones, and whether each change of the master was planned. */
-  const changes = new Map<number, boolean>();
+  const metrics = createMetrics(options);
 
-  function describe(name: string, group: string, { runners }: Pick<GroupView, 'runners'>) {
+  function describe(name: string, group: string, runners: readonly RunnerView[]): HostStanding {
     const state = runners.find((runner) => runner.name === name)?.state ?? 'disconnected';
-    return { role: core.publicRolesOf(group).of(name, clock.now()), state } as const;
+    return { role: core.publicRolesOf(group).of(name, clock.now()), state };
   }
 
   function answerHealth({ path, parameters }: Asked): Reply | undefined {
@@ -57,13 +54,12 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     const whole = view();
     const found = group === '' ? whole : whole.groups?.find((one) => one.name === group);
     const { runners = [], master = '', epoch = 0 } = found ?? {};
-    const host = describe(name, group, { runners });
-    const ofGroup = group === '' ? {} : { group };
-    const body = { cluster: self.cluster, ...ofGroup, host: name, ...host, master, epoch };
+    const host = describe(name, group, runners);
+    const body = { cluster: self.cluster, group: group || undefined, host: name, ...host };
     // A load balancer that asks for a maximum lag must not get a host whose lag nobody knows.
     const asksMore = asked.asksMore(host, parameters);
-    const unknown = asksMore ? { reason: 'koi knows neither tags nor replication lag' } : {};
-    return json(asked.holds(host) && !asksMore ? 200 : 503, { ...body, ...unknown });
+    const reason = asksMore ? 'koi knows neither tags nor replication lag' : undefined;
+    return json(asked.holds(host) && !asksMore ? 200 : 503, { ...body, master, epoch, reason });
   }
 
   function clusterJson() {
@@ -74,7 +70,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
   function answerCluster(): Reply {
     const whole = view();
     const members = whole.runners.map(({ name, report }) => {
-      const { role, state } = describe(name, '', whole);
+      const { role, state } = describe(name, '', whole.runners);
       return {
         name,
         role: role === 'master' ? 'leader' : 'replica',
@@ -86,22 +82,6 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     return json(200, { scope, members, pause: whole.maintenance, cluster: clusterJson() });
   }
 
-  function answerMetrics(): Reply {
-    const whole = view();
-    for (const { epoch, planned } of completedChanges(whole)) {
-      if (!earlier.has(epoch)) changes.set(epoch, planned);
-    }
-    const text = metricsText({
-      ...{ cluster: self.cluster, host: self.name, view: whole, failovers: failoversOf(whole) },
-      changes: [...changes.values()],
-      isMaster: (group) => core.publicRolesOf(group).master(clock.now()) === self.name,
-      lag: options.lag(),
-      certificateEnd: certificates.expiryOf({ role: 'elector', name: self.name }),
-      notificationsFailed: options.notificationsFailed(),
-    });
-    return { status: 200, type: 'text/plain; version=0.0.4', text };
-  }
-
   /** The data of the page, which asks for it every second. */
   function answerPage(): Reply {
     const last = failoversOf(view()).findLast(({ from }) => from !== undefined);
@@ -110,11 +90,18 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
   }
 
   return async (asked: Asked): Promise<Reply> => {
-    switch (asked.path) {
+    const { path } = asked;
+    // Only recent reports show who is master (M12), and an elector that does not lead gets fewer of them until a client
+    // asks (P11). So the client waits for them.
+    const host =
+      path === '/cluster' ? undefined : (readHealthPath(path, self.name)?.host ?? self.name);
+    feed({ kind: 'master-asked', host });
+    while (core.awaitsMaster(host, clock.now())) await delay(CHECK_EVERY);
+    switch (path) {
       case '/cluster':
         return answerCluster();
       case '/metrics':
-        return answerMetrics();
+        return { status: 200, type: 'text/plain; version=0.0.4', text: metrics() };
       case '/ui': {
         const text = await readFile(PAGE, 'utf8');
         const headers = { 'content-security-policy': policyFor(text) };
@@ -131,19 +118,12 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
   };
 }
 
-/** The changes of the master that are complete: both the old and the new master are known. */
-function completedChanges(view: ClusterView) {
-  return failoversOf(view).filter(({ from, promotedAt }) => {
-    return from !== undefined && promotedAt !== undefined;
-  });
-}
-
 function json(status: number, value: object): Reply {
   return { status, type: 'application/json', text: `${JSON.stringify(value)}\n` };
 }
 
 /** The role and state of a host's runner, as this elector knows them. */
-export interface HostStanding {
+interface HostStanding {
   readonly role: PublicRole;
   readonly state: RunnerState;
 }

@@ -55,15 +55,15 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
 
   function admit(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
-    const admission = limits.admit(from);
-    if (typeof admission === 'string') {
-      refusals.note(`${from} (HTTP)`, admission);
+    const excess = limits.admit(from);
+    if (excess !== undefined) {
+      refusals.note(`${from} (HTTP)`, excess);
       socket.destroy();
       return;
     }
-    admission.prove();
+    limits.prove(from);
     socket.once('close', () => {
-      admission.release();
+      limits.release(from);
       rates.delete(from);
     });
   }
@@ -105,7 +105,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   const server = createServer(bounds, (request, response) => {
     request.resume();
     replyTo(request).then(
-      (reply) => write(reply, request.method, response),
+      (reply) => write(reply, response),
       () => response.destroy(),
     );
   });
@@ -124,11 +124,8 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   };
 }
 
-function write(
-  { status, type = 'text/plain', headers, text }: Reply,
-  method: string | undefined,
-  response: ServerResponse,
-): void {
+function write({ status, type = 'text/plain', headers, text }: Reply, response: ServerResponse) {
+  const { method } = response.req;
   // Health checks come every second from each load balancer, so they are kept small.
   response.sendDate = false;
   const body = Buffer.from(method === 'OPTIONS' ? '' : text);

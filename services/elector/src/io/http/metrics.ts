@@ -1,37 +1,51 @@
 // Writes the metrics for Prometheus: the cluster as this host's elector sees it.
 import { readMargin } from '@koi/lib/base/lease-margin';
-import type { Duration, WallTime } from '@koi/lib/base/time';
+import type { Clock, Duration } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
-import { SCRIPT_TIME_BOUNDS, type ScriptTimes } from '@koi/lib/protocol/report';
-import type { ClusterView, FailoverView } from '../../core/facts/view.ts';
+import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from '@koi/lib/protocol/report';
+import type { Elector } from '../../core/elector.ts';
+import type { ClusterView } from '../../core/facts/view.ts';
+import { failoversOf } from '../../core/timeline/failovers.ts';
+import type { CertificateDates } from '../admin/certificate-dates.ts';
+import type { Identity } from '../wire/wire.ts';
 
 export interface MetricsSource {
-  readonly cluster: string;
-  /** This host. */
-  readonly host: string;
-  readonly view: ClusterView;
-  /** M12: whether this host counts as master of a service group ('' for services in no group). */
-  readonly isMaster: (group: string) => boolean;
-  /** The latest is last. */
-  readonly failovers: readonly FailoverView[];
-  /** The changes of the master since this elector started: whether each was planned. */
-  readonly changes: readonly boolean[];
-  readonly lag: Duration;
-  readonly certificateEnd: WallTime | undefined;
-  readonly notificationsFailed: number;
+  readonly self: Identity;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly core: Pick<Elector, 'cluster' | 'publicRolesOf'>;
+  readonly certificates: CertificateDates;
+  readonly lag: () => Duration;
+  readonly notifications: { readonly failed: number };
 }
 
 type Labels = Readonly<Record<string, string>>;
 type Value = number | boolean;
 type Sample = readonly [value: Value, labels?: Labels, suffix?: string];
 
-const SERVICE_STATES = [
-  ...['failed', 'failing', 'stopped', 'stopping', 'starting'],
-  ...['started', 'demoting', 'promoting', 'promoted'],
-] as const;
+/** Returns the function that writes the present metrics. */
+export function createMetrics(source: MetricsSource): () => string {
+  const view = () => source.core.cluster(source.clock.now());
+  /** The changes of the master that are complete: both the old and the new master are known. */
+  const completed = (seen: ClusterView) =>
+    failoversOf(seen).filter((one) => one.from !== undefined && one.promotedAt !== undefined);
+  /** The epochs that began before this elector started. All service groups share one count of epochs. */
+  const earlier = new Set(completed(view()).map(({ epoch }) => epoch));
+  /** The later ones, and whether each change of the master was planned. */
+  const changes = new Map<number, boolean>();
+  return () => {
+    const seen = view();
+    for (const { epoch, planned } of completed(seen))
+      if (!earlier.has(epoch)) changes.set(epoch, planned);
+    return metricsText(source, seen, [...changes.values()]);
+  };
+}
 
-export function metricsText(source: MetricsSource): string {
-  const { cluster, host, view, changes } = source;
+function metricsText(
+  source: MetricsSource,
+  view: ClusterView,
+  changes: readonly boolean[],
+): string {
+  const { cluster, name: host } = source.self;
   const lines: string[] = [];
   /** Adds a metric with one value, or with samples. Without samples it is left out. */
   const add = (type: string, name: string, help: string, value: Value | readonly Sample[]) => {
@@ -56,7 +70,9 @@ export function metricsText(source: MetricsSource): string {
   const report = groups[0]?.report;
 
   gauge('build_info', 'The version of koi-elector.', [[1, { version: VERSION }]]);
-  const masters = each(({ name }) => source.isMaster(name));
+  // M12: the charter alone does not show that a host is still master.
+  const now = source.clock.now();
+  const masters = each(({ name }) => source.core.publicRolesOf(name).master(now) === host);
   gauge('master', 'Whether this host is the master.', masters);
   gauge('leader', 'Whether the elector of this host is the leader.', view.leader === host);
   gauge('electors', 'The number of electors in the cluster.', view.electors.length);
@@ -82,7 +98,7 @@ export function metricsText(source: MetricsSource): string {
   gauge('lease_left_seconds', leaseHelp, leases);
   const marginHelp =
     'The time between the last demotion after a lost lease and the next possible promotion.';
-  const margins = source.failovers.flatMap(({ margin }) => readMargin(margin) ?? []);
+  const margins = failoversOf(view).flatMap(({ margin }) => readMargin(margin) ?? []);
   const lastMargin = margins.slice(-1).map((margin): Sample => [margin / 1_000]);
   gauge('lost_lease_margin_seconds', marginHelp, lastMargin);
   const planned = changes.filter((one) => one).length;
@@ -92,7 +108,7 @@ export function metricsText(source: MetricsSource): string {
     [planned, { planned: 'true' }],
   ]);
   const failedHelp = 'Notifications that were given up.';
-  add('counter', 'koi_notifications_failed_total', failedHelp, source.notificationsFailed);
+  add('counter', 'koi_notifications_failed_total', failedHelp, source.notifications.failed);
   const stateHelp = 'The state of a service: 1 for the current state, 0 for all others.';
   const states = groups.flatMap(({ labels, report: { services = [] } = {} }) =>
     services.flatMap(({ name: service, state }) =>
@@ -107,12 +123,13 @@ export function metricsText(source: MetricsSource): string {
   const lagHelp =
     'The longest recent delay of a daemon, as on a busy host; for koi-runner within ten minutes.';
   gauge('loop_lag_seconds', lagHelp, [
-    [source.lag / 1_000, { daemon: 'koi-elector' }],
+    [source.lag() / 1_000, { daemon: 'koi-elector' }],
     [(report?.standstill?.longest ?? 0) / 1_000, { daemon: 'koi-runner' }],
   ]);
-  if (source.certificateEnd !== undefined) {
+  const certificateEnd = source.certificates.expiryOf({ role: 'elector', name: host });
+  if (certificateEnd !== undefined) {
     const help = 'When the certificate of this host expires.';
-    gauge('certificate_expiry_timestamp_seconds', help, source.certificateEnd / 1_000);
+    gauge('certificate_expiry_timestamp_seconds', help, certificateEnd / 1_000);
   }
   return `${lines.join('\n')}\n`;
 }

@@ -1,8 +1,13 @@
 // Tests the streams between electors, both ends, over real loopback sockets. The tests play the cores.
+
 import { create } from '@bufbuild/protobuf';
-import { ConverseRequestSchema } from '@koi/gen/koi/election/v1/election_service_pb';
+import {
+  ConverseRequestSchema,
+  ElectionService,
+} from '@koi/gen/koi/election/v1/election_service_pb';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
@@ -10,12 +15,9 @@ import type { Body } from '../../core/facts/message.ts';
 import { clock, quietLog, until } from '../elector-io.fixture.ts';
 import { type Identity, messageToWire } from '../wire/wire.ts';
 import { createPeerLink } from './peer-link.ts';
-import {
-  createPeerService,
-  electionDefinition,
-  type PeerService,
-  sayableByUnlisted,
-} from './peer-service.ts';
+import { createPeerService, type PeerService, sayableByUnlisted } from './peer-service.ts';
+
+const electionDefinition = grpcDefinition(ElectionService);
 
 /** Longer than any delay on a busy machine. */
 const SILENCE_MAX = 10_000;
@@ -41,7 +43,7 @@ async function serve(
     },
   });
   const server = createServer();
-  server.add(electionDefinition, service.implementation);
+  server.add(ElectionService, service.implementation);
   const listener = await listen(server, '127.0.0.1:0');
   t.teardown(() => listener.stop(0));
   return { service, inputs, address: listener.address };

@@ -33,10 +33,8 @@ export function createPeerLink(options: PeerLinkOptions) {
   const { name: peer, address } = options.peer;
   let welcomed = false;
   const link = new Link({
+    ...options,
     address,
-    clock: options.clock,
-    reconnect: options.reconnect,
-    tls: options.tls,
     method: ElectionService.method.converse,
     onOpen() {
       welcomed = false;

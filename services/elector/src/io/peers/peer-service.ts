@@ -1,18 +1,13 @@
 // Serves the election API (koi.election.v1): receives the messages of other electors and sends our replies on
 // their streams. The hello at the start of a stream is checked, and a mismatch is refused with both values.
-import {
-  type ConverseRequest,
-  ElectionService,
-} from '@koi/gen/koi/election/v1/election_service_pb';
+import type { ConverseRequest } from '@koi/gen/koi/election/v1/election_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { quoted } from '@koi/lib/base/escape-control-characters';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { GROUPS_PROTOCOL, PROTOCOL } from '@koi/lib/base/version';
 import { koiError } from '@koi/lib/rpc/errors';
-import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { namePresent, present } from '@koi/lib/rpc/wire-value';
-import type { CallContext } from '@koi/lib/server/caller';
-import { callerOf, describeCaller, requireName } from '@koi/lib/server/caller';
+import { type CallContext, type Caller, describeCaller, requireName } from '@koi/lib/server/caller';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Input } from '../../core/facts/input.ts';
@@ -20,36 +15,36 @@ import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, type ResponseInit, requestFromWire } from '../wire/wire.ts';
 import { outboxKind } from './peer-link.ts';
 
-export const electionDefinition = grpcDefinition(ElectionService);
-
 /** P1: what an elector may say that is not in our list: it may be about to join or leave the list. */
 const UNLISTED_MAY_SAY: readonly Body['kind'][] = ['hello', 'heartbeat', 'election', 'stored'];
 
-export interface PeerServiceOptions {
+/** What the services for electors and for runners both need. */
+export interface StreamServiceOptions {
   readonly self: Identity;
   readonly clock: Clock;
-  /** If a caller was silent for this long, another one of the same name may replace it. */
-  readonly silenceMax: Duration;
   readonly feed: (input: Input) => void;
   readonly refusals: Pick<RefusalLog, 'note'>;
+}
+
+export interface PeerServiceOptions extends StreamServiceOptions {
+  /** If a caller was silent for this long, another one of the same name may replace it. */
+  readonly silenceMax: Duration;
   /** The names in the elector list. */
   readonly electors: readonly string[];
   /** Whether our charter has service groups. Absent: it has none. */
   readonly hasGroups?: () => boolean;
 }
 
+type Stream = ServedStream<ResponseInit>;
+
 export type PeerService = ReturnType<typeof createPeerService>;
 
 export function createPeerService(options: PeerServiceOptions) {
   const { self, clock, feed, refusals, electors } = options;
-  const callers = new Map<string, ServedStream<ResponseInit>>();
+  const callers = new Map<string, Stream>();
 
   /** Checks the hello of a caller. Returns the caller's name. */
-  function admit(
-    { message }: ConverseRequest,
-    stream: ServedStream<ResponseInit>,
-    context: CallContext,
-  ): string {
+  function admit({ message }: ConverseRequest, stream: Stream, caller: Caller): string {
     if (message.case !== 'hello') {
       throw koiError('REQUEST_INVALID', 'the first message of a stream must be a Hello');
     }
@@ -70,7 +65,7 @@ export function createPeerService(options: PeerServiceOptions) {
           'install the same version of koi on both hosts',
       );
     }
-    requireName(context, 'elector', name);
+    requireName(caller, 'elector', name);
     const earlier = callers.get(name);
     if (earlier !== undefined && clock.now() - earlier.lastHeard < options.silenceMax) {
       throw koiError(
@@ -84,10 +79,8 @@ export function createPeerService(options: PeerServiceOptions) {
     return name;
   }
 
-  function serve(
-    requests: AsyncIterable<ConverseRequest>,
-    context: CallContext,
-  ): AsyncIterable<ResponseInit> {
+  function serve(requests: AsyncIterable<ConverseRequest>, context: CallContext) {
+    const { caller } = context;
     let name = '';
     const take = (said: Message): void => {
       const message = electors.includes(name) ? said : sayableByUnlisted(said);
@@ -95,7 +88,7 @@ export function createPeerService(options: PeerServiceOptions) {
         const { kind } = said.body;
         const what = kind === 'heartbeat' ? 'heartbeat of a leader' : kind;
         const text = `elector ${name} is not in the elector list: its ${what} is ignored`;
-        refusals.note(describeCaller(callerOf(context)), text);
+        refusals.note(describeCaller(caller), text);
       }
       feed({ kind: 'message', from: name, message });
     };
@@ -105,7 +98,7 @@ export function createPeerService(options: PeerServiceOptions) {
       clock,
       onFirst(wire, stream) {
         const message = requestFromWire(wire);
-        name = noteRefusal(refusals, context, () => admit(wire, stream, context));
+        name = noteRefusal(refusals, caller, () => admit(wire, stream, caller));
         take(message);
       },
       onMessage: (wire) => take(requestFromWire(wire)),
@@ -140,13 +133,13 @@ export function sayableByUnlisted(message: Message): Message {
 /** Logs why a stream is refused, if `admit` throws. */
 export function noteRefusal<Result>(
   refusals: Pick<RefusalLog, 'note'>,
-  context: CallContext,
+  caller: Caller,
   admit: () => Result,
 ): Result {
   try {
     return admit();
   } catch (error) {
-    refusals.note(describeCaller(callerOf(context)), messageOf(error));
+    refusals.note(describeCaller(caller), messageOf(error));
     throw error;
   }
 }

@@ -1,14 +1,19 @@
 // Tests the streams of runners, as an elector serves them over real loopback sockets.
+
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { PROTOCOL } from '@koi/lib/base/version';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { Outbox } from '@koi/lib/rpc/outbox';
+import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
 import { clock, quietLog, until } from '../elector-io.fixture.ts';
-import { createRunnerService, type RunnerAttachments, runnerDefinition } from './runner-service.ts';
+import { createRunnerService, type RunnerAttachments } from './runner-service.ts';
+
+const runnerDefinition = grpcDefinition(RunnerService);
 
 async function serve(
   t: ExecutionContext,
@@ -27,7 +32,7 @@ async function serve(
     },
   });
   const server = createServer();
-  server.add(runnerDefinition, service.implementation);
+  server.add(RunnerService, service.implementation);
   const listener = await listen(server, '127.0.0.1:0');
   t.teardown(() => listener.stop(0));
   return { service, inputs, said, address: listener.address };

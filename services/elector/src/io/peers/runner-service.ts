@@ -1,56 +1,33 @@
 // Serves the runner API (koi.runner.v1): receives the reports of runners and sends them assignments. If a
 // runner has several sessions, the core decides which one counts (M7), and the others are ended with a reason.
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import {
-  type AttachRequest,
-  type AttachResponseSchema,
-  RunnerService,
-} from '@koi/gen/koi/runner/v1/runner_service_pb';
-import type { Clock } from '@koi/lib/base/time';
+import type { AttachRequest, AttachResponseSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { GROUPS_PROTOCOL, PROTOCOL, VERSION } from '@koi/lib/base/version';
 import type { Assignment } from '@koi/lib/protocol/report';
 import { assignmentToWire, groupFromWire, reportFromWire } from '@koi/lib/protocol/wire-report';
 import { koiError } from '@koi/lib/rpc/errors';
-import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { countToWire, digestFromWire, namePresent } from '@koi/lib/rpc/wire-value';
-import type { CallContext } from '@koi/lib/server/caller';
-import { requireName } from '@koi/lib/server/caller';
-import type { RefusalLog } from '@koi/lib/server/refusal-log';
+import { type CallContext, type Caller, requireName } from '@koi/lib/server/caller';
 import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Effect } from '../../core/facts/effect.ts';
-import type { Input } from '../../core/facts/input.ts';
 import type { RunnerSession } from '../../core/facts/message.ts';
-import type { Identity } from '../wire/wire.ts';
-import { checkOrigin, noteRefusal } from './peer-service.ts';
-
-export const runnerDefinition = grpcDefinition(RunnerService);
+import { checkOrigin, noteRefusal, type StreamServiceOptions } from './peer-service.ts';
 
 type Response = MessageInitShape<typeof AttachResponseSchema>;
 
 /** The confirmation of a report. */
 export type HeardReport = Omit<Extract<Effect, { kind: 'heard' }>, 'kind'>;
 
-export interface RunnerServiceOptions {
-  readonly self: Identity;
-  readonly clock: Clock;
-  readonly feed: (input: Input) => void;
-  readonly refusals: Pick<RefusalLog, 'note'>;
-}
-
 /** A newer assignment, or a newer note that a report arrived, replaces an unsent one. */
 export type RunnerAttachments = ReturnType<typeof createRunnerService>;
 
-export function createRunnerService({ self, clock, feed, refusals }: RunnerServiceOptions) {
+export function createRunnerService({ self, clock, feed, refusals }: StreamServiceOptions) {
   /** Keyed by runner, group and session: two sessions of one runner are two streams until the core refuses one. */
   const attached = new Map<string, ServedStream<Response>>();
   // A space can separate the parts, because none of them contains one.
   const keyOf = (runner: string, session: string, group = '') => `${runner} ${group} ${session}`;
 
-  function admit(
-    { message }: AttachRequest,
-    stream: ServedStream<Response>,
-    context: CallContext,
-  ): RunnerSession {
+  function admit({ message }: AttachRequest, stream: ServedStream<Response>, caller: Caller) {
     if (message.case !== 'hello') {
       throw koiError('REQUEST_INVALID', 'the first message of a stream must be a Hello');
     }
@@ -61,7 +38,7 @@ export function createRunnerService({ self, clock, feed, refusals }: RunnerServi
     const ofGroup = groupFromWire(hello.group, 'hello.group');
     const newest = ofGroup.group === undefined ? PROTOCOL : GROUPS_PROTOCOL;
     checkOrigin(`runner ${runner}`, hello, self, newest);
-    requireName(context, 'runner', runner);
+    requireName(caller, 'runner', runner);
     const key = keyOf(runner, session, ofGroup.group);
     const earlier = attached.get(key);
     attached.set(key, stream);
@@ -72,17 +49,15 @@ export function createRunnerService({ self, clock, feed, refusals }: RunnerServi
     return { runner, session, ...ofGroup };
   }
 
-  function serve(
-    requests: AsyncIterable<AttachRequest>,
-    context: CallContext,
-  ): AsyncIterable<Response> {
+  function serve(requests: AsyncIterable<AttachRequest>, context: CallContext) {
+    const { caller } = context;
     let attachment: RunnerSession | undefined;
     return serveStream<AttachRequest, Response>({
       requests,
       context,
       clock,
       onFirst(wire, stream) {
-        attachment = noteRefusal(refusals, context, () => admit(wire, stream, context));
+        attachment = noteRefusal(refusals, caller, () => admit(wire, stream, caller));
       },
       onMessage({ message }) {
         if (attachment === undefined || message.case !== 'report') return;

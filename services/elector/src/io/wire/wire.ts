@@ -26,7 +26,6 @@ import {
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { enumCodec, present } from '@koi/lib/rpc/wire-value';
-import type { Charter } from '../../core/facts/charter.ts';
 import type {
   Body,
   Introduction,
@@ -51,11 +50,6 @@ const reason = {
   fromWire: (wire: WireRefusalReason): RefusalReason => reasons.find(wire) ?? 'bound',
 };
 
-/** An elector whose charter has groups uses another protocol, so that releases that would drop them refuse it. */
-function protocolOf(charter: Charter | undefined): number {
-  return charter?.groups === undefined ? PROTOCOL : GROUPS_PROTOCOL;
-}
-
 const introduction = w.message('introduction', {
   digest: w.digest,
   charter: w.maybe(charterCodec),
@@ -63,7 +57,8 @@ const introduction = w.message('introduction', {
 
 const introducing = {
   toWire(told: Introduction, { cluster, name }: Identity) {
-    const protocol = protocolOf(told.charter);
+    // An elector whose charter has groups uses another protocol, so that releases that would drop them refuse it.
+    const protocol = told.charter?.groups === undefined ? PROTOCOL : GROUPS_PROTOCOL;
     const process = { cluster, name, protocol, version: VERSION, knowsGroups: true };
     return { introduction: { ...process, ...introduction.toWire(told) } };
   },
