@@ -14,9 +14,9 @@ export function escapeControlCharacters(text: string): string {
 
 /** The JSON with such characters as JSON escapes, which does not change its meaning. */
 export function escapeInJson(json: string): string {
-  return json.replace(HARMFUL, (character) =>
-    character === '\n' ? character : escaped(character),
-  );
+  // JSON escapes UTF-16 code units, so one character may need two escapes.
+  const escaped = (half: string) => (half === '\n' ? half : `\\u${hex(half.charCodeAt(0), 4)}`);
+  return json.replace(HARMFUL, (character) => character.split('').map(escaped).join(''));
 }
 
 /** Whether a text needs no escaping. */
@@ -34,14 +34,6 @@ function spell(character: string): string {
   const code = character.codePointAt(0) ?? 0;
   if (code > 0xffff) return `\\u{${code.toString(16)}}`;
   return code < 0x100 ? `\\x${hex(code, 2)}` : `\\u${hex(code, 4)}`;
-}
-
-/** JSON escapes UTF-16 code units, so one character may need two escapes. */
-function escaped(character: string): string {
-  return character
-    .split('')
-    .map((half) => `\\u${hex(half.charCodeAt(0), 4)}`)
-    .join('');
 }
 
 function hex(code: number, digits: number): string {

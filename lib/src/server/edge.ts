@@ -24,11 +24,11 @@ export interface EdgeTls {
 }
 
 export interface EdgeOptions {
-  /** Undefined: every caller is trusted. A socket file needs none. */
-  readonly tls: EdgeTls | undefined;
+  /** Absent: every caller that reaches a TCP address is trusted. A socket file needs no certificates. */
+  readonly tls?: EdgeTls | undefined;
   readonly clock: Clock;
   readonly refusals: RefusalLog;
-  /** Addresses of hosts that are known from the start. */
+  /** Addresses, without ports, of hosts that will connect: they do not wait behind strangers. */
   readonly expected?: readonly string[] | undefined;
   /** Serves a connection, or tells its caller the reason for refusing it. */
   readonly take: (connection: Socket, caller: Caller | KoiError) => void;
@@ -189,7 +189,7 @@ function whyNot({ code, message }: NodeJS.ErrnoException): string {
 }
 
 /** The parts of host:port. Port 0 means any free port; a configuration cannot contain it. */
-function whereOf(address: string): { host: string; port: number } {
+export function whereOf(address: string): { host: string; port: number } {
   const free = address.replace(/:0$/, ':1');
   const found = readAddress(free);
   if (typeof found === 'string') throw new Error(found);

@@ -20,12 +20,6 @@ export interface ConversationOptions<Request, Response> {
   readonly onEnd: (stream: ServedStream<Response>) => void;
 }
 
-export interface ServedStreamOptions<Request, Response>
-  extends ConversationOptions<Request, Response> {
-  readonly requests: AsyncIterable<Request>;
-  readonly context: { readonly signal: AbortSignal };
-}
-
 /** The service's side of a stream. */
 export interface ServedStream<Response> {
   /** Sends a message in this turn of the loop. False: the stream has ended, or its outbox was full. */
@@ -38,7 +32,7 @@ export interface ServedStream<Response> {
   refuse(error: Error): void;
 }
 
-/** Starts a conversation with the caller that has opened a stream. Returns the functions for its transport. */
+/** Starts a conversation with the caller that has opened a stream. Returns what its transport needs. */
 export function converse<Request, Response>(options: ConversationOptions<Request, Response>) {
   const { clock, capacity } = options;
   const outbox = new Outbox<Response>({
@@ -75,8 +69,9 @@ export function converse<Request, Response>(options: ConversationOptions<Request
     });
   }
 
-  function receive(message: Request): void {
-    if (over) return;
+  /** Returns whether the conversation continues. */
+  function receive(message: Request): boolean {
+    if (over) return false;
     lastHeard = clock.now();
     try {
       if (introduced) options.onMessage(message, stream);
@@ -85,38 +80,31 @@ export function converse<Request, Response>(options: ConversationOptions<Request
     } catch (error) {
       finish(asError(error));
     }
+    return !over;
   }
 
   watchSilence();
-  return {
-    /** The messages for the caller. */
-    outbox,
-    get over() {
-      return over;
-    },
-    receive,
-    finish,
-  };
+  return { outbox, receive, finish };
 }
 
 /** Serves one stream. Returns the messages for the caller. */
 export function serveStream<Request, Response>(
-  options: ServedStreamOptions<Request, Response>,
+  options: ConversationOptions<Request, Response> & {
+    readonly requests: AsyncIterable<Request>;
+    readonly context: { readonly signal: AbortSignal };
+  },
 ): AsyncIterable<Response> {
   const { requests, context } = options;
-  const conversation = converse<Request, Response>(options);
+  const { outbox, receive, finish } = converse<Request, Response>(options);
 
   async function listen(): Promise<void> {
-    for await (const request of requests) {
-      conversation.receive(request);
-      if (conversation.over) return;
-    }
+    for await (const request of requests) if (!receive(request)) return;
   }
 
-  context.signal.addEventListener('abort', () => conversation.finish());
+  context.signal.addEventListener('abort', () => finish());
   listen().then(
-    () => conversation.finish(),
-    (error: unknown) => conversation.finish(asError(error)),
+    () => finish(),
+    (error: unknown) => finish(asError(error)),
   );
-  return conversation.outbox;
+  return outbox;
 }

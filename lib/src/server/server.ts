@@ -12,7 +12,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DescService } from '@bufbuild/protobuf';
 import type { IdentityRole } from '../base/identity.ts';
-import type { Clock, WallTime } from '../base/time.ts';
+import type { WallTime } from '../base/time.ts';
 import { createClock } from '../loop/clock.ts';
 import { KoiError } from '../rpc/errors.ts';
 import * as limits from '../rpc/limits.ts';
@@ -21,7 +21,7 @@ import { RpcError } from '../rpc/rpc-error.ts';
 import { Status } from '../rpc/status-code.ts';
 import { type Caller, describeCaller, type Service } from './caller.ts';
 import { CallerRates } from './caller-rates.ts';
-import { type EdgeTls, openEdge } from './edge.ts';
+import { type EdgeOptions, openEdge } from './edge.ts';
 import { RefusalLog } from './refusal-log.ts';
 import { conclude, type Implementation, type ServedMethod, serveCall } from './served-call.ts';
 
@@ -39,14 +39,8 @@ export interface Listener {
   stop(grace: number): Promise<void>;
 }
 
-export interface ServerOptions {
-  readonly clock?: Clock;
-  /** Counts refusals. Absent: they are not counted. */
-  readonly refusals?: RefusalLog;
-  /** Certificates. Absent: every caller that reaches a TCP address is trusted. */
-  readonly tls?: EdgeTls | undefined;
-  /** Addresses, without ports, of hosts that will connect: they do not wait behind strangers. */
-  readonly expected?: readonly string[];
+/** Without `refusals`, they are not counted. */
+export interface ServerOptions extends Partial<Omit<EdgeOptions, 'take'>> {
   /** Who may call a method. Absent: as in `rights.ts`. */
   readonly rolesFor?: (path: string) => readonly IdentityRole[];
 }
@@ -74,7 +68,7 @@ export type Server = ReturnType<typeof createServer>;
  * daemon has left the file, it is replaced; if a process still serves it, this fails.
  */
 export async function listen({ options, methods }: Server, address: string): Promise<Listener> {
-  const { clock = createClock(), tls, rolesFor, expected } = options;
+  const { clock = createClock(), rolesFor } = options;
   const { refusals = new RefusalLog(clock, { warn: () => {} }) } = options;
   const rates = new CallerRates(clock);
   const sessions = new Set<Http2Session>();
@@ -129,7 +123,7 @@ export async function listen({ options, methods }: Server, address: string): Pro
     }
   }
 
-  const edge = await openEdge(address, { tls, clock, refusals, expected, take });
+  const edge = await openEdge(address, { ...options, clock, refusals, take });
   return {
     address: address.replace(/:0$/, `:${edge.port}`),
     port: edge.port,

@@ -1,3 +1,5 @@
+// The services that every listener offers besides its own: reflection, and grpc.health.v1, with which monitoring can
+// ask any gRPC server whether it is usable.
 import {
   Health,
   HealthCheckResponse_ServingStatus as Status,

@@ -40,7 +40,7 @@ import { createElectorLocalService, describeElector } from './io/elector-local-s
 import { createHttpAnswers } from './io/http/http-answers.ts';
 import { listenHttp } from './io/http/http-server.ts';
 import { createElectorLoop } from './io/loop.ts';
-import { EventNotifier } from './io/notify/event-notifier.ts';
+import { createEventNotifier } from './io/notify/event-notifier.ts';
 import { Credibility } from './io/peers/credibility.ts';
 import { createPeerLink } from './io/peers/peer-link.ts';
 import { createPeerService } from './io/peers/peer-service.ts';
@@ -95,12 +95,12 @@ async function start(context: DaemonContext): Promise<() => void> {
 
   const reconnect = reconnectPolicyOf(times.heartbeat);
   const linkLog = throttledLog(log, clock, ['info', 'warn']);
+  const tlsOf = (elector: string) => tls?.dial({ role: 'elector', name: elector });
   const links = electors
     .filter((peer) => peer.name !== name)
-    .map((peer) => {
-      const dial = tls?.dial({ role: 'elector', name: peer.name });
-      return createPeerLink({ ...shared, peer, reconnect, tls: dial, log: linkLog });
-    });
+    .map((peer) =>
+      createPeerLink({ ...shared, peer, reconnect, tls: tlsOf(peer.name), log: linkLog }),
+    );
   const listed = electors.map((elector) => elector.name);
   const { silenceMax } = reconnect;
   const hasGroups = () => core.hasGroups;
@@ -124,20 +124,17 @@ async function start(context: DaemonContext): Promise<() => void> {
   };
   const loop = createElectorLoop({ core, clock, world, onFault, onLag });
 
-  const relay = createRelay({
-    name,
-    addressOf: (leader) => electors.find((elector) => elector.name === leader)?.address,
-    tlsOf: (leader) => tls?.dial({ role: 'elector', name: leader }),
-  });
+  const addressOf = (leader: string) => electors.find((one) => one.name === leader)?.address;
+  const relay = createRelay({ name, addressOf, tlsOf });
   let listening: Listener | undefined;
   let { notify } = config;
-  const events = new EventNotifier({
+  const events = createEventNotifier({
     ...{ cluster: config.cluster, changes, core, log },
     notify: () => notify,
     keep: (number) => feed({ kind: 'notified', number }),
   });
   const dates = createCertificateDates(tls, () => listening?.expiries() ?? new Map());
-  const certificates = { ...dates, warnings: () => [...dates.warnings(), ...events.warnings] };
+  const certificates = { ...dates, warnings: () => [...dates.warnings(), ...events.warnings()] };
   const admin = createAdminService({ ...shared, electors: listed, relay, book, certificates });
   const lag = () => loop.lag();
 
@@ -163,7 +160,8 @@ async function start(context: DaemonContext): Promise<() => void> {
   if (place.remark !== '') log[place.reachable ? 'info' : 'warn'](place.remark);
   listening = await wait.until(() => listen(server, place.address));
   const socket = await openLocalSocket(socketServer, config.elector.socket, { clock, log });
-  const answer = createHttpAnswers({ ...shared, certificates, lag, notifications: events });
+  const notificationsFailed = events.failed;
+  const answer = createHttpAnswers({ ...shared, certificates, lag, notificationsFailed });
   const http =
     config.http === undefined
       ? undefined

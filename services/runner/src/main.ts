@@ -12,14 +12,13 @@ import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
 import { createLagWatch, type LagWatch } from '@koi/lib/loop/loop-lag';
-import { renewOnChange } from '@koi/lib/rpc/link-renewal';
 import { SharedConnection } from '@koi/lib/rpc/shared-connection';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
 import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
-import { ServiceGroups } from './io/service-groups.ts';
+import { manageServiceGroups } from './io/service-groups.ts';
 import { STAND_IN_MAX, startStandIn, takeStandInMark } from './io/stand-in.ts';
 
 async function start(context: DaemonContext): Promise<() => void> {
@@ -72,15 +71,15 @@ async function start(context: DaemonContext): Promise<() => void> {
     notifier?.alive(now);
   };
   const connections = new Map(config.electors.map(({ name }) => [name, new SharedConnection()]));
-  const shared = { config, log, clock, tls, connections, reload, onFault };
-  const groups = new ServiceGroups({ ...shared, onLag: () => {}, onOpen: begin });
+  const shared = { ...context, clock, connections };
+  const groups = manageServiceGroups(shared);
   const review = () => void groups.review().catch(onFault);
   const main = await openServiceGroup({ ...shared, name: undefined, onLag, onFolder: review });
-  const all = () => [main, ...groups.all];
+  const all = () => [main, ...groups.all()];
   const refusals = new RefusalLog(clock, log);
   const { core, links, lag } = main;
   const own = { name: config.name, reload, clock, links, core, lag, tls, refusals };
-  const local = createRunnerLocalService({ ...own, groups: () => groups.all });
+  const local = createRunnerLocalService({ ...own, groups: groups.all });
   const server = createServer({ clock, refusals });
   server.add(LocalService, local);
   // A running koi-runner serves requests, with or without a leader.
@@ -88,20 +87,15 @@ async function start(context: DaemonContext): Promise<() => void> {
   addStandardServices(server, health);
   const listener = await openLocalSocket(server, config.runner.socket, { clock, log });
   await groups.review();
-  begin(main);
+  main.start();
   reload.onChange((changed) => {
     for (const group of all()) group.configure(changed);
   });
-  void endWith(main).catch(onFault);
-
-  function begin(group: ServiceGroup): void {
-    group.start();
-    renewOnChange(tls, group.links);
-  }
+  void finish().catch(onFault);
 
   /** The process ends when the services in no group and all groups have ended. */
-  async function endWith({ ended }: ServiceGroup): Promise<void> {
-    const { detached } = await ended;
+  async function finish(): Promise<void> {
+    const { detached } = await main.ended;
     await groups.ended();
     await listener.stop(0);
     await lock.release();

@@ -7,7 +7,6 @@ import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { createLoop, type Loop, type LoopOptions } from '@koi/lib/loop/loop';
 import type { Effect } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
-import type { Message } from '../core/facts/message.ts';
 import type { OpenOrders } from './admin/leader-call.ts';
 import type { PeerLink } from './peers/peer-link.ts';
 import type { PeerService } from './peers/peer-service.ts';
@@ -28,14 +27,22 @@ export interface ElectorWorld {
 }
 
 /** Creates the loop that feeds the core and carries out its effects. */
-export function createElectorLoop({
-  world,
-  ...options
-}: Omit<LoopOptions<Input, Effect>, 'world'> & { readonly world: ElectorWorld }): Loop<Input> {
-  const { store, runners, book, changes, log } = world;
+export function createElectorLoop(
+  options: Omit<LoopOptions<Input, Effect>, 'world'> & { readonly world: ElectorWorld },
+): Loop<Input> {
+  const { store, links, peers, runners, book, changes, log } = options.world;
   const acts: ByKind<Effect> = {
     persist: ({ number, record }) => store.persist(number, record),
-    send: ({ to, message }) => send(to, message, world),
+    // Requests go out on our own stream, replies on the stream of the elector that asked.
+    send({ to, message }) {
+      const { body } = message;
+      const link = links.get(to);
+      // The charter and its acknowledgement can go both ways. P1: an elector that is missing in our list gets the
+      // charter on its own stream to us, since we do not dial it. A leader that does not list us has no stream to us.
+      const isReply = body.kind === 'stored' || (body.kind === 'store' && link === undefined);
+      if (isRequest(body) && !isReply) link?.say(message);
+      else if (!peers.reply(to, message) && body.kind === 'stored') link?.say(message);
+    },
     assign: ({ runner, assignment, group }) => runners.assign(runner, assignment, group),
     heard: (effect) => runners.heard(effect),
     'refuse-runner': ({ runner, session, reason, group }) =>
@@ -46,15 +53,4 @@ export function createElectorLoop({
     log: ({ level, text }) => log[level](text),
   };
   return createLoop({ ...options, world: acts });
-}
-
-/** Requests go out on our own stream, replies on the stream of the elector that asked. */
-function send(to: string, message: Message, { links, peers }: ElectorWorld): void {
-  const { body } = message;
-  const link = links.get(to);
-  // The charter and its acknowledgement can go both ways. P1: an elector that is missing in our list gets the charter
-  // on its own stream to us, since we do not dial it. A leader that does not list us has no stream to us.
-  const isReply = body.kind === 'stored' || (body.kind === 'store' && link === undefined);
-  if (isRequest(body) && !isReply) link?.say(message);
-  else if (!peers.reply(to, message) && body.kind === 'stored') link?.say(message);
 }

@@ -97,13 +97,6 @@ export async function forecast(
   return { ...outcome, text: describe(outcome, present) };
 }
 
-const EVENTS: Readonly<Record<SingleFault['fault'], (subject: string) => string>> = {
-  'host-dies': (subject) => `host ${subject} dies`,
-  'elector-dies': (subject) => `elector ${subject} dies`,
-  'runner-dies': (subject) => `runner ${subject} dies`,
-  'service-fails': (subject) => `a service of ${subject} fails`,
-};
-
 function describe(outcome: Omit<Forecast, 'text'>, { options, charter }: ClusterSnapshot): string {
   const { fault, subject, leader, master, failover, blocked } = outcome;
   const found: string[] = [];
@@ -120,5 +113,8 @@ function describe(outcome: Omit<Forecast, 'text'>, { options, charter }: Cluster
   if (leader === undefined) found.push('nobody can lead');
   else if (leader !== options.name) found.push(`${leader} leads`);
   if (blocked.length > 0) found.push('no failover left');
-  return `${EVENTS[fault](subject)}: ${found.join(', ')}`;
+  const [victim] = fault.split('-');
+  const event =
+    victim === 'service' ? `a service of ${subject} fails` : `${victim} ${subject} dies`;
+  return `${event}: ${found.join(', ')}`;
 }

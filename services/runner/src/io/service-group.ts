@@ -1,23 +1,22 @@
 // Runs one service group of this host: a core with its scripts, its record, its koi-deadman and its streams to
 // the electors, independently of the other groups. All groups share the process, its clock and its certificate.
+
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import type { ByKind } from '@koi/lib/base/by-kind';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { type Config, scriptTimeouts } from '@koi/lib/config/config';
 import { timesDigest } from '@koi/lib/config/config-digest';
-import type { ConfigReload } from '@koi/lib/daemon/config-reload';
-import { unlessConfigError } from '@koi/lib/daemon/daemon';
-import type { Log } from '@koi/lib/log/log';
+import { type DaemonContext, unlessConfigError } from '@koi/lib/daemon/daemon';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createLoop } from '@koi/lib/loop/loop';
 import type { LagWatch } from '@koi/lib/loop/loop-lag';
 import { readBootId, uptime } from '@koi/lib/loop/uptime';
+import { renewOnChange } from '@koi/lib/rpc/link-renewal';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import type { SharedConnection } from '@koi/lib/rpc/shared-connection';
 import { SCRIPT_PATH } from '@koi/lib/services/script-check';
 import { createFolderReader } from '@koi/lib/services/services-folder';
-import type { TlsReload } from '@koi/lib/tls/tls-reload';
 import type { Effect } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
@@ -35,18 +34,13 @@ import { TrialGate } from './trial-gate.ts';
 /** How long an ending runner waits until its last report is sent. */
 const LAST_WORDS_MAX: Duration = 300;
 
-export interface ServiceGroupOptions {
+export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'wait' | 'exit'> {
   /** Undefined for the services in no group. */
   readonly name: string | undefined;
-  readonly config: Config;
-  readonly log: Log;
   readonly clock: Clock;
-  readonly tls: TlsReload | undefined;
   /** Shared by all groups, by elector. */
   readonly connections: ReadonlyMap<string, SharedConnection>;
-  readonly reload: Pick<ConfigReload, 'reload'>;
-  readonly onLag: LagWatch;
-  readonly onFault: (error: unknown) => void;
+  readonly onLag?: LagWatch;
   /** Called when the services directory was read, because there may be new groups. */
   readonly onFolder?: () => void;
 }
@@ -171,6 +165,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       loop.start();
       for (const link of links) link.start();
       log.info(`session ${session} reports to ${links.length} electors of ${cluster}`);
+      renewOnChange(tls, links);
     },
     /** Applies a configuration that was read again. */
     configure: (changed: Config) =>

@@ -4,70 +4,38 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { GROUPS_MAX, groupOfFolder } from '@koi/lib/base/group-name';
 import { openStateDirectory } from '@koi/lib/daemon/state-directory';
-import { type SentenceLog, throttledLog } from '@koi/lib/log/log-throttle';
+import { throttledLog } from '@koi/lib/log/log-throttle';
 import { openServiceGroup, type ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
 import { placesOf } from './service-places.ts';
 
-type Options = Omit<ServiceGroupOptions, 'name' | 'onFolder'> & {
-  /** Called for each new group. */
-  readonly onOpen: (group: ServiceGroup) => void;
-};
-
-export class ServiceGroups {
-  readonly #options: Options;
-  readonly #open = new Map<string, ServiceGroup>();
-  readonly #ending = new Set<string>();
-  readonly #alarms: SentenceLog;
-  #reviewing: Promise<void> | undefined;
+export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) {
+  const { config, log, clock } = options;
+  const open = new Map<string, ServiceGroup>();
+  const ending = new Set<string>();
+  const alarms = throttledLog(log, clock);
+  const all = () => [...open.values()];
+  const stateOf = (name: string) => placesOf(config, name).stateDirectory;
+  let reviewing: Promise<void> | undefined;
   /** Ends a group. Set when the process is about to end. */
-  #endGroup: ((group: ServiceGroup) => void) | undefined;
+  let endGroup: ((group: ServiceGroup) => void) | undefined;
 
-  constructor(options: Options) {
-    this.#options = options;
-    this.#alarms = throttledLog(options.log, options.clock);
-  }
-
-  get all(): readonly ServiceGroup[] {
-    return [...this.#open.values()];
-  }
-
-  /** Ends all groups with `endGroup`, including one that is just being opened. */
-  endAll(endGroup: (group: ServiceGroup) => void): void {
-    this.#endGroup = endGroup;
-    for (const group of this.all) endGroup(group);
-  }
-
-  /** Resolves when all groups have ended. */
-  async ended(): Promise<void> {
-    await this.#reviewing?.catch(() => {});
-    await Promise.all(this.all.map((group) => group.ended));
-  }
-
-  /** Starts the groups that are new in the services directory, and takes down those that are gone. */
-  review(): Promise<void> {
-    this.#reviewing ??= this.#look().finally(() => {
-      this.#reviewing = undefined;
-    });
-    return this.#reviewing;
-  }
-
-  async #look(): Promise<void> {
-    const wanted = this.#wanted();
+  async function look(): Promise<void> {
+    const wanted = wantedNames();
     if (wanted === undefined) return;
-    for (const name of [...wanted, ...this.#left()]) {
-      if (!this.#open.has(name) && this.#endGroup === undefined) await this.#begin(name);
+    for (const name of [...wanted, ...leftNames()]) {
+      if (!open.has(name) && endGroup === undefined) await begin(name);
     }
-    if (this.#endGroup !== undefined) return;
-    for (const [name, group] of this.#open) {
-      if (!wanted.includes(name) && !this.#ending.has(name)) void this.#end(name, group);
+    if (endGroup !== undefined) return;
+    for (const [name, group] of open) {
+      if (!wanted.includes(name) && !ending.has(name)) void end(name, group);
     }
   }
 
   /** The groups in the services directory. Undefined if it cannot be read; then nothing changes. */
-  #wanted(): readonly string[] | undefined {
+  function wantedNames(): readonly string[] | undefined {
     let names: readonly string[];
     try {
-      names = readdirSync(this.#options.config.runner.servicesDirectory, { withFileTypes: true })
+      names = readdirSync(config.runner.servicesDirectory, { withFileTypes: true })
         .filter((entry) => !entry.isFile())
         .flatMap(({ name }) => groupOfFolder(name) ?? [])
         .toSorted();
@@ -76,45 +44,60 @@ export class ServiceGroups {
     }
     const surplus = names.slice(GROUPS_MAX).join(', ');
     if (surplus !== '') {
-      this.#alarms.warn(`service groups beyond the limit of ${GROUPS_MAX} are ignored: ${surplus}`);
+      alarms.warn(`service groups beyond the limit of ${GROUPS_MAX} are ignored: ${surplus}`);
     }
     return names.slice(0, GROUPS_MAX);
   }
 
   /** The groups that an earlier process has left running. */
-  #left(): readonly string[] {
-    const { stateDirectory } = this.#options.config.runner;
-    return readdirSync(stateDirectory)
+  function leftNames(): readonly string[] {
+    return readdirSync(config.runner.stateDirectory)
       .flatMap((entry) => /^group\.(.+)$/.exec(entry)?.[1] ?? [])
-      .filter((name) =>
-        existsSync(`${placesOf(this.#options.config, name).stateDirectory}/record.json`),
-      );
+      .filter((name) => existsSync(`${stateOf(name)}/record.json`));
   }
 
-  async #begin(name: string): Promise<void> {
-    const { config, log, onOpen } = this.#options;
+  async function begin(name: string): Promise<void> {
     try {
-      await openStateDirectory(placesOf(config, name).stateDirectory);
+      await openStateDirectory(stateOf(name));
     } catch (error) {
       // This happens if /run is full. The next reading of the services directory tries again.
-      this.#alarms.warn(`group ${name} cannot start yet: ${messageOf(error)}`);
+      alarms.warn(`group ${name} cannot start yet: ${messageOf(error)}`);
       return;
     }
-    const own = log.child({ group: name });
-    const group = await openServiceGroup({ ...this.#options, name, log: own });
-    this.#open.set(name, group);
-    onOpen(group);
-    this.#endGroup?.(group);
+    const group = await openServiceGroup({ ...options, name, log: log.child({ group: name }) });
+    open.set(name, group);
+    group.start();
+    endGroup?.(group);
   }
 
-  async #end(name: string, group: ServiceGroup): Promise<void> {
-    const { config, log } = this.#options;
-    this.#ending.add(name);
+  async function end(name: string, group: ServiceGroup): Promise<void> {
+    ending.add(name);
     log.info(`the directory of group ${name} is gone: its services are taken down`);
     group.stop();
     const { detached } = await group.ended;
-    this.#open.delete(name);
-    this.#ending.delete(name);
-    if (!detached) rmSync(placesOf(config, name).stateDirectory, { recursive: true, force: true });
+    open.delete(name);
+    ending.delete(name);
+    if (!detached) rmSync(stateOf(name), { recursive: true, force: true });
   }
+
+  return {
+    all,
+    /** Starts the groups that are new in the services directory, and takes down those that are gone. */
+    review(): Promise<void> {
+      reviewing ??= look().finally(() => {
+        reviewing = undefined;
+      });
+      return reviewing;
+    },
+    /** Ends all groups with this function, including one that is just being opened. */
+    endAll(how: (group: ServiceGroup) => void): void {
+      endGroup = how;
+      for (const group of all()) how(group);
+    },
+    /** Resolves when all groups have ended. */
+    async ended(): Promise<void> {
+      await reviewing?.catch(() => {});
+      await Promise.all(all().map((group) => group.ended));
+    },
+  };
 }

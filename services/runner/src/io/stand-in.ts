@@ -18,9 +18,9 @@ const SYSTEMD = ['NOTIFY_SOCKET', 'KOI_NOTIFY_DESCRIPTOR', 'WATCHDOG_USEC', 'WAT
 export const STAND_IN_MAX: Duration = 30_000;
 
 /** Whether this process is a stand-in. Removes the mark, so that its children do not inherit it. */
-export function takeStandInMark(environment: NodeJS.ProcessEnv = process.env): boolean {
-  const marked = environment[MARK] !== undefined;
-  delete environment[MARK];
+export function takeStandInMark(): boolean {
+  const marked = process.env[MARK] !== undefined;
+  delete process.env[MARK];
   return marked;
 }
 

@@ -1,35 +1,27 @@
 // `koi-admin try SERVICE --dry-run`: runs the service's script `dry-run`, which prints what koi would do on this host,
 // and changes nothing. It gets the environment of a status script.
+
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Config, scriptTimeouts } from '@koi/lib/config/config';
+import { scriptTimeouts } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { objectionsToPath } from '@koi/lib/config/path-safety';
 import { bulletinFromWire, runnerState } from '@koi/lib/protocol/wire-report';
 import { optional } from '@koi/lib/rpc/wire-value';
-import type { FolderEntry } from '@koi/lib/services/service-place';
 import type { ScriptEnvironment } from '../core/facts/effect.ts';
 import { timeoutOf } from '../core/facts/options.ts';
 import { signalGroup } from '../io/process/living-process.ts';
 import { ScriptPlans } from '../io/script/script-plan.ts';
 import { dialRunner, standingAt, TrialRefusal } from './trial-permission.ts';
+import type { TrialSetting } from './trial-scripts.ts';
 
 /** The name of this script in the directory of a service or of an agent. */
 const DRY_RUN = 'dry-run';
 
-interface DryRunOptions {
-  readonly config: Config;
-  readonly entry: FolderEntry;
-  readonly group: string | undefined;
-  /** A temporary directory for the script's reports to koi, which nobody reads. */
-  readonly directory: string;
-  readonly onInterrupt: (interrupt: () => void) => void;
-}
-
 /** Runs the script with this process's output. Returns its exit code; null: a signal has ended it. */
-export async function dryRun(options: DryRunOptions): Promise<number | null> {
-  const { config, entry, group, directory, onInterrupt } = options;
+export async function dryRun(setting: TrialSetting): Promise<number | null> {
+  const { config, entry, group, directory, onInterrupt } = setting;
   const { name, place } = entry;
   const { directory: own = '', settings = undefined } = place.kind === 'directory' ? place : {};
   const files = [own, settings?.agent || own].map((folder) => join(folder, DRY_RUN));
@@ -42,7 +34,7 @@ export async function dryRun(options: DryRunOptions): Promise<number | null> {
   const places = { output: { fifoOf: () => '' }, mailbox: { directoryOf: () => directory } };
   const plans = new ScriptPlans({ ...config, ...config.runner, node: config.name, group }, places);
   plans.place([entry]);
-  const plan = plans.planOf(name, 'status', await environmentOf(options));
+  const plan = plans.planOf(name, 'status', await environmentOf(setting));
   const env = { ...plan?.environment, KOI_ACTION: DRY_RUN };
   const child = spawn(file, { cwd: own, env, detached: true, stdio: ['ignore', 1, 1] });
   onInterrupt(() => signalGroup(child.pid ?? 0, 'SIGKILL'));
@@ -52,7 +44,7 @@ export async function dryRun(options: DryRunOptions): Promise<number | null> {
 }
 
 /** What koi-runner would tell the status script now. If it does not run, nothing is known about the cluster. */
-async function environmentOf({ config, entry, group }: DryRunOptions): Promise<ScriptEnvironment> {
+async function environmentOf({ config, entry, group }: TrialSetting): Promise<ScriptEnvironment> {
   const connection = await dialRunner(config);
   const runner = connection && (await standingAt(connection, group));
   const news = optional(runner?.bulletin, bulletinFromWire);

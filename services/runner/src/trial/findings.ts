@@ -1,6 +1,8 @@
 // Writes the findings of `koi-admin try`: one sentence for each problem, with its cause and remedy.
+
 import { type Duration, describeDuration } from '@koi/lib/base/time';
-import { KILL_SHARE, type ladderTimes } from '@koi/lib/config/ladder-times';
+import type { Config } from '@koi/lib/config/config';
+import { KILL_SHARE, ladderTimes } from '@koi/lib/config/ladder-times';
 import type { Outcome } from '../core/service/script-outcome.ts';
 
 /** The correct answers of a status script after each step. It may fail for a stopped service. */
@@ -50,11 +52,8 @@ export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly stri
  * M4: judges the time of a script after a lost lease. A demote script has to finish before the kill, and a stop script
  * between the kill and the fence hook.
  */
-export function judgeTime(
-  action: 'demote' | 'stop',
-  took: Duration,
-  { kill, fence }: ReturnType<typeof ladderTimes>,
-): readonly string[] {
+export function judgeTime(action: 'demote' | 'stop', took: Duration, { timing }: Config): string[] {
+  const { kill, fence } = ladderTimes(timing);
   const isDemote = action === 'demote';
   const left = isDemote ? kill : fence - kill;
   if (took <= left) return [];

@@ -77,10 +77,7 @@ export function dialRunner({ runner }: Config): Promise<Http2Connection | undefi
 }
 
 /** Asks koi-runner for its state, and closes the connection. */
-export async function standingAt(
-  connection: Http2Connection,
-  group: string | undefined,
-): Promise<RunnerStanding | undefined> {
+export async function standingAt(connection: Http2Connection, group: string | undefined) {
   const client = connection.client(LocalService);
   const signal = AbortSignal.timeout(ANSWER_MAX);
   const told = await client.getLocal({}, { signal }).finally(() => connection.close());
@@ -90,10 +87,7 @@ export async function standingAt(
 }
 
 /** Locks a directory until koi-runner asks for it. */
-async function take(
-  directory: string,
-  reason: string,
-): Promise<Pick<Permission, 'lost' | 'release'>> {
+async function take(directory: string, reason: string) {
   const asked = new AbortController();
   const lock = lockDirectory(directory, () => asked.abort(reason));
   const { release } = await lock.catch((error: Error) => {

@@ -15,9 +15,8 @@ import type { FolderEntry } from '@koi/lib/services/service-place';
 import { createFolderReader, servicesElsewhere } from '@koi/lib/services/services-folder';
 import { placesOf } from '../io/service-places.ts';
 import { dryRun } from './dry-run.ts';
-import { Trial } from './trial.ts';
+import { runTrial } from './trial.ts';
 import { askPermission, TrialRefusal } from './trial-permission.ts';
-import { TrialScripts } from './trial-scripts.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -39,35 +38,28 @@ export async function tryService(args: readonly string[]): Promise<never> {
   const directory = mkdtempSync(join(tmpdir(), 'koi-try-'));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   try {
-    const whole = await readConfig(values.config);
-    const group = values.group ?? (await groupWith(whole, service));
-    const places = placesOf(whole, group);
-    const config = { ...whole, runner: { ...whole.runner, ...places } };
-    const entry = await findService(config, service);
+    const config = await loadSafeConfig(values.config, { daemon: 'runner' });
+    const group = values.group ?? (await groupWith(config, service));
+    const entry = await findService(placesOf(config, group).servicesDirectory, service);
+    const setting = { config, entry, group, directory, onInterrupt };
     if (values['dry-run']) {
-      const code = await dryRun({ config: whole, entry, group, directory, onInterrupt });
+      const code = await dryRun(setting);
       process.exit(code === null ? 130 : Math.min(code, 1));
     }
     refuseUntriable(entry);
-    const onlyHere = values['only-here'];
-    const permission = await askPermission(whole, entry.name, onlyHere, group);
-    const home = permission.runner === undefined ? undefined : places.stateDirectory;
-    const epoch = Number(permission.runner?.epoch ?? 1);
-    const scripts = new TrialScripts({ config, group, entry, directory, home, epoch });
-    const say = (words: string) => void (values.json || process.stdout.write(words));
-    const trial = new Trial({ config, entry, permission, scripts, say });
+    const permission = await askPermission(config, entry.name, values['only-here'], group);
     let isInterrupted = false;
     onInterrupt(() => {
       isInterrupted = true;
-      trial.interrupt('it was interrupted');
     });
-    await trial.run().finally(() => scripts.close());
+    const say = (words: string) => void (values.json || process.stdout.write(words));
+    const result = await runTrial(setting, permission, say);
     await permission.release();
-    tell(entry.name, trial, values.json);
-    const hasPassed = trial.findings.length === 0 && trial.over === '';
-    process.exit(isInterrupted ? 130 : hasPassed ? 0 : 1);
+    const text = values.json ? escapeInJson(JSON.stringify(result, null, 2)) : describe(result);
+    process.stdout.write(`${text}\n`);
+    process.exit(isInterrupted ? 130 : result.passed ? 0 : 1);
   } catch (error) {
-    if (!(error instanceof TrialRefusal)) throw error;
+    if (!(error instanceof TrialRefusal || error instanceof ConfigError)) throw error;
     process.stderr.write(`${error.message}\n`);
     process.exit(1);
   }
@@ -79,14 +71,6 @@ function onInterrupt(interrupt: () => void): void {
   process.stdin.once('end', interrupt).resume();
 }
 
-async function readConfig(file: string): Promise<Config> {
-  try {
-    return await loadSafeConfig(file, { daemon: 'runner' });
-  } catch (error) {
-    throw error instanceof ConfigError ? new TrialRefusal(error.message) : error;
-  }
-}
-
 /** The group that contains a service, if any. */
 async function groupWith({ runner }: Config, service: string): Promise<string | undefined> {
   const { servicesDirectory: directory } = runner;
@@ -95,8 +79,7 @@ async function groupWith({ runner }: Config, service: string): Promise<string | 
 }
 
 /** Finds a service by its name, with or without its priority. */
-async function findService({ runner }: Config, name: string): Promise<FolderEntry> {
-  const { servicesDirectory } = runner;
+async function findService(servicesDirectory: string, name: string): Promise<FolderEntry> {
   const problems: string[] = [];
   const log = { warn: (text: string) => void problems.push(text) };
   const contents = await createFolderReader(servicesDirectory, log).read();
@@ -126,16 +109,10 @@ function refuseUntriable({ name, place, noWayDown, disabled }: FolderEntry): voi
   throw new TrialRefusal(`${name} is disabled\nremove ${file} to try it`);
 }
 
-function tell(service: string, trial: Trial, json: boolean): void {
-  const { steps, findings, untried, over } = trial;
-  const passed = findings.length === 0 && over === '';
-  if (json) {
-    const answer = { service, passed, findings, untried, interrupted: over, steps };
-    process.stdout.write(`${escapeInJson(JSON.stringify(answer, null, 2))}\n`);
-    return;
-  }
+function describe(result: Awaited<ReturnType<typeof runTrial>>): string {
+  const { service, passed, findings, untried } = result;
   const lines = findings.map((finding) => `- ${finding}`);
   if (untried !== '') lines.push(`promote and demote were not tried: ${untried}`);
   if (passed) lines.push(`${service} has passed${untried === '' ? '' : ' as a standby'}`);
-  process.stdout.write(`\n${lines.join('\n')}\n`);
+  return `\n${lines.join('\n')}`;
 }

@@ -1,17 +1,39 @@
-// Watches runners, electors and the leader's waits, and records their changes in the timeline. No decision depends on
-// it.
-import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+// Records in the timeline what happens to runners (their states with the causes, failures, finished promotions and
+// released epochs), to electors, and what the leader waits for. No decision depends on it.
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+import type { FailureReport, Report } from '@koi/lib/protocol/report';
+import type { RosterEntry } from '../choice/roster.ts';
+import { describeState } from '../choice/rules.ts';
 import { CHANGE } from '../facts/change-kinds.ts';
-import { recordedElector } from '../facts/last-recorded.ts';
+import type { Charter } from '../facts/charter.ts';
+import {
+  recordedCount,
+  recordedElector,
+  recordedEpoch,
+  recordedStage,
+} from '../facts/last-recorded.ts';
 import type { ElectorView, Waiting } from '../facts/view.ts';
-import { RunnerWatch } from './runner-watch.ts';
-import type { OfficeParts } from './timeline-writer.ts';
+import { isChoice } from './failovers.ts';
+import { type EventNote, type OfficeParts, shorten } from './timeline-writer.ts';
 
 /** Waits that need no event, because an administrator's decision has recorded them already. */
 const SAID: readonly string[] = ['maintenance', 'manual'];
 
+/** What was last recorded about a runner. */
+interface ToldRunner {
+  readonly name: string;
+  stage: string | undefined;
+  /** Whether its newest failure was recorded, so that the state `failed` needs no event of its own. */
+  failed: boolean;
+  /** Undefined until it has reported any failures to this leader. */
+  failures: readonly FailureReport[] | undefined;
+  promoted: number;
+  released: number;
+}
+
 /** The state of an elector as last recorded. */
-interface Told {
+interface ToldElector {
   heard: boolean;
   problem: string;
   /** When its problem changed to one that is not recorded yet. */
@@ -26,25 +48,147 @@ interface OpenWait {
 
 export class ChangeWatch {
   private readonly parts: OfficeParts;
-  private readonly runners: RunnerWatch;
-  private readonly electors = new Map<string, Told>();
+  private readonly runners = new Map<string, ToldRunner>();
+  private readonly electors = new Map<string, ToldElector>();
   private open: OpenWait | undefined;
 
   constructor(parts: OfficeParts) {
     this.parts = parts;
-    this.runners = new RunnerWatch(parts);
+  }
+
+  /** The newest version of the charter, committed or not. */
+  private get charter(): Charter {
+    return this.parts.replication.draft;
   }
 
   /** Runs before any decision, so that the timeline has a change before its consequence. */
   look(now: Instant): void {
-    this.runners.look(now);
+    const { charter } = this;
+    for (const name of this.runners.keys()) {
+      if (!charter.runners.includes(name)) this.runners.delete(name);
+    }
+    for (const name of charter.runners) this.lookAtRunner(name, charter, now);
     for (const view of this.parts.electors(now)) this.lookAtElector(view, now);
+  }
+
+  private begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
+    const stage = recordedStage(events, name)?.stage;
+    const promoted = recordedEpoch(events, name, [CHANGE.promoted, CHANGE.master]);
+    const told: ToldRunner = {
+      name,
+      stage,
+      failed: false,
+      failures: undefined,
+      // If the timeline knows nothing about a runner, the time of its promotion is lost, so it is not recorded again.
+      promoted: stage === undefined ? epoch : promoted,
+      released: recordedEpoch(events, name, [CHANGE.demoted]),
+    };
+    this.runners.set(name, told);
+    return told;
+  }
+
+  private lookAtRunner(name: string, charter: Charter, now: Instant): void {
+    const told = this.runners.get(name) ?? this.begin(name, charter);
+    const entry = this.parts.roster.get(name);
+    if (entry?.report !== undefined) {
+      this.lookAtFailures(told, entry.report, now);
+      this.lookAtRelease(told, entry.report, now);
+    }
+    const stage = this.stageOf(entry, now);
+    if (stage === undefined) return;
+    const holds = name === charter.master && entry?.report?.epoch === charter.epoch;
+    const promotes = stage === CHANGE.master && holds;
+    const isPromoted = promotes && told.promoted !== charter.epoch;
+    if (stage === told.stage && !isPromoted) return;
+    told.stage = stage;
+    if (stage === CHANGE.failed && told.failed) return;
+    told.failed = false;
+    if (isPromoted) told.promoted = charter.epoch;
+    const text = isPromoted
+      ? this.describePromotion(name, now)
+      : this.describeStage(name, stage, promotes, now);
+    const rule = isPromoted ? CHANGE.promoted : stage;
+    this.parts.timeline.note({ subject: name, rule, text }, now);
+  }
+
+  /** The runner's state. Undefined while it is changing or not known yet. */
+  private stageOf(entry: RosterEntry | undefined, now: Instant): string | undefined {
+    const { roster, startedAt } = this.parts;
+    if (!roster.heard(entry, now)) {
+      // After a leader's start, runners get some time to report before they are recorded as silent.
+      const known = entry?.report !== undefined || now >= startedAt + roster.heardFor;
+      return known ? CHANGE.notHeard : undefined;
+    }
+    const { state, services } = entry.report;
+    // The runner has no answer from a leader yet. That lasts only for a moment.
+    if (state === 'disconnected') return undefined;
+    if (state !== 'master') return state;
+    return services.every((service) => service.state === 'promoted') ? CHANGE.master : undefined;
+  }
+
+  private lookAtFailures(told: ToldRunner, { failures }: Report, now: Instant): void {
+    const { name, failures: known } = told;
+    if (known === failures) return;
+    told.failures = failures;
+    const fresh =
+      known === undefined
+        ? this.unrecorded(name, failures, now)
+        : failures.slice(failures.findLastIndex((each) => deepEqual(each, known.at(-1))) + 1);
+    for (const failure of fresh) {
+      this.parts.timeline.note(failureNote(name, failure), now);
+      if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
+    }
+  }
+
+  /** The failures that a new leader must record. */
+  private unrecorded(name: string, failures: readonly FailureReport[], now: Instant) {
+    const texts = failures.map((failure) => shorten(failureNote(name, failure).text));
+    const unknown = failures.slice(recordedCount(this.charter.decisions, name, texts));
+    const wall = this.parts.wallOffset() + now;
+    return unknown.filter(({ at }) => wall - at <= FAILURE_NEWS);
+  }
+
+  private lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {
+    const { name } = told;
+    const { master, epoch } = this.charter;
+    if (name !== master || report.released < epoch || told.released === epoch) return;
+    told.released = epoch;
+    const text = `${name} has released epoch ${epoch}: none of its services is promoted any more`;
+    this.parts.timeline.note({ subject: name, rule: CHANGE.demoted, text }, now);
+  }
+
+  private describePromotion(name: string, now: Instant): string {
+    const { epoch, decisions } = this.charter;
+    const decision = decisions.findLast((event) => isChoice(event) && event.epoch === epoch);
+    const text = `${name} is master (epoch ${epoch})`;
+    if (decision === undefined) return text;
+    const took = Math.max(0, this.parts.wallOffset() + now - decision.at);
+    return `${text}: all services were promoted ${describeDuration(took)} after the decision`;
+  }
+
+  private describeStage(name: string, stage: string, holds: boolean, now: Instant): string {
+    const entry = this.parts.roster.get(name);
+    const report = entry?.report;
+    if (stage === CHANGE.notHeard) {
+      if (entry === undefined || report === undefined) {
+        return `${name} has not been heard since ${this.parts.options.name} leads`;
+      }
+      const stream = entry.connected ? '' : ': its stream is broken';
+      return `${name} has not been heard for ${describeDuration(now - entry.heardAt)}${stream}`;
+    }
+    if (stage === CHANGE.master) {
+      return holds
+        ? `${name} is master (epoch ${report?.epoch})`
+        : `${name} reports that it is master in epoch ${report?.epoch}, which is over`;
+    }
+    const caused = stage === CHANGE.failed || stage === CHANGE.live;
+    return `${name} is ${caused && report !== undefined ? describeState(report) : stage}`;
   }
 
   /** Records whether an elector is heard, and its problem. */
   private lookAtElector({ name, heard, problem }: ElectorView, now: Instant): void {
     const { timeline } = this.parts;
-    const { decisions } = this.parts.replication.draft;
+    const { decisions } = this.charter;
     const told = this.electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
     this.electors.set(name, told);
     // After a leader's start, electors get this time to report. A problem that lasts no longer is not recorded.
@@ -94,4 +238,22 @@ export class ChangeWatch {
     const text = `waited ${describeDuration(now - open.since)}: ${open.waiting.text}`;
     this.parts.timeline.note({ subject: '', rule: CHANGE.waited, text }, now);
   }
+}
+
+/**
+ * If a runner reports a failure to a new leader, and the timeline does not have it, it is recorded only if it is at
+ * most this old by the wall clocks. Older ones may have been recorded and forgotten.
+ */
+const FAILURE_NEWS: Duration = 60_000;
+
+function failureNote(runner: string, failure: FailureReport): EventNote {
+  const { service, action, text } = failure;
+  if (service !== '') {
+    return { subject: runner, rule: CHANGE.failed, text: `${service} on ${runner}: ${text}` };
+  }
+  // Not a failure of a service, but a lost lease or another report of the runner.
+  if (action === 'lease') {
+    return { subject: runner, rule: CHANGE.leaseLost, text: `${runner} lost its lease: ${text}` };
+  }
+  return { subject: runner, rule: action, text: `${runner}: ${text}` };
 }

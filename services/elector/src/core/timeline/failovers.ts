@@ -25,11 +25,8 @@ type Draft = {
 };
 
 /** The failovers of all groups of services, the oldest first. */
-export function failoversOf({
-  decisions,
-  master,
-  groups = [],
-}: Pick<ClusterView, 'decisions' | 'master' | 'groups'>): readonly FailoverView[] {
+export function failoversOf(view: Pick<ClusterView, 'decisions' | 'master' | 'groups'>) {
+  const { decisions, master, groups = [] } = view;
   const own = failovers(ofGroup(decisions, undefined), master);
   const others = groups.flatMap(({ name: group, master: holder }) =>
     failovers(ofGroup(decisions, group), holder).map((found) => ({ ...found, group })),
@@ -38,82 +35,59 @@ export function failoversOf({
 }
 
 /** The events of one group. Without a group: those of the cluster, and of services in no group. */
-export function ofGroup(
-  events: readonly Decision[],
-  group: string | undefined,
-): readonly Decision[] {
+export function ofGroup(events: readonly Decision[], group: string | undefined): Decision[] {
   return events.filter((event) => event.group === group);
 }
 
 /** The failovers in these events, the oldest first. `master` is the one after the last event. */
-export function failovers(
-  events: readonly Decision[],
-  master: string | undefined,
-): readonly FailoverView[] {
-  const reader = new Reader(events, master);
-  for (const event of events) reader.read(event);
-  return reader.found.map((draft) => {
-    const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
-    const began = Math.min(detectedAt, demotedAt);
-    const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
-    return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
-  });
-}
-
-class Reader {
-  readonly found: Draft[] = [];
+export function failovers(events: readonly Decision[], master: string | undefined): FailoverView[] {
+  const found: Draft[] = [];
   /** The failover for which no new master is chosen yet. */
-  private open: Draft | undefined;
-  private holder: string | undefined;
-  private epoch = 0;
+  let open: Draft | undefined;
+  // If even the last choice is forgotten, the events are about the current master.
+  const isForgotten = !events.some(isChoice);
+  let holder = isForgotten ? master : undefined;
+  let epoch = isForgotten ? (events[0]?.epoch ?? 0) : 0;
 
-  constructor(events: readonly Decision[], master: string | undefined) {
-    // If even the last choice is forgotten, the events are about the current master.
-    if (events.some(isChoice)) return;
-    this.holder = master;
-    this.epoch = events[0]?.epoch ?? 0;
-  }
-
-  read(event: Decision): void {
+  function read(event: Decision): void {
     const { subject, rule } = event;
-    const { open, holder } = this;
     const isHolder = subject === holder;
     const isOrder = isHolder ? rule === 'stop' : rule === 'promote';
     if (isChoice(event)) {
-      this.choose(event);
+      choose(event);
     } else if (rule === CHANGE.promoted) {
-      const draft = this.found.findLast(({ epoch, to }) => epoch === event.epoch && to === subject);
+      const draft = found.findLast((one) => one.epoch === event.epoch && one.to === subject);
       if (draft === undefined || draft.promotedAt !== undefined) return;
       draft.events.push(event.number);
       draft.promotedAt = event.at;
     } else if (rule === CHANGE.leaseLost) {
-      this.readMargin(event);
+      readMargin(event);
     } else if (ENDINGS.includes(rule)) {
       // If the choice of a master is forgotten, the end of its epoch shows who it was.
       if (holder === undefined) {
-        this.holder = subject;
-        this.epoch = event.epoch;
+        holder = subject;
+        epoch = event.epoch;
       }
-      if (subject === this.holder) this.begin(event, false).demotedAt ??= event.at;
+      if (subject === holder) begin(event, false).demotedAt ??= event.at;
     } else if ((isOrder || rule === 'demote') && (holder ?? open) !== undefined) {
-      this.begin(event, true);
-    } else if (this.callsOff(event)) {
-      this.found.pop();
-      this.open = undefined;
+      begin(event, true);
+    } else if (callsOff(event)) {
+      found.pop();
+      open = undefined;
     } else if (open !== undefined && COMPANIONS.includes(rule)) {
       open.events.push(event.number);
     } else if (isHolder ? LOSSES.includes(rule) : rule === CHANGE.waiting && holder === undefined) {
-      this.begin(event, false);
+      begin(event, false);
     }
   }
 
   /** Adds an event to the failover that is under way. If there is none, it begins with this event. */
-  private begin(event: Decision, planned: boolean): Draft {
-    if (this.open === undefined) {
-      this.open = {
+  function begin(event: Decision, planned: boolean): Draft {
+    if (open === undefined) {
+      open = {
         epoch: 0,
-        fromEpoch: this.holder === undefined ? 0 : this.epoch,
-        from: this.holder,
+        fromEpoch: holder === undefined ? 0 : epoch,
+        from: holder,
         to: undefined,
         planned,
         detectedAt: event.at,
@@ -123,45 +97,53 @@ class Reader {
         margin: '',
         events: [],
       };
-      this.found.push(this.open);
+      found.push(open);
     }
-    this.open.events.push(event.number);
-    return this.open;
+    open.events.push(event.number);
+    return open;
   }
 
   /** Whether the master stays: it is heard again in time, or the administrator's order is void. */
-  private callsOff({ subject, rule }: Decision): boolean {
-    const { open, holder } = this;
+  function callsOff({ subject, rule }: Decision): boolean {
     if (open === undefined || open.demotedAt !== undefined) return false;
     if (!open.planned) return subject === holder && rule === CHANGE.master;
     const isVoid = rule === 'target-lost' || rule === 'elect';
     return isVoid || (subject === holder && (rule === 'start' || rule === 'promote'));
   }
 
-  private choose(event: Decision): void {
-    const draft = this.begin(event, event.rule === 'target');
+  function choose(event: Decision): void {
+    const draft = begin(event, event.rule === 'target');
     draft.epoch = event.epoch;
     draft.to = event.subject;
     draft.decidedAt = event.at;
     // The old master is known to be down before another one is chosen.
     if (draft.from !== undefined) draft.demotedAt ??= event.at;
-    this.holder = event.subject;
-    this.epoch = event.epoch;
-    this.open = undefined;
+    holder = event.subject;
+    epoch = event.epoch;
+    open = undefined;
   }
 
   /** A master reports its margin when it is heard again, usually long after the next one was promoted. */
-  private readMargin(event: Decision): void {
+  function readMargin(event: Decision): void {
     const [, lost, margin = event.text] = /epoch (\d+): (.*)$/s.exec(event.text) ?? [];
-    const isOf = (holder: string | undefined, epoch: number) =>
-      holder === event.subject && (lost === undefined || Number(lost) === epoch);
-    let draft = this.found.findLast(({ from, fromEpoch }) => isOf(from, fromEpoch));
+    const isOf = (master: string | undefined, itsEpoch: number) =>
+      master === event.subject && (lost === undefined || Number(lost) === itsEpoch);
+    let draft = found.findLast(({ from, fromEpoch }) => isOf(from, fromEpoch));
     if (draft !== undefined) draft.events.push(event.number);
-    else if (isOf(this.holder, this.epoch)) draft = this.begin(event, false);
+    else if (isOf(holder, epoch)) draft = begin(event, false);
     if (draft !== undefined) draft.margin = margin;
   }
+
+  for (const event of events) read(event);
+  return found.map((draft) => {
+    const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
+    const began = Math.min(detectedAt, demotedAt);
+    const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
+    return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
+  });
 }
 
-function isChoice(event: Decision): boolean {
+/** Whether an event is the decision that starts an epoch. */
+export function isChoice(event: Decision): boolean {
   return event.kind === 'decision' && CHOICE_RULES.has(event.rule);
 }

@@ -81,8 +81,8 @@ export class TimelineWriter {
     onCommit?: (charter: Charter, now: Instant) => void,
   ): void {
     const { replication, outputs } = this.parts;
-    const decided = decision && this.eventOf('decision', decision, now, change);
-    const fresh = [...this.waiting, ...(decided === undefined ? [] : [decided])];
+    const decided = decision === undefined ? [] : [this.eventOf('decision', decision, now, change)];
+    const fresh = [...this.waiting, ...decided];
     this.waiting = [];
     this.deadline = NEVER;
     const decisions =
@@ -113,11 +113,6 @@ export type EventContext = Pick<Decision, 'kind' | 'term' | 'epoch' | 'at' | 'gr
 
 export type FreshEvent = Omit<Decision, 'number'>;
 
-const BOUNDS: Readonly<Record<EventKind, number>> = {
-  decision: DECISIONS_MAX,
-  change: CHANGES_MAX,
-};
-
 export function eventOf(note: EventNote, context: EventContext): FreshEvent {
   const text = shorten(note.text);
   const rejected = fitting(note.rejected ?? [], DECISION_BYTES_MAX - bytesOf(text));
@@ -132,7 +127,7 @@ export function withEvents(
   const last = charter.decisions.at(-1)?.number ?? 0;
   const added = fresh.map((event, index) => ({ number: last + index + 1, ...event }));
   const events = [...charter.decisions, ...added];
-  const left = { ...BOUNDS };
+  const left = { decision: DECISIONS_MAX, change: CHANGES_MAX };
   for (const { kind } of events) left[kind] -= 1;
   return events.filter(({ kind }) => {
     left[kind] += 1;

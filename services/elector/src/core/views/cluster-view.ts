@@ -21,25 +21,20 @@ import type { ViewSource } from './view-source.ts';
 export function describeCluster(source: ViewSource): ClusterView {
   const { charter = foundingCharter(), term, leader, now } = source;
   const { revision, master, epoch, maintenance, manual, target, decisions } = charter;
-  const waiting = source.mastership?.waiting;
+  const { text: waiting = '', until = NEVER } = source.mastership?.waiting ?? {};
   const electors = viewElectors(source);
-  const names = new Set([...charter.runners, ...source.roster.all().map(({ name }) => name)]);
+  const known = source.roster.all();
+  const names = new Set([...charter.runners, ...known.map(({ name }) => name)]);
+  const failures = known.flatMap(({ name: runner, report }) =>
+    (report?.failures ?? []).map((failure) => ({ runner, ...failure })),
+  );
   return {
     ...{ revision, master, epoch, maintenance, manual, target, decisions },
-    ...{ term, leader, electors },
+    ...{ term, leader, electors, waiting },
     runners: [...names].sort().map((name) => viewRunner(name, source)),
-    waiting: waiting?.text ?? '',
-    waitingFor:
-      waiting === undefined || waiting.until === NEVER
-        ? undefined
-        : Math.max(0, waiting.until - now),
+    waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     blocked: blockedBy(source, electors),
-    failures: source.roster
-      .all()
-      .flatMap(({ name: runner, report }) =>
-        (report?.failures ?? []).map((failure) => ({ runner, ...failure })),
-      )
-      .sort((a, b) => a.at - b.at),
+    failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter),
   };
 }
@@ -51,8 +46,7 @@ export function viewElectors(source: ViewSource): readonly ElectorView[] {
     .map((elector) => viewElector(elector, source));
 }
 
-function viewElector(elector: ListedElector, source: ViewSource): ElectorView {
-  const { name, address, priority } = elector;
+function viewElector({ name, address, priority }: ListedElector, source: ViewSource): ElectorView {
   const self = name === source.options.name;
   const peer = self ? undefined : source.peers.find(name);
   const heard = self || (peer !== undefined && source.peers.heard(peer, source.now));
@@ -92,19 +86,13 @@ function viewRunner(name: string, source: ViewSource): RunnerView {
 export function describeItself(source: ViewSource): OwnView {
   const { term, role, leader, voter, now } = source;
   const boundTo = voter.binding.to(now);
-  return {
-    term,
-    role,
-    boundTo,
-    boundFor: boundTo === undefined ? undefined : voter.binding.until - now,
-    charter: voter.charter?.version,
-    leader,
-    problem: problemOf(source),
-  };
+  const boundFor = boundTo === undefined ? undefined : voter.binding.until - now;
+  const charter = voter.charter?.version;
+  return { term, role, boundTo, boundFor, charter, leader, problem: problemOf(source) };
 }
 
 /** A sentence that says what prevents an elector from taking part. Empty if nothing does. */
-export function problemOf({ voter, peers, now }: ViewSource): string {
+function problemOf({ voter, peers, now }: ViewSource): string {
   if (!voter.disk.sound(now))
     return `its disk does not keep up: ${voter.disk.problem || 'a write is overdue'}`;
   if (voter.listDiffers())
@@ -141,16 +129,11 @@ function describeSet(set: InSyncSet, master: string | undefined): string {
 
 /** Mistakes that prevent groups of services from working as intended. */
 export function groupWarnings(view: ClusterView): readonly string[] {
-  return [...awaitedElectors(view), ...servicesInTwoPlaces(view)];
-}
-
-function awaitedElectors({ groups = [], groupsAwait = [] }: ClusterView): readonly string[] {
+  const { groups = [], groupsAwait = [] } = view;
   const isNew = groups.some(({ master, epoch }) => master === undefined && epoch === 0);
-  if (groupsAwait.length === 0 || !isNew) return [];
   const names = groupsAwait.join(', ');
-  return [
-    `no group gets a master until these electors run a version of koi that knows groups: ${names}`,
-  ];
+  const awaited = `no group gets a master until these electors run a version of koi that knows groups: ${names}`;
+  return [...(isNew && names !== '' ? [awaited] : []), ...servicesInTwoPlaces(view)];
 }
 
 /** The rules take these for two services, so each may be promoted, on two hosts. */

@@ -1,11 +1,13 @@
 // Explains for `koi-admin why` who is master and why, now or in an earlier epoch. It uses the decisions in the
 // timeline, and the rules' opinion of each runner. What a failure would lead to is found out elsewhere, by a rehearsal.
+
 import { describeDuration, type WallTime } from '@koi/lib/base/time';
 import { describeUnknown, reasonOfChoice } from '../choice/choice-text.ts';
-import { CHOICE_RULES, holdOf, ranking, rejectionOf, type Situation } from '../choice/rules.ts';
-import { type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
+import { holdOf, ranking, rejectionOf, type Situation } from '../choice/rules.ts';
+import { type Charter, type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
 import { recordedStage } from '../facts/last-recorded.ts';
 import type { CandidateView, ExplainRefusal, ExplainView } from '../facts/view.ts';
+import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
 import type { ViewSource } from './view-source.ts';
@@ -16,36 +18,31 @@ export function explain(
   runner: string | undefined,
   epoch: number,
 ): ExplainView | ExplainRefusal {
-  const runners = source.charter?.runners ?? [];
+  const { charter = foundingCharter() } = source;
+  const { runners } = charter;
   if (runner !== undefined && !runners.includes(runner)) {
     return { kind: 'refused', reason: 'RUNNER_UNKNOWN', text: describeUnknown(runner, runners) };
   }
-  const present = source.charter?.epoch ?? 0;
-  if (epoch === 0 || epoch === present) return explainPresent(source, runner);
-  return explainPast(source.charter?.decisions ?? [], epoch, present);
+  const isPresent = epoch === 0 || epoch === charter.epoch;
+  return isPresent ? explainPresent(source, runner) : explainPast(charter, epoch);
 }
 
 function explainPresent(source: ViewSource, runner: string | undefined): ExplainView {
   const { master, epoch, decisions, waiting, blocked, replicated } = describeCluster(source);
-  const decision = choiceOf(decisions, epoch);
+  const { decision, events } = eventsOf(decisions, epoch);
   const candidates = candidatesOf(source, decision).filter(
     (each) => runner === undefined || each.runner === runner,
   );
   const asked = candidates.find((each) => each.runner === runner && !each.master);
   const text =
     asked === undefined ? describePresent(source, decision, waiting) : describeCandidate(asked);
-  const events = epoch === 0 ? [] : ofEpoch(decisions, epoch, decision);
   const present = { master, epoch, waiting, blocked, replicated };
   return { kind: 'explained', ...present, decision, events, candidates, text };
 }
 
-function explainPast(
-  decisions: readonly Decision[],
-  epoch: number,
-  present: number,
-): ExplainView | ExplainRefusal {
-  const decision = choiceOf(decisions, epoch);
-  const others = ofEpoch(decisions, epoch, decision);
+function explainPast(charter: Charter, epoch: number): ExplainView | ExplainRefusal {
+  const { decisions, epoch: present } = charter;
+  const { decision, events: others } = eventsOf(decisions, epoch);
   if (epoch > present || (decision === undefined && others.length === 0)) {
     const text =
       epoch > present
@@ -63,30 +60,18 @@ function explainPast(
   return { kind: 'explained', ...unknown, master, epoch, decision, events, text };
 }
 
-/** The decision that started an epoch. */
-function choiceOf(events: readonly Decision[], epoch: number): Decision | undefined {
-  if (epoch === 0) return undefined;
-  return events.find(
-    (event) => event.kind === 'decision' && event.epoch === epoch && CHOICE_RULES.has(event.rule),
-  );
-}
-
-function ofEpoch(
-  events: readonly Decision[],
-  epoch: number,
-  decision: Decision | undefined,
-): readonly Decision[] {
-  return events.filter((event) => event.epoch === epoch && event !== decision);
+/** The decision that started an epoch, and its other events. */
+function eventsOf(all: readonly Decision[], epoch: number) {
+  const own = epoch === 0 ? [] : all.filter((event) => event.epoch === epoch);
+  const decision = own.find(isChoice);
+  return { decision, events: own.filter((event) => event !== decision) };
 }
 
 /**
  * The master first, then the others in the order in which they would be chosen, then those that cannot be master, by
  * name.
  */
-function candidatesOf(
-  source: ViewSource,
-  decision: Decision | undefined,
-): readonly CandidateView[] {
+function candidatesOf(source: ViewSource, decision: Decision | undefined): CandidateView[] {
   const { charter, roster, options, now } = source;
   if (charter === undefined) return [];
   const situation: Situation = { charter, roster, options, now };
@@ -95,16 +80,14 @@ function candidatesOf(
     const against = rejectionOf(name, situation);
     const rank = places.findIndex((place) => place.runner === name) + 1;
     const master = name === charter.master;
-    const found = master ? undefined : (against ?? places[rank - 1]);
-    return {
-      runner: name,
-      master,
-      electable: against === undefined,
-      rule: master ? (decision?.rule ?? '') : (found?.rule ?? ''),
-      reason: master ? `it holds epoch ${charter.epoch}` : (found?.reason ?? ''),
-      since: master ? decision?.at : sinceOf(source, found, against),
-      rank,
-    };
+    const common = { runner: name, master, electable: against === undefined, rank };
+    if (master) {
+      const reason = `it holds epoch ${charter.epoch}`;
+      return { ...common, rule: decision?.rule ?? '', reason, since: decision?.at };
+    }
+    const found = against ?? places[rank - 1];
+    const { rule = '', reason = '' } = found ?? {};
+    return { ...common, rule, reason, since: sinceOf(source, found, against) };
   });
   const order = ({ master, rank }: CandidateView) => (master ? 0 : rank || candidates.length + 1);
   return candidates.sort((a, b) => order(a) - order(b));

@@ -43,20 +43,14 @@ function successorFindings(situation: Situation): readonly string[] {
   const { charter } = situation;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
-  const reasons: string[] = [];
-  for (const name of others) {
-    const against = rejectionOf(name, situation);
-    if (against === undefined) return [];
-    reasons.push(`${name}: ${against.reason}`);
-  }
+  const rejections = others.flatMap((name) => rejectionOf(name, situation) ?? []);
+  if (rejections.length < others.length) return [];
+  const reasons = rejections.map(({ runner, reason }) => `${runner}: ${reason}`);
   return [`no other runner can be master: ${reasons.join('; ')}`];
 }
 
 /** An elector and a runner with the same name are on the same host, and die together. */
-function electorFindings(
-  { charter, options }: ViewSource,
-  electors: readonly ElectorView[],
-): readonly string[] {
+function electorFindings({ charter, options }: ViewSource, electors: readonly ElectorView[]) {
   const needed = majority(options);
   const host = charter?.master;
   const left = electors.filter(

@@ -23,8 +23,6 @@ export interface ViewSource extends Omit<ElectorParts, 'outputs'> {
   readonly wall: WallTime;
 }
 
-export type SnapshotRunner = Pick<ReportedEntry, 'name' | 'session' | 'digest' | 'report'>;
-
 /** The state of the cluster as its leader knows it. */
 export interface ClusterSnapshot {
   /** The leader's options. Those of the other electors differ only in the name. */
@@ -33,7 +31,7 @@ export interface ClusterSnapshot {
   readonly charter: Charter;
   /** The electors that are heard and take part, including the leader. */
   readonly electors: readonly string[];
-  readonly runners: readonly SnapshotRunner[];
+  readonly runners: readonly Pick<ReportedEntry, 'name' | 'session' | 'digest' | 'report'>[];
 }
 
 export function takeSnapshot(source: ViewSource, charter: Charter): ClusterSnapshot {

@@ -39,15 +39,12 @@ export function createCertificateDates(
       const soon = [...ends]
         .filter(([, end]) => end - now <= NOTICE)
         .sort(([, one], [, other]) => one - other)
-        .map(([name, end]) => describeEnd(name, end, now));
+        .map(([name, end]) => {
+          const when = end <= now ? 'has expired' : `expires in ${describeDays(end - now)},`;
+          const day = new Date(end).toISOString().slice(0, 10);
+          return `the certificate of ${name} ${when} on ${day}: renew it: koi-admin pki renew ${name}`;
+        });
       return [...authorities, ...soon];
     },
   };
-}
-
-function describeEnd(name: string, end: WallTime, now: WallTime): string {
-  const fix = `renew it: koi-admin pki renew ${name}`;
-  const on = new Date(end).toISOString().slice(0, 10);
-  if (end <= now) return `the certificate of ${name} has expired on ${on}: ${fix}`;
-  return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${on}: ${fix}`;
 }

@@ -17,7 +17,7 @@ function answersOf(core: Partial<HttpAnswersOptions['core']>, feed = (_input: un
     },
     certificates: { expiryOf: () => undefined, warnings: () => [] },
     lag: () => 0,
-    notifications: { failed: 0 },
+    notificationsFailed: () => 0,
   });
 }
 

@@ -17,16 +17,20 @@ import { clusterToWire, viewToWire } from '../admin/wire-view.ts';
 import type { Asked, Reply } from './http-server.ts';
 import { createMetrics, type MetricsSource } from './metrics.ts';
 
-const PAGE = new URL('./page.html', import.meta.url);
+const METRICS_TYPE = 'text/plain; version=0.0.4';
+const UNKNOWN_PATH =
+  'unknown path: there are /ui, /metrics, /cluster, /primary, /replica and more\n';
 
-/** Allows the page's own script and style, and nothing from elsewhere. */
-function policyFor(page: string): string {
+/** The status page. Its policy allows its own script and style, and nothing from elsewhere. */
+async function readPage(): Promise<Reply> {
+  const text = await readFile(new URL('./page.html', import.meta.url), 'utf8');
   const hashOf = (tag: string) => {
-    const [, inside = ''] = new RegExp(`<${tag}>([^]*?)</${tag}>`).exec(page) ?? [];
+    const [, inside = ''] = new RegExp(`<${tag}>([^]*?)</${tag}>`).exec(text) ?? [];
     return `'sha256-${createHash('sha256').update(inside).digest('base64')}'`;
   };
   const own = `script-src ${hashOf('script')}; style-src ${hashOf('style')}; connect-src 'self'`;
-  return `default-src 'none'; ${own}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
+  const policy = `default-src 'none'; ${own}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
+  return { status: 200, type: 'text/html', headers: { 'content-security-policy': policy }, text };
 }
 
 /** How often a waiting request checks whether the reports have arrived. */
@@ -47,9 +51,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     return { role: core.publicRolesOf(group).of(name, clock.now()), state };
   }
 
-  function answerHealth({ path, parameters }: Asked): Reply | undefined {
-    const asked = readHealthPath(path, self.name);
-    if (asked === undefined) return undefined;
+  function answerHealth(asked: HealthQuestion, parameters: readonly string[]): Reply {
     const { group, host: name } = asked;
     const whole = view();
     const found = group === '' ? whole : whole.groups?.find((one) => one.name === group);
@@ -89,32 +91,18 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     return json(200, { asked: self.name, cluster: clusterJson(), failover });
   }
 
-  return async (asked: Asked): Promise<Reply> => {
-    const { path } = asked;
+  return async ({ path, parameters }: Asked): Promise<Reply> => {
+    const question = readHealthPath(path, self.name);
     // Only recent reports show who is master (M12), and an elector that does not lead gets fewer of them until a client
     // asks (P11). So the client waits for them.
-    const host =
-      path === '/cluster' ? undefined : (readHealthPath(path, self.name)?.host ?? self.name);
+    const host = path === '/cluster' ? undefined : (question?.host ?? self.name);
     feed({ kind: 'master-asked', host });
     while (core.awaitsMaster(host, clock.now())) await delay(CHECK_EVERY);
-    switch (path) {
-      case '/cluster':
-        return answerCluster();
-      case '/metrics':
-        return { status: 200, type: 'text/plain; version=0.0.4', text: metrics() };
-      case '/ui': {
-        const text = await readFile(PAGE, 'utf8');
-        const headers = { 'content-security-policy': policyFor(text) };
-        return { status: 200, type: 'text/html', headers, text };
-      }
-      case '/ui/events':
-        return answerPage();
-      default: {
-        const text =
-          'unknown path: there are /ui, /metrics, /cluster, /primary, /replica and more\n';
-        return answerHealth(asked) ?? { status: 404, text };
-      }
-    }
+    if (question !== undefined) return answerHealth(question, parameters);
+    if (path === '/cluster') return answerCluster();
+    if (path === '/metrics') return { status: 200, type: METRICS_TYPE, text: metrics() };
+    if (path === '/ui/events') return answerPage();
+    return path === '/ui' ? await readPage() : { status: 404, text: UNKNOWN_PATH };
   };
 }
 
@@ -134,6 +122,8 @@ interface Question {
   /** Query parameters that Patroni evaluates on this path. It ignores all others. */
   readonly heeds?: RegExp;
 }
+
+type HealthQuestion = NonNullable<ReturnType<typeof readHealthPath>>;
 
 const TAGS = /^tag_/;
 const TAGS_AND_LAG = /^(?:tag_|lag$|replication_state$)/;

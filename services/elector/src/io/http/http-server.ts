@@ -1,5 +1,6 @@
 // The HTTP listener for load balancers, Prometheus and browsers, without certificates. It is read-only, and its
 // limits keep a flood of requests from disturbing the elector.
+
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
@@ -7,8 +8,9 @@ import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { TokenBucket } from '@koi/lib/base/token-bucket';
-import { isLoopback, readAddress } from '@koi/lib/config/config-address';
+import { isLoopback } from '@koi/lib/config/config-address';
 import { ConnectionLimits } from '@koi/lib/server/connection-limits';
+import { whereOf } from '@koi/lib/server/edge';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 
 /** Not imported, because an import of the whole module also loads Node's `fetch`, which takes 3 MB. */
@@ -112,9 +114,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   server.on('connection', admit);
   // A process without free file descriptors cannot accept connections, and must keep running.
   server.on('error', () => {});
-  const place = readAddress(address);
-  if (typeof place === 'string') throw new Error(place);
-  server.listen(place);
+  server.listen(whereOf(address));
   await once(server, 'listening');
   return {
     async stop(): Promise<void> {

@@ -15,7 +15,7 @@ export interface MetricsSource {
   readonly core: Pick<Elector, 'cluster' | 'publicRolesOf'>;
   readonly certificates: CertificateDates;
   readonly lag: () => Duration;
-  readonly notifications: { readonly failed: number };
+  readonly notificationsFailed: () => number;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -108,7 +108,7 @@ function metricsText(
     [planned, { planned: 'true' }],
   ]);
   const failedHelp = 'Notifications that were given up.';
-  add('counter', 'koi_notifications_failed_total', failedHelp, source.notifications.failed);
+  add('counter', 'koi_notifications_failed_total', failedHelp, source.notificationsFailed());
   const stateHelp = 'The state of a service: 1 for the current state, 0 for all others.';
   const states = groups.flatMap(({ labels, report: { services = [] } = {} }) =>
     services.flatMap(({ name: service, state }) =>

@@ -6,7 +6,7 @@ import { createChangeSignal } from '@koi/lib/base/change-signal';
 import type { Notify } from '@koi/lib/config/config';
 import test, { type ExecutionContext } from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
-import { EventNotifier } from './event-notifier.ts';
+import { createEventNotifier } from './event-notifier.ts';
 import { type Notice, openReceiver } from './receiver.fixture.ts';
 
 function event(number: number, part: Partial<Decision> = {}): Decision {
@@ -20,7 +20,7 @@ const charter = () => ({ events: [event(1)] as Decision[], notified: 1 as number
 function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, notify: Notify) {
   const changes = createChangeSignal();
   const warned: string[] = [];
-  const notifier = new EventNotifier({
+  const notifier = createEventNotifier({
     ...{ cluster: 'shop', changes, retryAfter: [10, 10] },
     notify: () => notify,
     core: kept,
@@ -125,12 +125,12 @@ test('a failed delivery is retried, then given up with a reason that contains no
   leader.happens(event(2));
   await until(() => kept.notified === 2);
   t.is(notices.length, 2);
-  t.deepEqual(leader.notifier.warnings, []);
+  t.deepEqual(leader.notifier.warnings(), []);
   leader.happens(event(3));
-  await until(() => leader.notifier.failed === 1 && kept.notified === 3);
+  await until(() => leader.notifier.failed() === 1 && kept.notified === 3);
   const reason = 'the web server answered 500';
   t.deepEqual(leader.warned, [`notify failed for event 3 (shop: event 3): ${reason}`]);
-  t.deepEqual(leader.notifier.warnings, [`notify does not work: ${reason}`]);
+  t.deepEqual(leader.notifier.warnings(), [`notify does not work: ${reason}`]);
 });
 
 test('earlier events are not reported when `notify` is set', async (t) => {

@@ -33,78 +33,72 @@ export interface EventNotifierOptions {
   readonly retryAfter?: readonly Duration[];
 }
 
-export class EventNotifier {
-  readonly #options: EventNotifierOptions;
+export function createEventNotifier(options: EventNotifierOptions) {
+  const { cluster, core, changes, notify, keep, log, retryAfter = RETRY_AFTER } = options;
   /** The numbers of events whose notifications are under way. */
-  readonly #underWay = new Set<number>();
+  const underWay = new Set<number>();
   /** The last event that was examined. Undefined while this elector does not lead. */
-  #last: number | undefined;
-  #lastFailure = '';
-  /** How many notifications were given up. */
-  failed = 0;
+  let last: number | undefined;
+  let lastFailure = '';
+  let failed = 0;
 
-  constructor(options: EventNotifierOptions) {
-    this.#options = options;
-  }
-
-  /** Shown by `koi-admin get-cluster`. */
-  get warnings(): readonly string[] {
-    return this.#lastFailure === '' ? [] : [`notify does not work: ${this.#lastFailure}`];
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    for await (const _change of this.#options.changes.watch(signal)) this.#readEvents(signal);
-  }
-
-  #readEvents(signal: AbortSignal): void {
-    const { cluster, core, notify, keep } = this.#options;
+  function readEvents(signal: AbortSignal): void {
     const { events, notified } = core;
     if (events === undefined || notify() === undefined) {
-      this.#last = undefined;
+      last = undefined;
       return;
     }
     const newest = events.at(-1)?.number ?? 0;
     // If nothing was ever reported, `notify` is new, and earlier events are skipped.
     if (notified === undefined) keep(newest);
-    const last = this.#last ?? notified ?? newest;
-    this.#last = newest;
+    const before = last ?? notified ?? newest;
+    last = newest;
     for (const event of events) {
-      if (event.number <= last || event.at < Date.now() - NEWS_MAX) continue;
+      if (event.number <= before || event.at < Date.now() - NEWS_MAX) continue;
       const notice = noticeOf(event, events, cluster);
-      if (notice !== undefined) void this.#notify(notice, signal);
+      if (notice !== undefined) void report(notice, signal);
     }
   }
 
-  async #notify(notice: Notice, signal: AbortSignal): Promise<void> {
+  async function report(notice: Notice, signal: AbortSignal): Promise<void> {
     const { number } = notice;
-    if (this.#underWay.has(number)) return;
-    this.#underWay.add(number);
-    await this.#attempt(notice, signal);
-    this.#underWay.delete(number);
+    if (underWay.has(number)) return;
+    underWay.add(number);
+    await attempt(notice, signal);
+    underWay.delete(number);
     // An earlier notification may still be under way, so the charter gets the number before it.
-    if (this.#last === undefined) return;
-    this.#options.keep(Math.min(this.#last, ...[...this.#underWay].map((one) => one - 1)));
+    if (last === undefined) return;
+    keep(Math.min(last, ...[...underWay].map((one) => one - 1)));
   }
 
-  async #attempt(notice: Notice, signal: AbortSignal): Promise<void> {
-    const { notify, log, retryAfter = RETRY_AFTER } = this.#options;
+  async function attempt(notice: Notice, signal: AbortSignal): Promise<void> {
     for (const wait of [...retryAfter, undefined]) {
       const to = notify();
       // The next leader continues with it.
-      if (to === undefined || this.#last === undefined || signal.aborted) return;
+      if (to === undefined || last === undefined || signal.aborted) return;
       try {
         await deliver(notice, to);
-        this.#lastFailure = '';
+        lastFailure = '';
         return;
       } catch (error) {
-        this.#lastFailure = messageOf(error);
+        lastFailure = messageOf(error);
       }
       if (wait !== undefined) await delay(wait, undefined, { signal, ref: false }).catch(() => {});
     }
-    this.failed += 1;
+    failed += 1;
     const { number, text } = notice;
-    log.warn(`notify failed for event ${number} (${text}): ${this.#lastFailure}`);
+    log.warn(`notify failed for event ${number} (${text}): ${lastFailure}`);
   }
+
+  return {
+    /** How many notifications were given up. */
+    failed: () => failed,
+    /** Shown by `koi-admin get-cluster`. */
+    warnings: () => (lastFailure === '' ? [] : [`notify does not work: ${lastFailure}`]),
+    async run(signal: AbortSignal): Promise<void> {
+      for await (const _change of changes.watch(signal)) readEvents(signal);
+    },
+  };
 }
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
@@ -137,10 +131,7 @@ export function noticeOf(
 ): Notice | undefined {
   const { number, at, epoch, subject, rule, text, group } = event;
   const time = new Date(at).toISOString();
-  const common = {
-    ...{ cluster, number, time, epoch, subject, rule },
-    ...(group === undefined ? {} : { group }),
-  };
+  const common = { cluster, number, time, epoch, subject, rule, ...(group && { group }) };
   const scope = group === undefined ? cluster : `${cluster}, group ${group}`;
   if (event.kind === 'decision') return { text: `${scope}: ${text}`, kind: 'decision', ...common };
   const change = failovers(ofGroup(events, group), undefined).find(
@@ -162,7 +153,7 @@ const RECEIVE_MAX: Duration = 10_000;
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** Rejects with a reason if the delivery fails. */
-export async function deliver(notice: Notice, to: Notify): Promise<void> {
+async function deliver(notice: Notice, to: Notify): Promise<void> {
   const text = JSON.stringify(notice);
   if (to.kind === 'program') return run(to.file, text, notice);
   const response = await fetch(to.url, {

@@ -5,22 +5,18 @@ import {
   ElectionService,
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { quoted } from '@koi/lib/base/escape-control-characters';
-import type { Clock } from '@koi/lib/base/time';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { koiError } from '@koi/lib/rpc/errors';
-import { Link } from '@koi/lib/rpc/link';
-import type { ReconnectPolicy } from '@koi/lib/rpc/reconnect-policy';
-import type { DialTls } from '@koi/lib/tls/tls-dial';
+import { Link, type LinkOptions } from '@koi/lib/rpc/link';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, responseFromWire } from '../wire/wire.ts';
 
-export interface PeerLinkOptions {
+type Dialling = Pick<LinkOptions<never, never>, 'clock' | 'reconnect' | 'tls'>;
+
+export interface PeerLinkOptions extends Dialling {
   readonly self: Identity;
   readonly peer: { readonly name: string; readonly address: string };
-  readonly clock: Clock;
-  readonly reconnect: ReconnectPolicy;
-  readonly tls?: DialTls | undefined;
   readonly feed: (input: Input) => void;
   /** Called at each failed attempt, so it should drop repetitions. */
   readonly log: Pick<SentenceLog, 'info' | 'warn'>;

@@ -15,6 +15,8 @@ import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, type ResponseInit, requestFromWire } from '../wire/wire.ts';
 import { outboxKind } from './peer-link.ts';
 
+export const NO_HELLO = 'the first message of a stream must be a Hello';
+
 /** P1: what an elector may say that is not in our list: it may be about to join or leave the list. */
 const UNLISTED_MAY_SAY: readonly Body['kind'][] = ['hello', 'heartbeat', 'election', 'stored'];
 
@@ -45,9 +47,7 @@ export function createPeerService(options: PeerServiceOptions) {
 
   /** Checks the hello of a caller. Returns the caller's name. */
   function admit({ message }: ConverseRequest, stream: Stream, caller: Caller): string {
-    if (message.case !== 'hello') {
-      throw koiError('REQUEST_INVALID', 'the first message of a stream must be a Hello');
-    }
+    if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const introduction = present(message.value.introduction, 'hello.introduction');
     const name = namePresent(introduction.name, 'introduction.name');
     checkOrigin(`the caller ${name}`, introduction, self, GROUPS_PROTOCOL);

@@ -11,16 +11,16 @@ import { type CallContext, type Caller, requireName } from '@koi/lib/server/call
 import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Effect } from '../../core/facts/effect.ts';
 import type { RunnerSession } from '../../core/facts/message.ts';
-import { checkOrigin, noteRefusal, type StreamServiceOptions } from './peer-service.ts';
+import { checkOrigin, NO_HELLO, noteRefusal, type StreamServiceOptions } from './peer-service.ts';
 
 type Response = MessageInitShape<typeof AttachResponseSchema>;
 
 /** The confirmation of a report. */
 export type HeardReport = Omit<Extract<Effect, { kind: 'heard' }>, 'kind'>;
 
-/** A newer assignment, or a newer note that a report arrived, replaces an unsent one. */
 export type RunnerAttachments = ReturnType<typeof createRunnerService>;
 
+/** A newer assignment, or a newer note that a report arrived, replaces an unsent one. */
 export function createRunnerService({ self, clock, feed, refusals }: StreamServiceOptions) {
   /** Keyed by runner, group and session: two sessions of one runner are two streams until the core refuses one. */
   const attached = new Map<string, ServedStream<Response>>();
@@ -28,9 +28,7 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
   const keyOf = (runner: string, session: string, group = '') => `${runner} ${group} ${session}`;
 
   function admit({ message }: AttachRequest, stream: ServedStream<Response>, caller: Caller) {
-    if (message.case !== 'hello') {
-      throw koiError('REQUEST_INVALID', 'the first message of a stream must be a Hello');
-    }
+    if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const hello = message.value;
     const runner = namePresent(hello.runner, 'hello.runner');
     const session = namePresent(hello.session, 'hello.session');

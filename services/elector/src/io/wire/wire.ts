@@ -144,13 +144,10 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
     }),
   },
   'relayed-assignment': {
-    toWire: ({ runner, assignment, group }) => {
-      return { runner, assignment: assignmentToWire(assignment), group };
-    },
+    toWire: ({ assignment, ...to }) => ({ ...to, assignment: assignmentToWire(assignment) }),
     fromWire(wire: RelayedAssignment) {
-      const assignment = assignmentFromWire(
-        present(wire.assignment, 'relayed_assignment.assignment'),
-      );
+      const told = present(wire.assignment, 'relayed_assignment.assignment');
+      const assignment = assignmentFromWire(told);
       const runner = w.name.fromWire(wire.runner, 'relayed_assignment.runner');
       const ofGroup = groupFromWire(wire.group, 'relayed_assignment.group');
       return assignment && { runner, assignment, ...ofGroup };

@@ -4,9 +4,11 @@
 //
 // Every script has its own process group, so that the processes that it leaves behind can be killed with it. A
 // child that opens its own session leaves the group.
-import { readdirSync, readFileSync } from 'node:fs';
+
+import { readdirSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { readText } from './text-file.ts';
 
 /** Identifies one process. No later process has the same identity. */
 export interface ProcessIdentity {
@@ -24,12 +26,8 @@ export interface ProcessState extends ProcessIdentity {
 
 /** The process that has a number now. */
 export function readProcess(pid: number): ProcessState | undefined {
-  let text: string;
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  } catch {
-    return undefined;
-  }
+  const text = readText(`/proc/${pid}/stat`);
+  if (text === '') return undefined;
   // Fields: pid (name, which may contain any character) state parent group …
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [phase = ''] = fields;
