@@ -1,5 +1,6 @@
 // The HTTP listener for load balancers, Prometheus and browsers, without certificates. It is read-only, and its
 // limits keep a flood of requests from disturbing the elector.
+
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
@@ -7,8 +8,9 @@ import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { TokenBucket } from '@koi/lib/base/token-bucket';
-import { isLoopback, readAddress } from '@koi/lib/config/config-address';
+import { isLoopback } from '@koi/lib/config/config-address';
 import { ConnectionLimits } from '@koi/lib/server/connection-limits';
+import { whereOf } from '@koi/lib/server/edge';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 
 /** Not imported, because an import of the whole module also loads Node's `fetch`, which takes 3 MB. */
@@ -55,15 +57,15 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
 
   function admit(socket: Socket): void {
     const from = socket.remoteAddress ?? '';
-    const admission = limits.admit(from);
-    if (typeof admission === 'string') {
-      refusals.note(`${from} (HTTP)`, admission);
+    const excess = limits.admit(from);
+    if (excess !== undefined) {
+      refusals.note(`${from} (HTTP)`, excess);
       socket.destroy();
       return;
     }
-    admission.prove();
+    limits.prove(from);
     socket.once('close', () => {
-      admission.release();
+      limits.release(from);
       rates.delete(from);
     });
   }
@@ -105,16 +107,14 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   const server = createServer(bounds, (request, response) => {
     request.resume();
     replyTo(request).then(
-      (reply) => write(reply, request.method, response),
+      (reply) => write(reply, response),
       () => response.destroy(),
     );
   });
   server.on('connection', admit);
   // A process without free file descriptors cannot accept connections, and must keep running.
   server.on('error', () => {});
-  const place = readAddress(address);
-  if (typeof place === 'string') throw new Error(place);
-  server.listen(place);
+  server.listen(whereOf(address));
   await once(server, 'listening');
   return {
     async stop(): Promise<void> {
@@ -124,11 +124,8 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   };
 }
 
-function write(
-  { status, type = 'text/plain', headers, text }: Reply,
-  method: string | undefined,
-  response: ServerResponse,
-): void {
+function write({ status, type = 'text/plain', headers, text }: Reply, response: ServerResponse) {
+  const { method } = response.req;
   // Health checks come every second from each load balancer, so they are kept small.
   response.sendDate = false;
   const body = Buffer.from(method === 'OPTIONS' ? '' : text);
