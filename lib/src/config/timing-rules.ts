@@ -152,7 +152,7 @@ export function tolerated(electors: number): number {
   return electors - majorityOf(electors);
 }
 
-function percent(share: number): string {
+export function percent(share: number): string {
   return `${Number((share * 100).toFixed(3))} %`;
 }
 

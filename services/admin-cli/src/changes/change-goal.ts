@@ -1,89 +1,127 @@
-// Decides from the state of the cluster whether a requested change is complete, and describes the current activity.
+// The changes that commands request: the call, and the state of the cluster in which the change is complete.
 import type { Cluster, ReplicatedService } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import { clusterOf, waitingOf } from '../render/cluster-page.ts';
+import { groupOption } from '@koi/lib/base/group-name';
+import type { Answer, Question, Request } from '../electors/ask-elector.ts';
+import { groupsOf, waitingOf } from '../render/cluster-page.ts';
 import { refused } from '../terminal/command-failure.ts';
 
-/**
- * Returns the result of a change; undefined: it is not complete yet. `before`: the cluster before the request.
- * Throws if the change has failed.
- */
-export type Goal = (now: Cluster, before: Cluster) => string | undefined;
+/** An API call that changes the cluster, with its request. */
+type ChangeCall = {
+  [Name in Question]: Answer<Name> extends { revision: bigint }
+    ? { readonly call: Name; readonly request: Request<Name> }
+    : never;
+}[Question];
 
-export function promotedGoal(name: string): Goal {
-  return (now) => {
-    if (now.master === name) return settledMaster(now);
-    if (now.target === name) return undefined;
-    const why = runnerOf(now, name)?.rejected || 'another command or a failure has prevented it';
-    throw refused(`${name} has not become master: ${why}`);
+export type Change = ChangeCall & {
+  /** What the change does: "promoting b". */
+  readonly title: string;
+  /**
+   * Returns the result; undefined: the change is not complete yet. Throws if it has failed. `before`: the cluster before
+   * the request. A change without a goal is complete as soon as it is committed.
+   */
+  readonly goal?: (now: Cluster, before: Cluster) => string | undefined;
+  readonly danger?: Danger | undefined;
+};
+
+/** The reason why the user must confirm a change, unless --yes is given. */
+export interface Danger {
+  /** The runner whose name the user types to confirm. */
+  readonly runner: string;
+  /** The command or option that needs the confirmation. */
+  readonly needs: string;
+  readonly advice: string;
+  /** Whether the question shows what data each host had when it was last heard. */
+  readonly showsData?: boolean;
+}
+
+export function promoting(runner: string, { force = false, acceptLoss = false } = {}): Change {
+  const advice = `the data that ${runner} does not have are lost for good`;
+  return {
+    call: 'promoteRunner',
+    request: { runner, force, acceptLoss },
+    title: `promoting ${runner}`,
+    danger: acceptLoss ? { runner, needs: '--accept-loss', advice, showsData: true } : undefined,
+    goal(now) {
+      if (now.master === runner) return settledMaster(now);
+      if (now.target === runner) return undefined;
+      const why =
+        runnerOf(now, runner)?.rejected || 'another command or a failure has prevented it';
+      throw refused(`${runner} has not become master: ${why}`);
+    },
   };
 }
 
-export const demotedGoal: Goal = (now) => {
-  if (!now.manual) throw refused('another command has resumed elections');
-  const promoted = connected(now).some((runner) => runner.promoted);
-  return now.master !== '' || promoted ? undefined : 'nobody is master';
-};
+export function demoting(_: string, { group = '' }): Change {
+  const words = groupOption(group);
+  const title = `demoting the master until \`koi-admin elect${words}\` or \`koi-admin promote${words}\``;
+  const goal = (now: Cluster) => {
+    if (!now.manual) throw refused('another command has resumed elections');
+    const promoted = connected(now).some((runner) => runner.promoted);
+    return now.master !== '' || promoted ? undefined : 'nobody is master';
+  };
+  return { call: 'demoteMaster', request: {}, title, goal };
+}
 
-export const electedGoal: Goal = (now) => {
-  if (now.manual) throw refused('another command has demoted the master');
-  return settledMaster(now);
-};
+export function electing(): Change {
+  const goal = (now: Cluster) => {
+    if (now.manual) throw refused('another command has demoted the master');
+    return settledMaster(now);
+  };
+  return { call: 'electMaster', request: {}, title: 'electing a master', goal };
+}
 
 /** Complete when all connected runners have turned maintenance on, or off. */
-export function maintenanceGoal(wish: string): Goal {
-  return (now) => {
-    const on = wish === 'on';
+export function turningMaintenance(wish: string): Change {
+  const on = wish === 'on';
+  const goal = (now: Cluster) => {
     if (now.maintenance !== on) throw refused('another command has changed maintenance');
     const heard = connected(now);
     if (heard.some(({ maintenance }) => maintenance !== on)) return undefined;
     return `maintenance is ${wish}: ${heard.length} of ${now.runners.length} runners have confirmed it`;
   };
+  return { call: 'setMaintenance', request: { on }, title: `turning maintenance ${wish}`, goal };
 }
 
-export function startedGoal(name: string): Goal {
-  return (now) => {
-    const runner = runnerOf(now, name);
-    if (runner?.stopped) throw refused(`another command has stopped ${name}`);
-    return runner !== undefined && runs(runner) ? `${name} runs` : undefined;
-  };
+export function starting(runner: string): Change {
+  const goal = (now: Cluster) => (isStarted(now, runner) ? `${runner} runs` : undefined);
+  return { call: 'startRunner', request: { runner }, title: `starting ${runner}`, goal };
 }
 
 const { STANDBY } = RunnerState;
 
-/** Complete when a runner can be master again, with all data. `before`: the cluster before it was stopped. */
-export function readyGoal(name: string, before: Cluster): Goal {
-  const isStarted = startedGoal(name);
-  return (now) => {
-    if (isStarted(now, before) === undefined) return undefined;
-    const synced = syncedAt(now, name);
+/** Complete when the runner can be master again, with all data. `before`: the cluster before it was stopped. */
+export function startingUntilReady(runner: string, before: Cluster): Change {
+  const goal = (now: Cluster) => {
     const isReady =
-      groupsOf(now).every(({ view }) => (runnerOf(view, name)?.state ?? STANDBY) >= STANDBY) &&
-      syncedAt(before, name).every((service) => synced.includes(service));
-    return isReady ? `${name} is ready` : undefined;
+      isStarted(now, runner) &&
+      groupsOf(now).every(({ view }) => (runnerOf(view, runner)?.state ?? STANDBY) >= STANDBY) &&
+      syncedAt(before, runner).every((service) => syncedAt(now, runner).includes(service));
+    return isReady ? `${runner} is ready` : undefined;
   };
+  return { ...starting(runner), goal };
 }
 
 /** Complete when the runner's services are down and, if it was master, another runner has taken over. */
-export function stoppedGoal(name: string): Goal {
-  return (now, before) => {
-    const runner = runnerOf(now, name);
-    if (runner?.stopped === false) throw refused(`another command has started ${name}`);
-    if (runner !== undefined && !isDown(runner)) return undefined;
-    const followed = before.master === name && successorsOf(now, name).length > 0;
+export function stopping(runner: string): Change {
+  const goal = (now: Cluster, before: Cluster) => {
+    const found = runnerOf(now, runner);
+    if (found?.stopped === false) throw refused(`another command has started ${runner}`);
+    if (found !== undefined && !isDown(found)) return undefined;
+    const followed = before.master === runner && successorsOf(now, runner).length > 0;
     if (followed && settledMaster(now) === undefined) return undefined;
-    return `${name} is stopped, ${now.master || 'nobody'} is master`;
+    return `${runner} is stopped, ${now.master || 'nobody'} is master`;
   };
+  return { call: 'stopRunner', request: { runner }, title: `stopping ${runner}`, goal };
 }
 
-/** Complete when the services of a runner run again. An empty name means all runners. */
-export function recoveredGoal(name: string): Goal {
+/** Complete when the services of the runner run again. An empty name means all runners. */
+export function recovering(runner: string): Change {
   let recovered = false;
-  return (now) => {
-    const affected = connected(now).filter(
-      (runner) => (name === '' || runner.name === name) && !runner.stopped,
-    );
+  const goal = (now: Cluster) => {
+    const named = connected(now).filter(({ name }) => runner === '' || name === runner);
+    const affected = named.filter(({ stopped }) => !stopped);
     const failed = affected.find(({ state }) => state === RunnerState.FAILED);
     if (failed !== undefined) {
       if (recovered) throw refused(`${failed.name} has failed again: ${failureOf(failed)}`);
@@ -91,18 +129,27 @@ export function recoveredGoal(name: string): Goal {
     }
     recovered = true;
     if (!affected.every(runs)) return undefined;
-    return `services run on ${affected.map((runner) => runner.name).join(', ') || 'no host'}`;
+    return `services run on ${affected.map(({ name }) => name).join(', ') || 'no host'}`;
   };
+  const title = `clearing the failures of ${runner || 'all runners'}`;
+  return { call: 'recoverRunner', request: { runner }, title, goal };
 }
 
 /** Complete when another runner is master, or if none can be. */
-export function confirmedDownGoal(name: string): Goal {
-  return (now) => {
-    const waits = now.master === name ? now.target === name : now.master !== '';
-    if (!waits && successorsOf(now, name).length === 0) {
-      return `${name} is confirmed down, and no other runner can become master`;
-    }
-    return now.master === name ? undefined : settledMaster(now);
+export function confirmingDown(runner: string): Change {
+  const advice = `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`;
+  return {
+    call: 'confirmRunnerDown',
+    request: { runner },
+    title: `confirming that ${runner} is down`,
+    danger: { runner, needs: 'confirm-down', advice },
+    goal(now) {
+      const waits = now.master === runner ? now.target === runner : now.master !== '';
+      if (!waits && successorsOf(now, runner).length === 0) {
+        return `${runner} is confirmed down, and no other runner can become master`;
+      }
+      return now.master === runner ? undefined : settledMaster(now);
+    },
   };
 }
 
@@ -113,12 +160,6 @@ function settledMaster(now: Cluster): string | undefined {
     master?.state === RunnerState.MASTER &&
     master.services.every(({ state }) => state === ServiceState.PROMOTED);
   return settled ? `${master.name} is master (epoch ${now.epoch})` : undefined;
-}
-
-/** Each group of services as a cluster of its own, or `only` one. An empty name means the services in no group. */
-export function groupsOf(cluster: Cluster, only = '') {
-  const names = only === '' ? ['', ...cluster.groups.map(({ name }) => name)] : [only];
-  return names.map((name) => ({ name, view: clusterOf(cluster, name) }));
 }
 
 /** The replicating services whose data this host has, and whose master already relies on it. */
@@ -140,21 +181,22 @@ function connected({ runners }: Cluster): readonly Runner[] {
   return runners.filter(({ state }) => state !== RunnerState.DISCONNECTED);
 }
 
-const UP: ReadonlySet<ServiceState> = new Set([
-  ServiceState.STARTED,
-  ServiceState.PROMOTED,
-  ServiceState.PROMOTING,
-  ServiceState.DEMOTING,
-]);
+const { STARTED, PROMOTED, PROMOTING, DEMOTING, STOPPED, FAILED } = ServiceState;
+const UP: ReadonlySet<ServiceState> = new Set([STARTED, PROMOTED, PROMOTING, DEMOTING]);
+const DOWN: ReadonlySet<ServiceState> = new Set([STOPPED, FAILED]);
 
-/** Whether all services of a runner run. Throws if it has failed. */
-function runs(runner: Runner): boolean {
-  const { name, state, services } = runner;
-  if (state === RunnerState.FAILED) throw refused(`${name} has failed: ${failureOf(runner)}`);
-  return state >= RunnerState.LIVE && services.every((service) => UP.has(service.state));
+/** Throws if the runner has failed, or is stopped again. */
+function isStarted(cluster: Cluster, name: string): boolean {
+  const runner = runnerOf(cluster, name);
+  if (runner?.stopped) throw refused(`another command has stopped ${name}`);
+  if (runner?.state === RunnerState.FAILED)
+    throw refused(`${name} has failed: ${failureOf(runner)}`);
+  return runner !== undefined && runs(runner);
 }
 
-const DOWN: ReadonlySet<ServiceState> = new Set([ServiceState.STOPPED, ServiceState.FAILED]);
+function runs({ state, services }: Runner): boolean {
+  return state >= RunnerState.LIVE && services.every((service) => UP.has(service.state));
+}
 
 function isDown({ state, services }: Runner): boolean {
   // A disconnected runner cannot report that its services are down.
@@ -197,20 +239,4 @@ export function activityOf(cluster: Cluster): string {
     return idle.map(({ name, rejected }) => `${name} cannot become master: ${rejected}`).join(', ');
   }
   return 'waiting for the runners';
-}
-
-export function promoting(runner: string, options: { force?: boolean; acceptLoss?: boolean } = {}) {
-  const request = { runner, force: false, acceptLoss: false, ...options };
-  const title = `promoting ${runner}`;
-  return { call: 'promoteRunner', request, title, goal: promotedGoal(runner) } as const;
-}
-
-export function starting(runner: string) {
-  const title = `starting ${runner}`;
-  return { call: 'startRunner', request: { runner }, title, goal: startedGoal(runner) } as const;
-}
-
-export function stopping(runner: string) {
-  const title = `stopping ${runner}`;
-  return { call: 'stopRunner', request: { runner }, title, goal: stoppedGoal(runner) } as const;
 }

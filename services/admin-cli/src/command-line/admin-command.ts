@@ -1,6 +1,7 @@
 // A command of koi-admin: one of the commander library, whose code is loaded only when it runs.
 import { Command, Option } from 'commander';
-import type { Change, ChangeOptions } from '../changes/request-change.ts';
+import type { Change } from '../changes/change-goal.ts';
+import type { ChangeOptions } from '../changes/request-change.ts';
 import { readElector, readTimeout } from '../terminal/option-values.ts';
 import type { Run } from '../terminal/terminal.ts';
 

@@ -1,17 +1,6 @@
-// Describes the commands that change the cluster, such as `promote` and `stop`: what the user types, the request to the
-// cluster, and when the change is complete.
-import { groupOption } from '@koi/lib/base/group-name';
+// Describes the commands that change the cluster, such as `promote` and `stop`.
 import { Argument, Option } from 'commander';
-import {
-  confirmedDownGoal,
-  demotedGoal,
-  electedGoal,
-  maintenanceGoal,
-  promoting,
-  recoveredGoal,
-  starting,
-  stopping,
-} from '../changes/change-goal.ts';
+import * as change from '../changes/change-goal.ts';
 import type { AdminCommand } from './admin-command.ts';
 
 /** The option of commands that concern a master. */
@@ -29,65 +18,37 @@ export function addChanges(program: AdminCommand): void {
     .option('--yes', 'do not ask before a loss')
     .option(...GROUP)
     .examples('promote b', 'promote b --group web', 'promote b --accept-loss')
-    .changes((runner, { force = false, acceptLoss = false }) => ({
-      ...promoting(runner, { force, acceptLoss }),
-      danger: acceptLoss
-        ? {
-            runner,
-            needs: '--accept-loss',
-            advice: `the data that ${runner} does not have are lost for good`,
-            showsData: true,
-          }
-        : undefined,
-    }));
+    .changes(change.promoting);
   program
     .command('demote')
     .description('demote the master, and elect none until `elect` or `promote` (manual mode)')
     .option(...GROUP)
     .examples('demote')
-    .changes((_, { group = '' }) => {
-      const words = groupOption(group);
-      return {
-        call: 'demoteMaster',
-        request: {},
-        title: `demoting the master until \`koi-admin elect${words}\` or \`koi-admin promote${words}\``,
-        goal: demotedGoal,
-      };
-    });
+    .changes(change.demoting);
   program
     .command('elect')
     .description('elect a master again after `demote`')
     .option(...GROUP)
     .examples('elect')
-    .changes(() => ({
-      call: 'electMaster',
-      request: {},
-      title: 'electing a master',
-      goal: electedGoal,
-    }));
+    .changes(change.electing);
   program
     .command('maintenance')
     .description('turn maintenance on or off: while it is on, koi runs no scripts')
     .addArgument(new Argument('<on|off>').choices(['on', 'off']))
     .examples('maintenance on', 'maintenance off')
-    .changes((wish) => ({
-      call: 'setMaintenance',
-      request: { on: wish === 'on' },
-      title: `turning maintenance ${wish}`,
-      goal: maintenanceGoal(wish),
-    }));
+    .changes(change.turningMaintenance);
   program
     .command('start <runner>')
     .description('start the services of a stopped runner again')
     .option(...ONE_GROUP)
     .examples('start b')
-    .changes(starting);
+    .changes(change.starting);
   program
     .command('stop <runner>')
     .description("demote and stop a runner's services until `start`")
     .option(...ONE_GROUP)
     .examples('stop b')
-    .changes(stopping);
+    .changes(change.stopping);
   program
     .command('restart')
     .description('restart the services of one host after the other, the master last')
@@ -104,29 +65,14 @@ stopped, another host becomes master.`)
     .argument('[runner]', 'the runner (default: all runners)')
     .option(...ONE_GROUP)
     .examples('recover b', 'recover')
-    .changes((runner) => ({
-      call: 'recoverRunner',
-      request: { runner },
-      title: `clearing the failures of ${runner || 'all runners'}`,
-      goal: recoveredGoal(runner),
-    }));
+    .changes(change.recovering);
   program
     .command('confirm-down <runner>')
     .description('confirm that a lost master is down, so that another is elected at once')
     .option('--yes', 'do not ask for confirmation')
     .option(...GROUP)
     .examples('confirm-down b --yes')
-    .changes((runner) => ({
-      call: 'confirmRunnerDown',
-      request: { runner },
-      title: `confirming that ${runner} is down`,
-      goal: confirmedDownGoal(runner),
-      danger: {
-        runner,
-        needs: 'confirm-down',
-        advice: `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`,
-      },
-    }));
+    .changes(change.confirmingDown);
   program
     .command('reconfigure')
     .description("reload the configuration of this host's daemons, of a runner, or of all runners")

@@ -30,7 +30,6 @@ export const run: Run<{ names?: NameKind }> = async (session, [shell = ''], { na
   const { terminal } = session;
   if (names === undefined) terminal.out(SCRIPTS[shell] ?? '');
   else for (const name of await namesOf(session, names)) terminal.out(`${name}\n`);
-  return undefined;
 };
 
 /**
@@ -99,13 +98,9 @@ async function valuesOf(
 
 /** Names of one kind, sorted. Returns an empty list if they cannot be read. */
 async function namesOf(session: CommandRun, kind: NameKind): Promise<readonly string[]> {
-  try {
-    const found = await findNames(session, kind);
-    return [...new Set(found)].filter((name) => PLAIN.test(name)).sort();
-  } catch {
-    // An error message would disturb the command line that the user is typing.
-    return [];
-  }
+  // An error message would disturb the command line that the user is typing.
+  const found = await findNames(session, kind).catch(() => []);
+  return [...new Set(found)].filter((name) => PLAIN.test(name)).sort();
 }
 
 async function findNames(session: CommandRun, kind: NameKind): Promise<readonly string[]> {

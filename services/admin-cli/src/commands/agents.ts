@@ -15,8 +15,9 @@ export const run: Run = async (session, [name]) => {
     const names = found.map((agent) => agent.name).join(', ');
     throw refused(`there is no agent "${name}"; known names: ${names}`);
   }
-  const json = () => (one === undefined ? { agents: found.map(described) } : described(one));
-  printAnswer(session, json, () => (one === undefined ? agentsPage(found) : agentPage(one)));
+  const rows = found.map((agent) => ({ cells: [span(agent.name, 'heading'), agent.summary] }));
+  if (one === undefined) printAnswer(session, { agents: found.map(described) }, [table(rows)]);
+  else printAnswer(session, described(one), agentPage(one));
 };
 
 /** The JSON output. */
@@ -31,30 +32,22 @@ function described({ settings, ...agent }: Agent): object {
   };
 }
 
-function agentsPage(agents: readonly Agent[]): Page {
-  return [
-    table(agents.map(({ name, summary }) => ({ cells: [span(name, 'heading'), span(summary)] }))),
-  ];
-}
-
 function agentPage({ name, summary, description, settings, example }: Agent): Page {
-  const paragraphs = description === '' ? [] : ['', ...description.split('\n')];
   return [
     line(span(name, 'heading'), `: ${summary}`),
-    ...paragraphs.map((text) => line(text)),
-    ...(settings.length === 0 ? [] : [line(''), line('settings'), table(settings.map(settingRow))]),
-    line(''),
-    line(`example: /etc/koi/services/20-${name}/koi-service.yaml`),
-    ...example.split('\n').map((text) => line(text)),
+    ...(description === '' ? [] : ['', ...description.split('\n')]),
+    ...(settings.length === 0 ? [] : ['', 'settings', table(settings.map(settingRow))]),
+    '',
+    `example: /etc/koi/services/20-${name}/koi-service.yaml`,
+    ...example.split('\n'),
   ];
 }
 
 function settingRow(setting: Setting): Row {
   const { name, summary, example } = setting;
-  const words = [summary, ...(example === undefined ? [] : [`such as ${written(example)}`])];
   return {
-    cells: [span(`  ${name}`, 'heading'), span(kindOf(setting)), span(needOf(setting))],
-    below: words.map((text) => line(`  ${text}`)),
+    cells: [span(`  ${name}`, 'heading'), kindOf(setting), needOf(setting)],
+    below: [`  ${summary}`, example !== undefined && `  such as ${written(example)}`],
   };
 }
 

@@ -1,5 +1,6 @@
 // `koi-admin check-config`: checks a configuration as the daemons do, and shows the resulting failover times.
 
+import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -18,20 +19,16 @@ import { loadConfig, readConfigText } from '@koi/lib/config/config-file';
 import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { ladderTimes } from '@koi/lib/config/ladder-times';
-import { failover, majorityOf, tolerated } from '@koi/lib/config/timing-rules';
+import { failover, majorityOf, percent, tolerated } from '@koi/lib/config/timing-rules';
 import { findOwnAddress } from '@koi/lib/daemon/own-address';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import { findAgentsFolder } from '@koi/lib/settings/agent-file';
-import {
-  readServiceFile,
-  SERVICE_FILE,
-  type ServiceSettings,
-} from '@koi/lib/settings/service-file';
+import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { readTlsMaterial, TlsFileError } from '@koi/lib/tls/tls-files';
 import { configFile } from '../electors/find-elector.ts';
-import { line, type Page } from '../render/page.ts';
-import { printAnswer } from '../render/print.ts';
+import type { Page } from '../render/page.ts';
+import { printAnswer, printNotice } from '../render/print.ts';
 import { refused } from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
 
@@ -39,47 +36,31 @@ import type { CommandRun, Run } from '../terminal/terminal.ts';
 export const run: Run = async (session, [named]) => {
   const file = named ?? configFile(session);
   const warnings: string[] = [];
-  try {
-    const config = await loadChecked(file, warnings);
-    const { services, problems, warnings: others } = await checkServices(config);
-    warnings.push(...others);
-    const facts = configFacts(config);
-    const names = services.map(({ name, agent, disabled }) => {
-      const notes = [agent, disabled ? 'disabled' : null].filter((note) => note !== null);
-      return notes.length === 0 ? name : `${name} (${notes.join(', ')})`;
-    });
-    printAnswer(
-      session,
-      () => ({ file, problems, warnings, services, ...facts }),
-      () => [
-        ...factsPage(config, facts),
-        ...(names.length === 0 ? [] : [line(`services: ${names.join(', ')}`)]),
-      ],
-    );
-    for (const warning of warnings) {
-      session.terminal.err(`koi-admin: warning: ${escapeControlCharacters(warning)}\n`);
-    }
-    if (problems.length === 0) return undefined;
-    printProblems(session, problems);
-    throw refused(`${file} is valid, but a koi-service.yaml has errors`);
-  } catch (error) {
+  const config = await loadChecked(file, warnings).catch((error) => {
     if (!(error instanceof ConfigError)) throw error;
     const { problems } = error;
-    const json = () => ({ file, problems });
-    printAnswer(session, json, () => []);
-    printProblems(session, problems);
-    throw refused(
-      `${file} has ${problems.length === 1 ? 'an error' : `${problems.length} errors`}`,
-    );
-  }
+    printAnswer(session, { file, problems }, []);
+    const count = problems.length === 1 ? 'an error' : `${problems.length} errors`;
+    refuse(session, problems, `${file} has ${count}`);
+  });
+  const { services, problems } = await checkServices(config, warnings);
+  const facts = configFacts(config);
+  const names = services.map(({ name, agent, disabled }) => {
+    const notes = [agent, disabled && 'disabled'].filter(Boolean);
+    return notes.length === 0 ? name : `${name} (${notes.join(', ')})`;
+  });
+  const page = [...factsPage(config, facts), names.length > 0 && `services: ${names.join(', ')}`];
+  printAnswer(session, { file, problems, warnings, services, ...facts }, page);
+  for (const warning of warnings) printNotice(session, `warning: ${warning}`);
+  if (problems.length === 0) return;
+  refuse(session, problems, `${file} is valid, but a koi-service.yaml has errors`);
 };
 
-/** Prints errors to standard error. JSON output contains them already. */
-function printProblems(session: CommandRun, problems: readonly ConfigProblem[]): void {
-  if (session.options.output === 'json') return;
-  for (const problem of problems) {
-    session.terminal.err(`${escapeControlCharacters(describeProblem(problem))}\n`);
-  }
+/** Prints errors to standard error, unless JSON output contains them already, and ends the command. */
+function refuse(session: CommandRun, problems: readonly ConfigProblem[], summary: string): never {
+  const lines = problems.map((one) => `${escapeControlCharacters(describeProblem(one))}\n`);
+  if (session.options.output !== 'json') session.terminal.err(lines.join(''));
+  throw refused(summary);
 }
 
 /** Loads a configuration with all checks of the daemons. Throws a `ConfigError` if they would refuse it. */
@@ -103,6 +84,8 @@ async function loadChecked(file: string, warnings: string[]): Promise<Config> {
   if (own && own.remark !== '') warnings.push(own.remark);
   return config;
 }
+
+type Facts = ReturnType<typeof configFacts>;
 
 /** The facts that follow from a configuration, for the JSON output. Durations are in milliseconds. */
 function configFacts({ cluster, name, electors, timing: times, runner }: Config) {
@@ -141,19 +124,19 @@ function downwards(duration: number): number {
 }
 
 /** How many electors may fail, how long a failover takes, and what happens on a master that has lost its lease. */
-function factsPage(config: Config, facts: ReturnType<typeof configFacts>): Page {
+function factsPage(config: Config, facts: Facts): Page {
   const { electors, timing: times } = config;
   const { heartbeat, leaderLease, masterLease, demoteGrace } = times;
   const { majority, leaderDiesTooMs, lostLease } = facts;
   const count = electors.length;
-  const drift = `${Number((times.drift * 100).toFixed(3))} %`;
+  const drift = percent(times.drift);
   const own = facts.electors.includes(config.name)
     ? `its elector listens on ${config.elector.listen}`
     : 'not in the elector list, so only koi-runner can run here';
   const alone = count === 1 ? 'there is only one' : `${count} need each other`;
   const election = writeDuration(upwards(failover(times, count).election));
   const set = Object.entries({ heartbeat, leaderLease, masterLease, demoteGrace });
-  const lines = [
+  return [
     `${config.file} is valid`,
     `cluster: ${config.cluster}`,
     `this host: ${config.name}, ${own}`,
@@ -173,14 +156,10 @@ function factsPage(config: Config, facts: ReturnType<typeof configFacts>): Page 
     'after a lost lease, within these times by the clock of that host:',
     ...lostLeaseLines(lostLease, drift),
   ];
-  return lines.map((text) => line(text));
 }
 
 /** M4: the steps after a lost lease, one per line. */
-function lostLeaseLines(
-  lost: ReturnType<typeof configFacts>['lostLease'],
-  drift: string,
-): readonly string[] {
+function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly string[] {
   const hook = lost.fence ?? 'none: runner.fence is not set';
   const late = writeDuration(lost.promotionAtDriftMs);
   const steps: readonly (readonly [moment: number, text: string])[] = [
@@ -198,13 +177,12 @@ function lostLeaseLines(
 }
 
 /** Checks the services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml. */
-async function checkServices({ runner, electors }: Config) {
+async function checkServices({ runner, electors }: Config, warnings: string[]) {
   const { servicesDirectory: directory } = runner;
   const entries = await readdir(directory).catch(() => []);
   const groups = entries.toSorted().filter((entry) => groupOfFolder(entry) !== undefined);
   const services = [];
   const problems: ConfigProblem[] = [];
-  const warnings: string[] = [];
   for (const folder of [directory, ...groups.map((entry) => join(directory, entry))]) {
     const found = await stat(folder).catch(() => undefined);
     // A host without koi-runner needs no services directory.
@@ -231,19 +209,17 @@ async function checkServices({ runner, electors }: Config) {
       services.push({ name, priority, disabled, agent: agent || null, ...(group && { group }) });
     }
   }
-  return { services, problems, warnings };
+  return { services, problems };
 }
 
-async function mistakesIn(
-  { place }: FolderEntry,
-  electors: Config['electors'],
-): Promise<readonly ConfigProblem[]> {
+async function mistakesIn({ place }: FolderEntry, electors: Config['electors']) {
   if (place.kind === 'executable') return [];
   const file = join(place.directory, SERVICE_FILE);
-  if ((await stat(file).catch(() => undefined)) === undefined) return [];
+  if (!existsSync(file)) return [];
   try {
-    const settings = await readServiceFile(file, findAgentsFolder());
-    return await hostAddresses(file, settings, electors);
+    const { agent, variables } = await readServiceFile(file, findAgentsFolder());
+    if (basename(agent) !== 'virtual-ip') return [];
+    return await hostAddresses(file, variables['KOI_SET_ADDRESSES'] ?? '', electors);
   } catch (error) {
     if (error instanceof ConfigError) return error.problems;
     throw error;
@@ -254,15 +230,9 @@ async function mistakesIn(
  * Finds virtual addresses that koi.yaml lists as those of a host. koi would remove such an address when the service is
  * demoted, and the host would be unreachable.
  */
-async function hostAddresses(
-  file: string,
-  { agent, variables }: ServiceSettings,
-  electors: Config['electors'],
-): Promise<readonly ConfigProblem[]> {
-  if (basename(agent) !== 'virtual-ip') return [];
+async function hostAddresses(file: string, addresses: string, electors: Config['electors']) {
   const owners = new Map(electorHosts(electors).map(({ host, name }) => [host, name]));
   const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
-  const { KOI_SET_ADDRESSES: addresses = '' } = variables;
   return addresses.split('\n').flatMap((written, index) => {
     const [address = ''] = written.split('/');
     const owner = owners.get(address);

@@ -1,7 +1,10 @@
 // `koi-admin events`: lists decisions and changes, with a summary after each failover. With --follow it continues with
 // new events, and switches to another elector if the current one fails.
-import { durationMs, type Timestamp, timestampFromMs } from '@bufbuild/protobuf/wkt';
-import type { ListEventsResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { type Timestamp, timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
+import type {
+  ListEventsResponse,
+  WatchEventsResponse,
+} from '@koi/gen/koi/admin/v1/admin_service_pb';
 import {
   type Event,
   EventKind,
@@ -11,11 +14,11 @@ import {
 } from '@koi/gen/koi/cluster/v1/event_pb';
 import { describeDuration } from '@koi/lib/base/time';
 import { askElector } from '../electors/ask-elector.ts';
-import { watchReconnecting } from '../electors/reconnecting-stream.ts';
+import { type Open, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix } from '../render/cluster-page.ts';
-import { line, type Page, type Row, type Span, span, table, tree } from '../render/page.ts';
-import { print, printNotice, printPage } from '../render/print.ts';
-import { between, writeClock, writeTime } from '../render/state-words.ts';
+import { line, type Page, type Row, span, table, tree } from '../render/page.ts';
+import { isWide, print, printNotice, printPage } from '../render/print.ts';
+import { writeAge, writeClock, writeTime } from '../render/state-words.ts';
 import { readSince } from '../terminal/option-values.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
 import { rejectionRow } from './why.ts';
@@ -41,21 +44,16 @@ export const run: Run<EventsOptions> = async (session, _, options) => {
     printRecorded(session, recorded, grouped);
   }
   if (follow) await followEvents(session, recorded.events.at(-1)?.number ?? afterNumber, grouped);
-  return undefined;
 };
 
 /** `grouped`: only the failovers. JSON output has one event or failover per line. */
 function printRecorded(session: CommandRun, recorded: Recorded, grouped: boolean): void {
   const { events, failovers } = recorded;
-  const { output } = session.options;
-  if (output !== 'json') {
-    printPage(
-      session,
-      grouped ? failoversPage(failovers) : eventsPage(recorded, output === 'wide'),
-    );
+  if (session.options.output !== 'json') {
+    printPage(session, grouped ? failoversPage(failovers) : eventsPage(recorded, isWide(session)));
   } else if (grouped) {
-    for (const one of failovers.filter(isOver)) print(session, FailoverSchema, one, () => [], 0);
-  } else for (const event of events) print(session, EventSchema, event, () => [], 0);
+    for (const one of failovers.filter(isOver)) print(session, FailoverSchema, one, [], 0);
+  } else for (const event of events) print(session, EventSchema, event, [], 0);
 }
 
 function isOver({ gap }: Failover): boolean {
@@ -69,20 +67,12 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
   session.terminal.onInterrupt(() => stop.abort());
   let printed = last;
   let leader: string | undefined;
-  const updates = watchReconnecting(session, signal, (client, call) =>
-    client.watchEvents({ afterNumber: printed }, call),
-  );
-  for await (const update of updates) {
-    if ('notice' in update) {
-      printNotice(session, update.notice);
-      continue;
-    }
-    const { message } = update;
+  const notify = (text: string) => printNotice(session, text);
+  const open: Open<WatchEventsResponse> = (client, call) =>
+    client.watchEvents({ afterNumber: printed }, call);
+  for await (const message of watchReconnecting(session, open, signal, notify)) {
     if (leader !== undefined && leader !== message.leader) {
-      printNotice(
-        session,
-        message.leader ? `${message.leader} leads now` : `${leader} no longer leads`,
-      );
+      notify(message.leader ? `${message.leader} leads now` : `${leader} no longer leads`);
     }
     leader = message.leader;
     const events = message.events.filter(({ number }) => number > printed);
@@ -100,31 +90,26 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
 
 /** The events in a table, oldest first, each failover below its last event. */
 function eventsPage({ events, failovers }: Recorded, wide: boolean): Page {
-  if (events.length === 0) return [line('no events are on record for that time')];
+  if (events.length === 0) return ['no events are on record for that time'];
   const endings = new Map(failovers.map((failover) => [failover.events.at(-1), failover]));
   const rows = events.map((event) => {
     const ended = endings.get(event.number);
     const rejected = wide ? event.rejected.map(rejectionRow) : [];
-    return {
-      cells: eventCells(event, wide),
-      below: [
-        ...(rejected.length > 0 ? [tree(rejected)] : []),
-        ...(ended === undefined ? [] : failoverBlocks(ended)),
-      ],
-    };
+    const below = [tree(rejected), ...(ended === undefined ? [] : failoverBlocks(ended))];
+    return { cells: eventCells(event, wide), below };
   });
   return [table(rows)];
 }
 
 function failoversPage(failovers: readonly Failover[]): Page {
-  if (failovers.length === 0) return [line('no failovers are on record for that time')];
+  if (failovers.length === 0) return ['no failovers are on record for that time'];
   return failovers.flatMap(failoverBlocks);
 }
 
 /** The width of the column with the rule. It is fixed, so that events printed one by one are aligned. */
 const RULE_WIDTH = 17;
 
-function eventCells(event: Event, wide: boolean): readonly Span[] {
+function eventCells(event: Event, wide: boolean): Row['cells'] {
   const { number, eventTime, term, epoch, subject, rule, text, kind, group } = event;
   return [
     span(String(number).padStart(3), 'quiet'),
@@ -132,9 +117,9 @@ function eventCells(event: Event, wide: boolean): readonly Span[] {
     span(wide ? `term ${term}` : '', 'quiet'),
     span(wide ? `epoch ${epoch}` : '', 'quiet'),
     span(wide ? (kind === EventKind.CHANGE ? 'change' : 'decision') : '', 'quiet'),
-    span(wide ? subject : ''),
+    wide ? subject : '',
     span(rule.padEnd(RULE_WIDTH), kind === EventKind.CHANGE ? 'plain' : 'heading'),
-    span(`${groupPrefix(group)}${text}`),
+    `${groupPrefix(group)}${text}`,
   ];
 }
 
@@ -147,13 +132,11 @@ function failoverBlocks(failover: Failover): Page {
   const lasted =
     gap === undefined
       ? span(to === '' ? 'nobody is master' : 'not over yet', 'warning')
-      : span(`no master for ${describeDuration(durationMs(gap))}`, planned ? 'plain' : 'warning');
+      : span(`no master for ${writeAge(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
-  if (margin !== '') rows.push({ cells: [span('margin'), span(''), span(''), span(margin)] });
-  return [
-    line(span(`${groupPrefix(group)}${kind}${origin}${destination}`, 'heading'), ': ', lasted),
-    ...(rows.length === 0 ? [] : [tree(rows)]),
-  ];
+  if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
+  const title = span(`${groupPrefix(group)}${kind}${origin}${destination}`, 'heading');
+  return [line(title, ': ', lasted), tree(rows)];
 }
 
 /** The phases of a failover, each with its time of day and the duration since the previous phase. */
@@ -171,8 +154,9 @@ function phases(failover: Failover): Row[] {
   let before: Timestamp | undefined;
   return all.flatMap(([name, time, text]) => {
     if (time === undefined) return [];
-    const took = before === undefined ? '' : `+${describeDuration(between(before, time))}`;
+    const took =
+      before === undefined ? '' : `+${describeDuration(timestampMs(time) - timestampMs(before))}`;
     before = time;
-    return [{ cells: [span(name), span(writeClock(time), 'quiet'), span(took), span(text)] }];
+    return [{ cells: [name, span(writeClock(time), 'quiet'), took, text] }];
   });
 }

@@ -7,9 +7,16 @@ import {
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { askCluster, showAnswer } from '../electors/ask-elector.ts';
 import { clusterPage, electorRow, obstacles, runnerRow } from '../render/cluster-page.ts';
-import { type Block, line, type Page, span, tree } from '../render/page.ts';
-import { print, printPage } from '../render/print.ts';
-import { asClause, EXIT, type ExitCode, Failure, misused } from '../terminal/command-failure.ts';
+import { line, type Page, section, span } from '../render/page.ts';
+import { isWide, print, printPage } from '../render/print.ts';
+import {
+  asClause,
+  EXIT,
+  type ExitCode,
+  Failure,
+  misused,
+  unreachable,
+} from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
 
 export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
@@ -22,12 +29,10 @@ export const run: Run<{ check?: boolean }> = async (session, [name], { check = f
 async function getCluster(session: CommandRun): Promise<ExitCode> {
   const response = await askCluster(session);
   const { cluster, elector } = response;
-  print(session, GetClusterResponseSchema, response, (wide) =>
-    cluster === undefined ? [] : clusterPage(cluster, elector, wide),
-  );
+  const page = cluster === undefined ? [] : clusterPage(cluster, elector, isWide(session));
+  print(session, GetClusterResponseSchema, response, page);
   if (cluster !== undefined && cluster.leader !== '') return EXIT.DONE;
-  throw new Failure(
-    EXIT.UNREACHABLE,
+  throw unreachable(
     'nobody leads',
     'start electors, or repair the network, until a majority is connected; then an election takes a second',
   );
@@ -41,12 +46,12 @@ async function checkCluster(session: CommandRun): Promise<ExitCode> {
   try {
     const response = await askCluster(session);
     const { text, exit } = verdictOn(response.cluster);
-    print(session, GetClusterResponseSchema, response, () => [line(text)]);
+    print(session, GetClusterResponseSchema, response, [text]);
     return exit;
   } catch (error) {
     if (!(error instanceof Failure) || error.exitCode !== EXIT.UNREACHABLE) throw error;
     const details = error.hints.length === 0 ? '' : ` (${asClause(error.hints[0] ?? '')})`;
-    printPage(session, [line(`UNKNOWN: ${asClause(error.message)}${details}`)]);
+    printPage(session, [`UNKNOWN: ${asClause(error.message)}${details}`]);
     return EXIT.UNREACHABLE;
   }
 }
@@ -68,10 +73,9 @@ function verdictOn(cluster: Cluster | undefined) {
 /** The output of `koi-admin get-node` and `status NODE`: an elector, a runner or both. */
 function nodePage({ elector, runner, asked }: GetNodeResponse, wide: boolean): Page {
   const name = elector?.name ?? runner?.name ?? '';
-  const page: Block[] = [line(span(`node ${name}`, 'heading'), `, as ${asked} sees it`)];
-  if (elector === undefined) page.push(line('elector: none'));
-  else page.push(line(span('elector', 'heading')), tree([electorRow(elector, wide)]));
-  if (runner === undefined) page.push(line('runner: none has reported'));
-  else page.push(line(span('runner', 'heading')), tree([runnerRow(runner, wide)]));
-  return page;
+  return [
+    line(span(`node ${name}`, 'heading'), `, as ${asked} sees it`),
+    ...(elector ? section('elector', [electorRow(elector, wide)]) : ['elector: none']),
+    ...(runner ? section('runner', [runnerRow(runner, wide)]) : ['runner: none has reported']),
+  ];
 }

@@ -10,18 +10,17 @@ import {
   type RunnerStanding,
 } from '@koi/gen/koi/local/v1/local_service_pb';
 import { askDaemons } from '../electors/ask-elector.ts';
-import { serviceTree } from '../render/cluster-page.ts';
-import { type Block, line, type Page, type Row, span, tree } from '../render/page.ts';
-import { print } from '../render/print.ts';
+import { serviceRow } from '../render/cluster-page.ts';
+import { line, type Page, type Row, section, span } from '../render/page.ts';
+import { isWide, print } from '../render/print.ts';
 import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/state-words.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 export const run: Run = async (session) => {
   const answers = askDaemons(session, undefined, (client, call) => client.getLocal({}, call));
   for await (const response of answers) {
-    print(session, GetLocalResponseSchema, response, (wide) => daemonPage(response, wide), 0);
+    print(session, GetLocalResponseSchema, response, daemonPage(response, isWide(session)), 0);
   }
-  return undefined;
 };
 
 /** How many refused peers are shown without `-o wide`. */
@@ -33,56 +32,42 @@ function daemonPage(local: GetLocalResponse, wide: boolean): Page {
   const read = configurationTime ? `, read ${writeSecond(configurationTime)}` : '';
   const identities = local.identities.join(', ');
   const until = certificateExpiry ? `, valid until ${writeSecond(certificateExpiry)}` : '';
-  const facts = [
-    `configuration: ${local.configuration}${read}`,
-    local.state && `state: ${local.state}`,
-    loopLag && `event loop: late by at most ${writeAge(loopLag)} in the last minute`,
-    identities && `certificate: ${identities}${until}`,
-  ];
-  const page: Block[] = [
-    line(
-      span(`${local.program} ${local.name}`, 'heading'),
-      `, version ${local.version}, process ${local.processId}${up}`,
-    ),
-    ...facts.flatMap((fact) => (fact ? [line(fact)] : [])),
-    ...(elector ? electorLines(elector) : []),
-    ...[...(runner ? [runner] : []), ...local.groups].flatMap((one) => runnerLines(one, wide)),
-  ];
-  if (links.length > 0) page.push(line(span('streams', 'heading')), tree(links.map(linkRow)));
+  const title = span(`${local.program} ${local.name}`, 'heading');
   const refusals = wide ? local.refusals : local.refusals.slice(0, REFUSALS_SHOWN);
   const more = local.refusals.length - refusals.length;
   const all = more > 0 ? ` (and ${more} more peers: -o wide)` : '';
-  if (refusals.length > 0) {
-    page.push(line(span(`refused${all}`, 'heading')), tree(refusals.map(refusalRow)));
-  }
-  return page;
+  return [
+    line(title, `, version ${local.version}, process ${local.processId}${up}`),
+    `configuration: ${local.configuration}${read}`,
+    local.state !== '' && `state: ${local.state}`,
+    loopLag && `event loop: late by at most ${writeAge(loopLag)} in the last minute`,
+    identities !== '' && `certificate: ${identities}${until}`,
+    ...(elector ? electorLines(elector) : []),
+    ...[...(runner ? [runner] : []), ...local.groups].flatMap((one) => runnerLines(one, wide)),
+    ...section('streams', links.map(linkRow)),
+    ...section(`refused${all}`, refusals.map(refusalRow)),
+  ];
 }
 
 function refusalRow({ peer, count, reason, lastTime }: Refusal): Row {
-  return {
-    cells: [
-      span(peer, 'warning'),
-      span(count === 1n ? 'once' : `${count} times`),
-      span(lastTime ? `last ${writeSecond(lastTime)}` : '', 'quiet'),
-    ],
-    below: [line(reason)],
-  };
+  const times = count === 1n ? 'once' : `${count} times`;
+  const last = span(lastTime ? `last ${writeSecond(lastTime)}` : '', 'quiet');
+  return { cells: [span(peer, 'warning'), times, last], below: [reason] };
 }
 
 function electorLines(elector: ElectorStanding): Page {
   const { boundTo, boundFor, charterTerm, charterIndex, leader, problem, term, role } = elector;
   const toWhom = boundTo === '' ? 'to nobody' : `to ${boundTo}`;
   const until = boundFor ? `, for ${writeAge(boundFor)} more` : '';
-  const lines = [
+  return [
     line('role: ', roleSpan({ heard: role !== ElectorRole.UNSPECIFIED, role }), `, term ${term}`),
     line('leader: ', leader === '' ? span('nobody', 'bad') : leader),
-    line(`bound: ${toWhom}${until}`),
+    `bound: ${toWhom}${until}`,
     charterTerm === 0n
       ? line('charter: ', span('none', 'warning'))
-      : line(`charter: ${charterIndex} of term ${charterTerm}`),
+      : `charter: ${charterIndex} of term ${charterTerm}`,
+    problem !== '' && line('problem: ', span(problem, 'bad')),
   ];
-  if (problem !== '') lines.push(line('problem: ', span(problem, 'bad')));
-  return lines;
 }
 
 function runnerLines(runner: RunnerStanding, wide: boolean): Page {
@@ -91,18 +76,18 @@ function runnerLines(runner: RunnerStanding, wide: boolean): Page {
   const lease = leaseLeft ? `, its lease runs for ${writeAge(leaseLeft)} more` : '';
   const given = released > 0n ? `, released ${released}` : '';
   const whose = runner.group === '' ? 'runner: ' : `group ${runner.group}: `;
-  const lines = [line(whose, runnerStateSpan(runner.state), `, ${held}${lease}${given}`)];
-  if (maintenance) lines.push(line('maintenance: ', span('on', 'warning')));
-  if (runner.services.length > 0) {
-    lines.push(line(span('services', 'heading')), ...serviceTree(runner.services, wide));
-  }
-  return lines;
+  const services = runner.services.map((service) => serviceRow(service, wide));
+  return [
+    line(whose, runnerStateSpan(runner.state), `, ${held}${lease}${given}`),
+    maintenance && line('maintenance: ', span('on', 'warning')),
+    ...section('services', services),
+  ];
 }
 
 function linkRow({ peer, open, openFor, lastHeard }: Link): Row {
   return {
     cells: [
-      span(peer),
+      peer,
       open ? span('open', 'good') : span('closed', 'bad'),
       span(openFor ? `for ${writeAge(openFor)}` : '', 'quiet'),
       span(lastHeard ? `heard ${writeAge(lastHeard)} ago` : 'never heard', 'quiet'),

@@ -12,17 +12,12 @@ import {
 } from '../pki/pki-directory.ts';
 import { dayOf, pkiRun } from '../pki/pki-session.ts';
 import { line, type Page, type Row, type Span, span, tree } from '../render/page.ts';
-import { printAnswer } from '../render/print.ts';
+import { isWide, printAnswer } from '../render/print.ts';
 
 export const run = pkiRun(async ({ directory }, _args, _options, session) => {
   const pki = readPki(directory);
   const now = session.terminal.wall();
-  printAnswer(
-    session,
-    () => describePki(pki, now),
-    (wide) => pkiPage(pki, now, wide),
-  );
-  return undefined;
+  printAnswer(session, describePki(pki, now), pkiPage(pki, now, isWide(session)));
 });
 
 /** The JSON output. */
@@ -30,10 +25,7 @@ function describePki({ cluster, directory, authorities, nodes }: Pki, now: WallT
   return {
     cluster,
     directory,
-    authorities: authorities.map((one) => ({
-      subject: one.x509.subject,
-      ...described(one, now),
-    })),
+    authorities: authorities.map((one) => ({ subject: one.x509.subject, ...described(one, now) })),
     certificates: nodes.map((node) => ({
       name: node.name,
       identities: node.identities.map(writeIdentity),
@@ -54,44 +46,29 @@ function described({ x509, keyFile }: StoredCertificate, now: WallTime): object 
   };
 }
 
-function pkiPage(pki: Pki, now: WallTime, wide: boolean): Page {
-  const { cluster, authorities, nodes } = pki;
+function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: boolean): Page {
+  const row = ({ x509, keyFile }: StoredCertificate, names: string[], notes: Page = []): Row => {
+    const fingerprint = wide ? x509.fingerprint256 : `${x509.fingerprint256.slice(0, 23)}…`;
+    return {
+      cells: [...names, expiry(x509.validToDate, now), span(fingerprint, 'quiet')],
+      below: [...notes, !existsSync(keyFile) && span(`its key is missing: ${keyFile}`, 'warning')],
+    };
+  };
+  const nodeRow = (node: CertifiedNode) => {
+    const by = authorityOf(node, authorities);
+    const note =
+      by === undefined
+        ? span('signed by a CA that is no longer trusted', 'bad')
+        : by !== authorities[0] && span('signed by the old CA', 'warning');
+    return row(node, [node.name, node.identities.map(({ role }) => role).join(', ')], [note]);
+  };
   return [
     line('cluster ', span(cluster, 'heading')),
-    line(authorities.length > 1 ? 'CAs, the newest signs' : 'CA'),
-    tree(authorities.map((one) => row([one.x509.subject.replace(/^CN=/, '')], one, [], now, wide))),
-    ...(nodes.length > 0 ? [line('certificates')] : []),
-    tree(nodes.map((node) => nodeRow(node, pki, now, wide))),
+    authorities.length > 1 ? 'CAs, the newest signs' : 'CA',
+    tree(authorities.map((one) => row(one, [one.x509.subject.replace(/^CN=/, '')]))),
+    nodes.length > 0 && 'certificates',
+    tree(nodes.map(nodeRow)),
   ];
-}
-
-function nodeRow(node: CertifiedNode, { authorities }: Pki, now: WallTime, wide: boolean): Row {
-  const by = authorityOf(node, authorities);
-  const notes: Span[] = [];
-  if (by === undefined) notes.push(span('signed by a CA that is no longer trusted', 'bad'));
-  else if (by !== authorities[0]) notes.push(span('signed by the old CA', 'warning'));
-  const roles = node.identities.map(({ role }) => role).join(', ');
-  return row([node.name, roles], node, notes, now, wide);
-}
-
-function row(
-  names: readonly string[],
-  kept: StoredCertificate,
-  notes: Span[],
-  now: WallTime,
-  wide: boolean,
-): Row {
-  const { x509, keyFile } = kept;
-  const fingerprint = wide ? x509.fingerprint256 : `${x509.fingerprint256.slice(0, 23)}…`;
-  if (!existsSync(keyFile)) notes.push(span(`its key is missing: ${keyFile}`, 'warning'));
-  return {
-    cells: [
-      ...names.map((name) => span(name)),
-      expiry(x509.validToDate, now),
-      span(fingerprint, 'quiet'),
-    ],
-    below: notes.map((note) => line(note)),
-  };
 }
 
 /** The expiry date, in colour if the certificate should be renewed. */

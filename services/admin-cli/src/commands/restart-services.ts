@@ -5,19 +5,17 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { groupOption } from '@koi/lib/base/group-name';
 import {
-  groupsOf,
   promoting,
-  readyGoal,
   runnerOf,
-  starting,
+  startingUntilReady,
   stopping,
   successorsOf,
 } from '../changes/change-goal.ts';
 import { requestChange } from '../changes/request-change.ts';
 import { askCluster } from '../electors/ask-elector.ts';
-import { clusterOf, groupPrefix } from '../render/cluster-page.ts';
+import { clusterOf, groupPrefix, groupsOf } from '../render/cluster-page.ts';
 import { printNotice } from '../render/print.ts';
-import { EXIT, Failure, refused } from '../terminal/command-failure.ts';
+import { Failure, refused, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
 
 /** How long a cluster may have no leader, in milliseconds. */
@@ -27,7 +25,7 @@ const LEADER_MAX = 5_000;
 const REPORTED_AFTER = 3_000;
 
 export const run: Run<{ group?: string }> = async (session, names, { group = '' }) => {
-  const left = [...hostsFor(session, await look(session), names, group)];
+  const left = hostsFor(session, await look(session), names, group);
   const done: string[] = [];
   const steps = interruptible(session);
   const restartLeft = async () => {
@@ -39,7 +37,7 @@ export const run: Run<{ group?: string }> = async (session, names, { group = '' 
   };
   try {
     await restartLeft();
-    if (names.length > 0) return EXIT.DONE;
+    if (names.length > 0) return;
     // PostgreSQL's standbys can lower some settings only after their primary has.
     const waits = async () => waitingStandbys(await look(session), done, group);
     // The last host's report may be from before its restart.
@@ -54,7 +52,6 @@ export const run: Run<{ group?: string }> = async (session, names, { group = '' 
     const next = `to continue: \`koi-admin restart ${left.join(' ')}${groupOption(group)}\``;
     throw new Failure(error.exitCode, error.message, ...error.hints, ...state, progress, next);
   }
-  return EXIT.DONE;
 };
 
 /** The leader may be changing at this moment. */
@@ -65,15 +62,11 @@ async function look(session: CommandRun): Promise<Cluster> {
     if (cluster !== undefined && cluster.leader !== '') return cluster;
     await delay(200);
   } while (performance.now() < deadline);
-  throw new Failure(EXIT.UNREACHABLE, 'nobody leads');
+  throw unreachable('nobody leads');
 }
 
 /** The hosts without a master that still wait for a restart after theirs. */
-function waitingStandbys(
-  cluster: Cluster,
-  done: readonly string[],
-  group: string,
-): readonly string[] {
+function waitingStandbys(cluster: Cluster, done: readonly string[], group: string): string[] {
   const views = groupsOf(cluster, group).map(({ view }) => view);
   const waits = (host: string) =>
     views.some((view) => runnerOf(view, host)?.services.some((one) => one.pendingRestart !== ''));
@@ -94,8 +87,8 @@ async function restartHost(
     await requestChange(steps, promoting(next), { group: name, wait: true });
   }
   await requestChange(steps, stopping(host), { group, wait: true });
-  const goal = readyGoal(host, clusterOf(before, group));
-  await requestChange(steps, { ...starting(host), goal }, { group, wait: true });
+  const start = startingUntilReady(host, clusterOf(before, group));
+  await requestChange(steps, start, { group, wait: true });
 }
 
 /** Who is master, and whether the host where the command ended is stopped. */
@@ -109,12 +102,7 @@ function describeState(cluster: Cluster, host: string, group: string): string {
 }
 
 /** The hosts to restart, in this order. Throws if that would leave no master. */
-function hostsFor(
-  session: CommandRun,
-  cluster: Cluster,
-  names: readonly string[],
-  group: string,
-): readonly string[] {
+function hostsFor(session: CommandRun, cluster: Cluster, names: readonly string[], group: string) {
   if (cluster.maintenance) {
     throw refused('maintenance is on: koi runs no scripts', '`koi-admin maintenance off` ends it');
   }

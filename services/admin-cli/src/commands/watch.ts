@@ -5,53 +5,51 @@ import {
   WatchClusterResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { type Update, watchReconnecting } from '../electors/reconnecting-stream.ts';
-import { clusterBlocks, clusterOf, groupPrefix, obstacles } from '../render/cluster-page.ts';
-import {
-  cutLine,
-  foldLine,
-  type Line,
-  layOut,
-  line,
-  type Page,
-  span,
-  writeLine,
-} from '../render/page.ts';
+import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
+import { clusterBlocks, groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { cutLine, type Line, layOut, line, type Page, span, writeLine } from '../render/page.ts';
 import { print, printNotice, printPage } from '../render/print.ts';
 import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/state-words.ts';
-import type { Run, Screen, Terminal } from '../terminal/terminal.ts';
+import type { CommandRun, Run, Screen } from '../terminal/terminal.ts';
 
 /** Runs until `q`, Ctrl-C or SIGTERM. */
 export const run: Run = async (session) => {
   const { terminal, options } = session;
   const stop = new AbortController();
   terminal.onInterrupt(() => stop.abort());
-  const updates = watchReconnecting(session, stop.signal, (client, call) =>
-    client.watchCluster({}, call),
-  );
   if (options.output === 'json') {
-    for await (const update of updates) {
-      if ('notice' in update) printNotice(session, update.notice);
-      else print(session, WatchClusterResponseSchema, update.message, () => [], 0);
+    const notify = (text: string) => printNotice(session, text);
+    for await (const state of watchReconnecting(session, clusterStream, stop.signal, notify)) {
+      print(session, WatchClusterResponseSchema, state, [], 0);
     }
-  } else if (terminal.screen !== undefined) {
-    await watchScreen(terminal.screen, terminal.colour, newsOf(terminal, updates), stop);
-  } else for await (const { news } of newsOf(terminal, updates)) printPage(session, news);
-  return undefined;
+  } else if (terminal.screen !== undefined) await watchScreen(session, terminal.screen, stop);
+  else await followCluster(session, stop.signal, ({ news }) => printPage(session, news));
 };
 
-/** Yields each update with a line for each change since the last one. */
-async function* newsOf(
-  terminal: Terminal,
-  updates: AsyncIterable<Update<WatchClusterResponse>>,
-): AsyncGenerator<{ readonly update: Update<WatchClusterResponse>; readonly news: Page }> {
+interface WatchView {
+  /** The last state that an elector sent; undefined: none yet. */
+  readonly state: WatchClusterResponse | undefined;
+  /** A problem with the connection to the electors; empty: none. */
+  readonly trouble: string;
+  /** A line for each change, oldest first. */
+  readonly news: Page;
+}
+
+/** Calls `show` at each update, with the changes since the last one. */
+async function followCluster(
+  session: CommandRun,
+  signal: AbortSignal,
+  show: (view: WatchView) => void,
+) {
+  let state: WatchClusterResponse | undefined;
   let before: Cluster | undefined;
-  for await (const update of updates) {
-    const cluster = 'notice' in update ? undefined : update.message.cluster;
-    const changes = 'notice' in update ? [update.notice] : differences(before, cluster);
-    before = cluster ?? before;
-    const time = new Date(terminal.wall()).toISOString().slice(11, 19);
-    yield { update, news: changes.map((text) => line(span(time, 'quiet'), ` ${text}`)) };
+  const update = (trouble: string, changes = [trouble]) => {
+    const time = span(new Date(session.terminal.wall()).toISOString().slice(11, 19), 'quiet');
+    show({ state, trouble, news: changes.map((text) => line(time, ` ${text}`)) });
+  };
+  for await (state of watchReconnecting(session, clusterStream, signal, update)) {
+    update('', differences(before, state.cluster));
+    before = state.cluster ?? before;
   }
 }
 
@@ -59,31 +57,27 @@ async function* newsOf(
 const ESSENTIAL = ['leader', 'master', 'automatic failover'];
 
 /** A line for each fact that has changed, the most important first. */
-function differences(before: Cluster | undefined, now: Cluster | undefined): readonly string[] {
+function differences(before: Cluster | undefined, now: Cluster | undefined): string[] {
   if (now === undefined) return [];
   const facts = factsOf(now);
   if (before === undefined) return ESSENTIAL.map((what) => `${what}: ${facts.get(what)}`);
   const old = factsOf(before);
-  return [
-    ...[...facts]
-      .filter(([what, is]) => old.get(what) !== is)
-      .map(([what, is]) => `${what}: ${is}`),
-    ...[...old.keys()].filter((what) => !facts.has(what)).map((what) => `${what}: removed`),
-  ];
+  const all = new Set([...facts.keys(), ...old.keys()]);
+  const changed = [...all].filter((what) => facts.get(what) !== old.get(what));
+  return changed.map((what) => `${what}: ${facts.get(what) ?? 'removed'}`);
 }
 
 /** The facts whose changes are shown. Ages are left out, because they would change all the time. */
 function factsOf(cluster: Cluster): ReadonlyMap<string, string> {
-  const { leader, term, maintenance, electors, groups } = cluster;
+  const { leader, term, maintenance, electors } = cluster;
   const facts = new Map([
     ['leader', leader === '' ? 'nobody' : `${leader} (term ${term})`],
     ['maintenance', maintenance ? 'on' : 'off'],
   ]);
-  for (const group of ['', ...groups.map(({ name }) => name)]) {
+  for (const { name: group, view } of groupsOf(cluster)) {
     const prefix = groupPrefix(group);
-    const own = group === '' ? { ...cluster, groups: [] } : clusterOf(cluster, group);
-    const { master, epoch, manual, runners } = own;
-    const reasons = obstacles(own).join('; ');
+    const { master, epoch, manual, runners } = view;
+    const reasons = obstacles({ ...view, groups: [] }).join('; ');
     facts.set(`${prefix}master`, master === '' ? 'nobody' : `${master} (epoch ${epoch})`);
     facts.set(`${prefix}automatic failover`, reasons === '' ? 'READY' : `BLOCKED: ${reasons}`);
     facts.set(`${prefix}manual mode`, manual ? 'on' : 'off');
@@ -114,30 +108,14 @@ const NEWS_MAX = 100;
 
 const [CTRL_C, CTRL_L] = ['\u0003', '\u000c'];
 
-interface WatchView {
-  /** The last state that an elector sent; undefined: none yet. */
-  readonly state: WatchClusterResponse | undefined;
-  /** A problem with the connection to the electors; empty: none. */
-  readonly trouble: string;
-  /** The latest changes, oldest first. */
-  readonly news: Page;
-}
-
 /** Shows the updates on the whole screen until they end. `q` and Ctrl-C stop them. Only changed lines are written. */
-async function watchScreen(
-  screen: Screen,
-  colour: boolean,
-  updates: AsyncIterable<{
-    readonly update: Update<WatchClusterResponse>;
-    readonly news: Page;
-  }>,
-  stop: AbortController,
-): Promise<void> {
+async function watchScreen(session: CommandRun, screen: Screen, stop: AbortController) {
+  const { colour } = session.terminal;
   let view: WatchView = { state: undefined, trouble: 'asking', news: [] };
   let shown: readonly string[] = [];
   /** Writes the lines that have changed. */
   function draw(): void {
-    const wanted = watchLines(view, screen.size()).map((spans) => writeLine(spans, colour));
+    const wanted = watchLines(view, screen).map((spans) => writeLine(spans, colour));
     let text = '';
     for (let row = 0; row < Math.max(wanted.length, shown.length); row += 1) {
       const content = wanted[row] ?? '';
@@ -162,14 +140,10 @@ async function watchScreen(
   screen.write(OPEN);
   try {
     draw();
-    for await (const { update, news } of updates) {
-      const latest = [...view.news, ...news].slice(-NEWS_MAX);
-      view =
-        'notice' in update
-          ? { ...view, trouble: update.notice, news: latest }
-          : { state: update.message, trouble: '', news: latest };
+    await followCluster(session, stop.signal, (next) => {
+      view = { ...next, news: [...view.news, ...next.news].slice(-NEWS_MAX) };
       draw();
-    }
+    });
   } finally {
     screen.write(CLOSE);
     unlisten();
@@ -180,30 +154,22 @@ async function watchScreen(
 const NEWS_ROWS_MIN = 3;
 
 /** The lines for a window of that size: a title, the cluster, and the latest changes in the remaining space. */
-function watchLines(
-  { state, trouble, news }: WatchView,
-  { columns, rows }: { readonly columns: number; readonly rows: number },
-): readonly Line[] {
+function watchLines({ state, trouble, news }: WatchView, screen: Screen): readonly Line[] {
+  const { columns, rows } = screen.size();
   const cluster = state?.cluster;
   const name = span(cluster === undefined ? 'koi' : `cluster ${cluster.name}`, 'heading');
   const title =
     trouble === ''
       ? line(name, `, as ${state?.elector} sees it`, span(' (q quits)', 'quiet'))
       : line(name, ': ', span(trouble, 'warning'));
-  // Sentences are folded to the width of the window. Lines of trees are cut later, to keep their shape.
-  const body = (cluster === undefined ? [] : clusterBlocks(cluster, false, true)).flatMap(
-    (block) =>
-      block.kind === 'line'
-        ? layOut([block]).flatMap((spans) => foldLine(spans, columns))
-        : layOut([block]),
-  );
+  const body = cluster === undefined ? [] : layOut(clusterBlocks(cluster, false, true), columns);
   const reserved = news.length > 0 ? Math.min(news.length, NEWS_ROWS_MIN) + 1 : 0;
   const room = Math.max(0, rows - 1 - reserved);
   const more = span(`… ${body.length - room + 1} more lines: enlarge the window`, 'warning');
   const shown = body.length <= room ? body : [...body.slice(0, Math.max(0, room - 1)), [more]];
   const left = rows - shown.length - 2;
   const latest = left > 0 ? news.slice(-left) : [];
-  const heading = line(span('latest changes (UTC)', 'heading'));
+  const heading = span('latest changes (UTC)', 'heading');
   const below = latest.length > 0 ? layOut([heading, ...latest]) : [];
   return [...layOut([title]), ...shown, ...below]
     .slice(0, rows)

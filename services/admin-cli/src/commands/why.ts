@@ -3,17 +3,14 @@ import type { Candidate, ExplainResponse, Forecast } from '@koi/gen/koi/admin/v1
 import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { readinessLine, replicatedLines } from '../render/cluster-page.ts';
-import { type Block, line, type Page, type Row, span, tree } from '../render/page.ts';
+import { type Page, type Row, section, span } from '../render/page.ts';
 import { writeSecond } from '../render/state-words.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
-export const run: Run<{ epoch?: bigint; group?: string }> = async (
-  session,
-  [runner = ''],
-  { epoch = 0n, group = '' },
-) => {
-  return await showAnswer(session, 'explain', { runner, epoch, group }, (response, wide) =>
+export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = ''], options) => {
+  const { epoch = 0n, group = '' } = options;
+  return showAnswer(session, 'explain', { runner, epoch, group }, (response, wide) =>
     whyPage(response, runner, epoch > 0n, wide),
   );
 };
@@ -22,54 +19,37 @@ export const run: Run<{ epoch?: bigint; group?: string }> = async (
 function whyPage(response: ExplainResponse, runner: string, past: boolean, wide: boolean): Page {
   const { text, decision, events, candidates, waiting, blocked } = response;
   const concerned = (name: string) => runner === '' || name === runner;
-  const forecasts = response.forecasts.filter(
-    ({ subject, master }) => concerned(subject) || concerned(master),
-  );
-  const page: Block[] = [line(span(text, 'heading'))];
-  if (decision !== undefined) {
-    const rejected = decision.rejected.filter((one) => concerned(one.runner));
-    if (runner === '' || rejected.length > 0)
-      page.push(...decisionBlocks(decision, rejected, wide));
-  }
-  if (past || wide) page.push(...eventBlocks(events));
-  page.push(...replicatedLines(response));
-  if (waiting !== '') page.push(line(span(`waiting: ${waiting}`, 'warning')));
-  if (candidates.length > 0) {
-    const next = runner === '' ? candidates.find((one) => one.electable && !one.master) : undefined;
-    const rows = candidates.map((one) => candidateRow(one, one === next));
-    page.push(line(span('runners now', 'heading')), tree(rows));
-  }
-  if (forecasts.length > 0) {
-    page.push(line(span('if one thing fails now', 'heading')));
-    page.push(tree(forecasts.map((forecast) => forecastRow(forecast, wide))));
-  }
-  if (!past) page.push(readinessLine(blocked));
-  return page;
+  const forecasts = response.forecasts
+    .filter(({ subject, master }) => concerned(subject) || concerned(master))
+    .map((forecast) => forecastRow(forecast, wide));
+  const rejected = decision?.rejected.filter((one) => concerned(one.runner)) ?? [];
+  const next = runner === '' ? candidates.find((one) => one.electable && !one.master) : undefined;
+  const runners = candidates.map((one) => candidateRow(one, one === next));
+  return [
+    span(text, 'heading'),
+    (runner === '' || rejected.length > 0) && decision && describeDecision(decision, wide),
+    ...section('not chosen then', rejected.map(rejectionRow)),
+    ...section('other events in that epoch', past || wide ? events.map(eventRow) : []),
+    ...replicatedLines(response),
+    waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
+    ...section('runners now', runners),
+    ...section('if one thing fails now', forecasts),
+    !past && readinessLine(blocked),
+  ];
 }
 
-/** The decision that started the epoch, and the runners that could not be chosen. */
-function decisionBlocks(
-  { number, eventTime, term, rule }: Event,
-  rejected: readonly Rejection[],
-  wide: boolean,
-): Page {
+/** The decision that started the epoch. */
+function describeDecision({ number, eventTime, term, rule }: Event, wide: boolean): string {
   const when = eventTime === undefined ? '' : ` at ${writeSecond(eventTime)}`;
-  const where = wide ? `, term ${term}` : '';
-  const told = line(`decided${when} by the rule ${rule} (event ${number}${where})`);
-  if (rejected.length === 0) return [told];
-  return [told, line(span('not chosen then', 'heading')), tree(rejected.map(rejectionRow))];
+  return `decided${when} by the rule ${rule} (event ${number}${wide ? `, term ${term}` : ''})`;
 }
 
 export function rejectionRow({ runner, rule, reason }: Rejection): Row {
-  return { cells: [span(runner), span(rule, 'warning'), span(reason)] };
+  return { cells: [runner, span(rule, 'warning'), reason] };
 }
 
-function eventBlocks(events: readonly Event[]): Page {
-  if (events.length === 0) return [];
-  const rows = events.map(({ eventTime, rule, text }) => ({
-    cells: [span(eventTime ? writeSecond(eventTime) : '', 'quiet'), span(rule), span(text)],
-  }));
-  return [line(span('other events in that epoch', 'heading')), tree(rows)];
+function eventRow({ eventTime, rule, text }: Event): Row {
+  return { cells: [span(writeSecond(eventTime), 'quiet'), rule, text] };
 }
 
 function candidateRow(candidate: Candidate, next: boolean): Row {
@@ -77,20 +57,11 @@ function candidateRow(candidate: Candidate, next: boolean): Row {
   const able = next ? span('next', 'good') : span('electable');
   const unable = span('not electable', 'bad');
   const standing = master ? span('master', 'good') : electable ? able : unable;
-  return {
-    cells: [
-      span(runner),
-      standing,
-      span(rule, 'quiet'),
-      span(since === undefined ? reason : `${reason} (since ${writeSecond(since)})`),
-    ],
-  };
+  const why = since === undefined ? reason : `${reason} (since ${writeSecond(since)})`;
+  return { cells: [runner, standing, span(rule, 'quiet'), why] };
 }
 
 function forecastRow({ text, master, blocked }: Forecast, wide: boolean): Row {
   const tone = master === '' ? 'bad' : blocked.length > 0 ? 'warning' : 'plain';
-  return {
-    cells: [span(text, tone)],
-    below: wide ? blocked.map((reason) => line(span(reason, 'quiet'))) : [],
-  };
+  return { cells: [span(text, tone)], below: wide ? blocked.map((why) => span(why, 'quiet')) : [] };
 }

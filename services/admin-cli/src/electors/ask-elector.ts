@@ -12,8 +12,8 @@ import type { CallOptions, Http2Client } from '@koi/lib/rpc/http2-client';
 import { ForeignAnswer, RpcError } from '@koi/lib/rpc/rpc-error';
 import { Status, statusName } from '@koi/lib/rpc/status-code';
 import type { Page } from '../render/page.ts';
-import { print } from '../render/print.ts';
-import { EXIT, Failure, refused } from '../terminal/command-failure.ts';
+import { isWide, print } from '../render/print.ts';
+import { EXIT, Failure, refused, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun } from '../terminal/terminal.ts';
 import {
   connections,
@@ -24,7 +24,7 @@ import {
 } from './find-elector.ts';
 
 /** How long an answer may take unless --timeout says otherwise. */
-export const ASK_MAX: Duration = 5_000;
+const ASK_MAX: Duration = 5_000;
 
 type Methods = (typeof AdminService)['method'];
 
@@ -34,6 +34,10 @@ export type Question = {
 }[keyof Methods];
 export type Request<Name extends Question> = MessageInitShape<Methods[Name]['input']>;
 export type Answer<Name extends Question> = MessageShape<Methods[Name]['output']>;
+type Call<Name extends Question> = (
+  request: Request<Name>,
+  options: CallOptions,
+) => Promise<Answer<Name>>;
 
 interface AskOptions<Name extends Question> {
   /** Whether an answer is good enough. If not, the other electors are asked as well. */
@@ -69,7 +73,9 @@ export async function askElector<Name extends Question>(
   const electors = connections(electorTargets(session), { signal }, silent);
   for await (const { address, connection } of electors) {
     try {
-      const answer = await callOf(connection.client(AdminService), question)(request, { signal });
+      // TypeScript cannot match the method's types to a name that is still generic.
+      const call = connection.client(AdminService)[question] as unknown as Call<Name>;
+      const answer = await call(request, { signal });
       if (accept(answer)) return answer;
       fallback ??= answer;
     } catch (error) {
@@ -93,12 +99,6 @@ export async function askElector<Name extends Question>(
   throw unsure ?? refusal ?? nobodyAnswers(silent);
 }
 
-/** The client's method of that name. TypeScript cannot match its types to a name that is still generic. */
-function callOf<Name extends Question>(client: Http2Client<typeof AdminService>, question: Name) {
-  const call: unknown = client[question];
-  return call as (request: Request<Name>, options: CallOptions) => Promise<Answer<Name>>;
-}
-
 /** Asks an elector and prints the answer. */
 export async function showAnswer<Name extends Question>(
   session: CommandRun,
@@ -107,14 +107,11 @@ export async function showAnswer<Name extends Question>(
   draw: (answer: Answer<Name>, wide: boolean) => Page,
 ): Promise<undefined> {
   const answer = await askElector(session, question, request);
-  print(session, AdminService.method[question].output, answer, (wide) => draw(answer, wide));
+  print(session, AdminService.method[question].output, answer, draw(answer, isWide(session)));
 }
 
 /** Gets the cluster, preferably from an elector that knows the leader: an elector that is cut off does not. */
-export function askCluster(
-  session: CommandRun,
-  signal?: AbortSignal,
-): Promise<Answer<'getCluster'>> {
+export function askCluster(session: CommandRun, signal?: AbortSignal) {
   const accept = ({ cluster }: Answer<'getCluster'>) => (cluster?.leader ?? '') !== '';
   return askElector(session, 'getCluster', {}, { accept, signal });
 }
@@ -184,7 +181,7 @@ const UNSURE =
   'if you requested a change, it may have taken effect: check with `koi-admin get-cluster`';
 
 /** Whether to ask the next elector after this error. `repeatable`: whether the request may be carried out twice. */
-export function mayAskAnother(error: unknown, repeatable: boolean): boolean {
+function mayAskAnother(error: unknown, repeatable: boolean): boolean {
   if (error instanceof KoiError) return ASK_ANOTHER.has(error.reason);
   if (!repeatable || !(error instanceof RpcError)) return false;
   return error.code === Status.UNAVAILABLE || error instanceof ForeignAnswer;
@@ -202,10 +199,10 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
   const { code, message } = error;
   if (error instanceof ForeignAnswer) {
     const hint = 'check that this is the address of an elector, not of a proxy';
-    return new Failure(EXIT.UNREACHABLE, `${address} answered ${message}`, hint, UNSURE);
+    return unreachable(`${address} answered ${message}`, hint, UNSURE);
   }
   if (code === Status.UNAVAILABLE) {
-    return new Failure(EXIT.UNREACHABLE, `${address} is not available: ${message}`, UNSURE);
+    return unreachable(`${address} is not available: ${message}`, UNSURE);
   }
   if (code === Status.UNIMPLEMENTED) {
     const text = `${address} does not support this request`;
@@ -214,11 +211,7 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
   return refused(`${address} answered ${statusName(code)}: ${message}`);
 }
 
-export function lateFailure(address: string, timeout: Duration): Failure {
-  return new Failure(
-    EXIT.UNREACHABLE,
-    `${address} did not answer within ${writeDuration(timeout)}`,
-    UNSURE,
-    'wait longer with --timeout',
-  );
+function lateFailure(address: string, timeout: Duration): Failure {
+  const text = `${address} did not answer within ${writeDuration(timeout)}`;
+  return unreachable(text, UNSURE, 'wait longer with --timeout');
 }

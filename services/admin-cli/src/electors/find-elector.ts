@@ -7,7 +7,7 @@ import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { type DialOptions, Http2Connection } from '@koi/lib/rpc/http2-client';
 import type { DialTls } from '@koi/lib/tls/tls-dial';
-import { EXIT, Failure, refused } from '../terminal/command-failure.ts';
+import { type Failure, refused, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun } from '../terminal/terminal.ts';
 
 /** The configuration file, unless --config or KOI_CONFIG names another one. */
@@ -28,7 +28,7 @@ export function configFile({ options, terminal }: CommandRun): string {
   return options.config ?? (KOI_CONFIG || CONFIG_FILE);
 }
 
-export interface Target {
+interface Target {
   /** host:port, or unix:/path. */
   readonly address: string;
   /** This client's certificate, and the identity expected of the elector; undefined: no TLS. */
@@ -66,13 +66,11 @@ export function nobodyAnswers(
   remedy = 'start koi-elector there, or correct the addresses in the configuration',
 ): Failure {
   const asked = [...silent].map(([address, why]) => `${address.replace('unix:', '')} (${why})`);
-  return new Failure(EXIT.UNREACHABLE, text, `asked ${asked.join(', ')}`, remedy);
+  return unreachable(text, `asked ${asked.join(', ')}`, remedy);
 }
 
 /** Yields the electors to ask. The configuration is read only if the caller needs more than the local socket. */
-export async function* electorTargets(
-  session: CommandRun,
-): AsyncGenerator<Target, void, undefined> {
+export async function* electorTargets(session: CommandRun): AsyncGenerator<Target> {
   const { elector } = session.options;
   if (elector !== undefined) {
     // A host without a configuration can ask an elector too.

@@ -8,7 +8,7 @@ import {
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { CallOptions, Http2Client } from '@koi/lib/rpc/http2-client';
-import { EXIT, Failure } from '../terminal/command-failure.ts';
+import { type Failure, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun } from '../terminal/terminal.ts';
 import { failureOf } from './ask-elector.ts';
 import { connections, electorTargets, nobodyAnswers, type Silent } from './find-elector.ts';
@@ -22,25 +22,27 @@ const KEEPALIVE: Duration = 1_500;
 /** How long an elector may know no leader before another elector is asked. */
 const LEADERLESS_MAX: Duration = 3_000;
 
-/** A message of the stream, or a sentence about the connection to the electors. */
-export type Update<Message> = { readonly message: Message } | { readonly notice: string };
-
 type StreamedMessage = WatchClusterResponse | WatchEventsResponse;
 
 /** Opens the stream at one elector. */
-type Open<Message> = (
+export type Open<Message> = (
   client: Http2Client<typeof AdminService>,
   options: CallOptions,
 ) => AsyncIterable<Message>;
 
+export const clusterStream: Open<WatchClusterResponse> = (client, call) =>
+  client.watchCluster({}, call);
+
 /**
  * Yields the messages of the stream until `signal` is aborted. Throws a `Failure` if no elector answers the first time.
+ * `onNotice` receives sentences about the connection to the electors.
  */
 export async function* watchReconnecting<Message extends StreamedMessage>(
   session: CommandRun,
-  signal: AbortSignal,
   open: Open<Message>,
-): AsyncGenerator<Update<Message>, void, undefined> {
+  signal: AbortSignal,
+  onNotice: (text: string) => void = () => {},
+): AsyncGenerator<Message, void, undefined> {
   /** Whether to leave an elector that knows no leader. */
   let demanding = session.options.elector === undefined;
   let heard = false;
@@ -54,58 +56,42 @@ export async function* watchReconnecting<Message extends StreamedMessage>(
     for await (const { address, connection } of electors) {
       let name = address;
       let why = 'the elector closed the stream';
+      const leaderless = new AbortController();
+      const leave = () => leaderless.abort(unreachable('the elector knows no leader'));
+      let timer: NodeJS.Timeout | undefined;
       try {
-        const client = connection.client(AdminService);
-        for await (const message of messagesFrom(client, open, signal, () => demanding)) {
+        const either = AbortSignal.any([signal, leaderless.signal]);
+        for await (const message of open(connection.client(AdminService), { signal: either })) {
+          if (hasLeader(message)) {
+            clearTimeout(timer);
+            timer = undefined;
+            demanding = true;
+          } else if (demanding) timer ??= setTimeout(leave, LEADERLESS_MAX);
           if ('elector' in message) name = message.elector;
-          if (trouble !== '') yield { notice: `${name} answers now` };
+          if (trouble !== '') onNotice(`${name} answers now`);
           trouble = '';
           heard = true;
-          if (hasLeader(message)) demanding = true;
-          yield { message };
+          yield message;
         }
       } catch (error) {
         if (signal.aborted) return;
         refusal = failureOf(error, address);
         why = messageOf(error);
+      } finally {
+        clearTimeout(timer);
       }
       if (signal.aborted) return;
       trouble = `${name}: ${why}; asking another elector`;
-      if (heard) yield { notice: trouble };
+      if (heard) onNotice(trouble);
     }
     if (signal.aborted) return;
     if (!heard) throw refusal ?? nobodyAnswers(silent);
     // All electors have been tried. In the next round, stay with the first one that answers, even without a leader.
     demanding = false;
     const notice = 'no elector answers; trying again';
-    if (trouble !== notice) yield { notice };
+    if (trouble !== notice) onNotice(notice);
     trouble = notice;
     await pause(RETRY_AFTER, undefined, { signal }).catch(() => {});
-  }
-}
-
-/** Yields one elector's messages. Throws if it has known no leader for too long while the caller is demanding. */
-async function* messagesFrom<Message extends StreamedMessage>(
-  client: Http2Client<typeof AdminService>,
-  open: Open<Message>,
-  signal: AbortSignal,
-  demanding: () => boolean,
-): AsyncGenerator<Message, void, undefined> {
-  const leaderless = new AbortController();
-  const leave = () =>
-    leaderless.abort(new Failure(EXIT.UNREACHABLE, 'the elector knows no leader'));
-  let timer: NodeJS.Timeout | undefined;
-  try {
-    const either = AbortSignal.any([signal, leaderless.signal]);
-    for await (const message of open(client, { signal: either })) {
-      if (hasLeader(message)) {
-        clearTimeout(timer);
-        timer = undefined;
-      } else if (demanding()) timer ??= setTimeout(leave, LEADERLESS_MAX);
-      yield message;
-    }
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -37,16 +37,12 @@ export function pkiRun<Options>(
   return async (session, args, options) => {
     const place = { directory: options.directory ?? PKI_DIRECTORY, config: configFile(session) };
     const outcome = await act(place, args, options, session).catch(explainFileError);
-    if (outcome === undefined) return undefined;
-    const draw = () => [
-      ...outcome.made.map((text) => line(text)),
-      ...outcome.next.flatMap(({ text, commands }) => [
-        line(commands.length > 0 ? `${text}:` : text),
-        ...commands.map((command) => line('  ', span(command, 'heading'))),
-      ]),
-    ];
-    printAnswer(session, () => outcome, draw);
-    return undefined;
+    if (outcome === undefined) return;
+    const steps = outcome.next.flatMap(({ text, commands }) => [
+      commands.length > 0 ? `${text}:` : text,
+      ...commands.map((command) => line('  ', span(command, 'heading'))),
+    ]);
+    printAnswer(session, outcome, [...outcome.made, ...steps]);
   };
 }
 

@@ -4,7 +4,8 @@ import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { asClause } from '../terminal/command-failure.ts';
-import { type Block, line, type Page, type Row, span, tree } from './page.ts';
+import type { Line, Span } from './page.ts';
+import { line, type Page, type Row, span, tree } from './page.ts';
 import {
   roleSpan,
   runnerStateSpan,
@@ -17,31 +18,28 @@ import {
 
 /** The whole cluster, as the given elector sees it. */
 export function clusterPage(cluster: Cluster, elector: string, wide: boolean): Page {
-  const title = span(`cluster ${cluster.name}`, 'heading');
-  return [
-    line(title, `, revision ${cluster.revision}, as ${elector} sees it`),
-    ...clusterBlocks(cluster, wide),
-  ];
+  const seen = `, revision ${cluster.revision}, as ${elector} sees it`;
+  return [line(span(`cluster ${cluster.name}`, 'heading'), seen), ...clusterBlocks(cluster, wide)];
 }
 
 /** The page without its title. `live`: without ages, which would change all the time. */
 export function clusterBlocks(cluster: Cluster, wide: boolean, live = false): Page {
   const { leader, term, electors, runners, groups } = cluster;
+  const runnerTree = (list: readonly Runner[]) =>
+    tree(list.map((one) => runnerRow(one, wide, live)));
   return [
     line('leader: ', leader === '' ? span('nobody', 'bad') : `${leader} (term ${term})`),
     ...masterBlocks(cluster, live),
-    line(span('electors', 'heading')),
+    span('electors', 'heading'),
     tree(electors.map((elector) => electorRow(elector, wide, live))),
-    line(span('runners', 'heading')),
-    runners.length > 0
-      ? tree(runners.map((runner) => runnerRow(runner, wide, live)))
-      : warning('└─ none has reported yet'),
+    span('runners', 'heading'),
+    runners.length > 0 ? runnerTree(runners) : warning('└─ none has reported yet'),
     ...groups.flatMap(({ name }) => {
       const own = { ...clusterOf(cluster, name), maintenance: false, warnings: [] };
       return [
-        line(span(`group ${name}`, 'heading')),
+        span(`group ${name}`, 'heading'),
         ...masterBlocks(own, live),
-        tree(own.runners.map((runner) => runnerRow(runner, wide, live))),
+        runnerTree(own.runners),
       ];
     }),
   ];
@@ -51,31 +49,27 @@ export function clusterBlocks(cluster: Cluster, wide: boolean, live = false): Pa
 function masterBlocks(cluster: Cluster, live: boolean): Page {
   const { master, epoch, maintenance, manual, target, warnings, waiting } = cluster;
   const name = master === '' ? span('nobody', 'bad') : span(master, 'good');
-  const modes = [
-    ...(maintenance ? ['maintenance: on, koi neither runs scripts nor changes the master'] : []),
-    ...(manual
-      ? ['manual: an administrator demoted the master; `koi-admin elect` resumes elections']
-      : []),
-  ];
   return [
     line('master: ', name, epoch > 0n ? ` (epoch ${epoch})` : ''),
-    ...modes.map(warning),
-    ...(target === '' ? [] : [line(`target: ${target} will become master`)]),
+    maintenance && warning('maintenance: on, koi neither runs scripts nor changes the master'),
+    manual &&
+      warning('manual: an administrator demoted the master; `koi-admin elect` resumes elections'),
+    target !== '' && `target: ${target} will become master`,
     ...replicatedLines(cluster),
     ...warnings.map((text) => warning(`warning: ${text}`)),
-    ...(waiting === '' ? [] : [warning(`waiting: ${live ? waiting : waitingOf(cluster)}`)]),
+    waiting !== '' && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
     readinessLine(obstacles({ ...cluster, groups: [] })),
   ];
 }
 
-function warning(text: string): Block {
-  return line(span(text, 'warning'));
+function warning(text: string): Span {
+  return span(text, 'warning');
 }
 
 /** Which hosts have every confirmed commit of the services that replicate their data, and since when. */
 export function replicatedLines({ replicated }: Pick<Cluster, 'replicated'>): Page {
   return replicated.map(({ text, since }) =>
-    line(since === undefined ? text : `${text} (since ${writeSecond(since)})`),
+    since === undefined ? text : `${text} (since ${writeSecond(since)})`,
   );
 }
 
@@ -90,14 +84,14 @@ export function electorRow(elector: Elector, wide: boolean, live = false): Row {
   const lacking = heard && !charter;
   return {
     cells: [
-      span(name),
+      name,
       roleSpan(elector),
       span(address, 'quiet'),
       span(`priority ${priority}`, 'quiet'),
       lacking ? span('no charter', 'warning') : span(wide && heard ? 'charter' : '', 'quiet'),
       span(live ? '' : writeAbsence(elector), 'warning'),
     ],
-    below: problem === '' ? [] : [line(span(problem, 'bad'))],
+    below: [problem !== '' && span(problem, 'bad')],
   };
 }
 
@@ -108,9 +102,9 @@ export function runnerRow(runner: Runner, wide: boolean, live = false): Row {
   const heard = reportAge ? `heard ${writeAge(reportAge)} ago` : 'never heard';
   return {
     cells: [
-      span(name),
+      name,
       runnerStateSpan(state),
-      span(wide || mode === RunnerMode.PASSIVE ? writeMode(mode) : ''),
+      wide || mode === RunnerMode.PASSIVE ? writeMode(mode) : '',
       span(wide || priority !== 0 ? `priority ${priority}` : '', 'quiet'),
       span(uptime && !live ? `up ${writeAge(uptime)}` : '', 'quiet'),
       span(live ? '' : heard, 'quiet'),
@@ -120,8 +114,8 @@ export function runnerRow(runner: Runner, wide: boolean, live = false): Row {
     below: [
       ...warningsOf(runner, live).map(warning),
       // The services of a silent runner may have changed since its last report.
-      ...(silent && services.length > 0 ? [line(span('when it was last heard:', 'quiet'))] : []),
-      ...serviceTree(services, wide),
+      silent && services.length > 0 && span('when it was last heard:', 'quiet'),
+      tree(services.map((service) => serviceRow(service, wide))),
     ],
   };
 }
@@ -147,17 +141,13 @@ function warningsOf(runner: Runner, live: boolean): readonly string[] {
   ].filter(Boolean);
 }
 
-export function serviceTree(services: readonly Service[], wide: boolean): Page {
-  return services.length === 0 ? [] : [tree(services.map((service) => serviceRow(service, wide)))];
-}
-
-function serviceRow(service: Service, wide: boolean): Row {
+export function serviceRow(service: Service, wide: boolean): Row {
   const { priority, action, processId, promotable, failure, pendingRestart } = service;
   const running = wide ? `${action} runs (process ${processId})` : `${action} runs`;
   return {
     cells: [
       span(priority === undefined ? '' : String(priority).padStart(2, '0'), 'quiet'),
-      span(service.name),
+      service.name,
       serviceStateSpan(service.state),
       promotable ? span(wide ? 'promotable' : '', 'quiet') : span('not promotable', 'warning'),
       span(action === '' ? '' : running, 'quiet'),
@@ -175,28 +165,28 @@ export function clusterOf(cluster: Cluster, group: string): Cluster {
   return { ...whole, ...found, $typeName, name, groups: [] };
 }
 
+/** Each group of services as a cluster of its own, or `only` one. An empty name means the services in no group. */
+export function groupsOf(cluster: Cluster, only = '') {
+  const names = only === '' ? ['', ...cluster.groups.map(({ name }) => name)] : [only];
+  return names.map((name) => ({ name, view: clusterOf(cluster, name) }));
+}
+
 /** A prefix for a sentence about a group: "group web: ", or nothing for services in no group. */
 export function groupPrefix(group: string): string {
   return group === '' ? '' : `group ${group}: `;
 }
 
-type Readiness = Pick<Cluster, 'leader' | 'master' | 'blocked' | 'waiting'>;
-
 /** The reasons against an automatic failover, in all groups of services; empty: it would succeed. */
-export function obstacles(cluster: Readiness & Pick<Cluster, 'groups'>): readonly string[] {
+export function obstacles(cluster: Cluster): readonly string[] {
   if (cluster.leader === '') return ['nobody leads'];
-  const others = cluster.groups.flatMap((group) =>
-    ownObstacles(group).map((text) => `${groupPrefix(group.name)}${text}`),
-  );
-  return [...ownObstacles(cluster), ...others];
+  return groupsOf(cluster).flatMap(({ name, view: { master, blocked, waiting } }) => {
+    const nobody = waiting === '' ? 'nobody is master' : `nobody is master: ${waiting}`;
+    const reasons = master !== '' || blocked.length > 0 ? blocked : [nobody];
+    return reasons.map((text) => `${groupPrefix(name)}${text}`);
+  });
 }
 
-function ownObstacles({ master, blocked, waiting }: Omit<Readiness, 'leader'>): readonly string[] {
-  if (master !== '' || blocked.length > 0) return blocked;
-  return [waiting === '' ? 'nobody is master' : `nobody is master: ${waiting}`];
-}
-
-export function readinessLine(reasons: readonly string[]): Block {
+export function readinessLine(reasons: readonly string[]): Line {
   const title = 'automatic failover: ';
   if (reasons.length === 0) return line(title, span('READY', 'good'));
   return line(title, span('BLOCKED', 'bad'), `: ${reasons.map(asClause).join('; ')}`);

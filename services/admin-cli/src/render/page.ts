@@ -18,37 +18,44 @@ export interface Span {
   readonly tone: Tone;
 }
 
+/** A string is a plain span. */
+type Text = Span | string;
+
 export interface Row {
-  readonly cells: readonly Span[];
+  readonly cells: readonly Text[];
   readonly below?: Page;
 }
 
-export type Block =
-  | { readonly kind: 'line'; readonly spans: readonly Span[] }
-  | { readonly kind: 'table'; readonly rows: readonly Row[]; readonly branches: boolean };
-
-export type Page = readonly Block[];
+interface Table {
+  readonly rows: readonly Row[];
+  readonly branches: boolean;
+}
 
 export type Line = readonly Span[];
+
+/** A single text is a line of its own. Entries that are false or undefined are left out. */
+export type Page = readonly (Text | Line | Table | false | undefined)[];
 
 export function span(text: string, tone: Tone = 'plain'): Span {
   return { text, tone };
 }
 
-export function line(...spans: readonly (Span | string)[]): Block {
-  return {
-    kind: 'line',
-    spans: spans.map((part) => (typeof part === 'string' ? span(part) : part)),
-  };
+export function line(...texts: readonly Text[]): Line {
+  return texts.map((text) => (typeof text === 'string' ? span(text) : text));
 }
 
-export function table(rows: readonly Row[]): Block {
-  return { kind: 'table', rows, branches: false };
+export function table(rows: readonly Row[]): Table {
+  return { rows, branches: false };
 }
 
 /** A table whose rows have the branches of a tree before them. */
-export function tree(rows: readonly Row[]): Block {
-  return { kind: 'table', rows, branches: true };
+export function tree(rows: readonly Row[]): Table {
+  return { rows, branches: true };
+}
+
+/** A tree below a heading; nothing if there are no rows. */
+export function section(heading: string, rows: readonly Row[]): Page {
+  return rows.length === 0 ? [] : [span(heading, 'heading'), tree(rows)];
 }
 
 export function writePage(page: Page, colour: boolean): string {
@@ -67,19 +74,24 @@ export function writeLine(spans: Line, colour: boolean): string {
   return parts.join('');
 }
 
-/** The lines of a page: columns aligned, branches drawn, no blanks at the end. */
-export function layOut(page: Page): readonly Line[] {
-  return page.flatMap((block) =>
-    block.kind === 'line' ? [trimmed(block.spans.map(escaped))] : layOutTable(block),
-  );
+/**
+ * The lines of a page: columns aligned, branches drawn, no blanks at the end. With `columns`, sentences are folded to
+ * that width. Tables are not, to keep their shape.
+ */
+export function layOut(page: Page, columns?: number): readonly Line[] {
+  return page.flatMap((entry) => {
+    if (entry === false || entry === undefined) return [];
+    if (typeof entry === 'object' && 'rows' in entry) return layOutTable(entry);
+    const spans = trimmed(escaped([entry].flat()));
+    return columns === undefined ? [spans] : foldLine(spans, columns);
+  });
 }
 
 /** Cuts a line to the given number of columns. A cut line ends with an ellipsis. */
 export function cutLine(spans: Line, columns: number): Line {
+  if (writeLine(spans, false).length <= columns) return spans;
   let left = columns;
   const kept: Span[] = [];
-  const length = spans.reduce((sum, { text }) => sum + text.length, 0);
-  if (length <= columns) return spans;
   for (const { text, tone } of spans) {
     if (left <= 1) break;
     kept.push(span(text.slice(0, left - 1), tone));
@@ -107,8 +119,8 @@ export function foldLine(spans: Line, columns: number): readonly Line[] {
 
 const INDENT = 2;
 
-function layOutTable({ rows, branches }: Block & { readonly kind: 'table' }): readonly Line[] {
-  const lines = alignColumns(rows.map(({ cells }) => cells.map(escaped)));
+function layOutTable({ rows, branches }: Table): readonly Line[] {
+  const lines = alignColumns(rows.map(({ cells }) => escaped(cells)));
   return rows.flatMap(({ below = [] }, index) => {
     const last = index === rows.length - 1;
     const own = lines[index] ?? [];
@@ -123,34 +135,25 @@ function layOutTable({ rows, branches }: Block & { readonly kind: 'table' }): re
 }
 
 /** Each row as one line. Columns that are empty in every row are left out. */
-function alignColumns(rows: readonly (readonly Span[])[]): readonly Line[] {
+function alignColumns(rows: readonly Line[]): readonly Line[] {
   const widths: number[] = [];
-  for (const row of rows) {
-    for (const [index, { text }] of row.entries()) {
-      widths[index] = Math.max(widths[index] ?? 0, text.length);
-    }
+  for (const [index, { text }] of rows.flatMap((row) => [...row.entries()])) {
+    widths[index] = Math.max(widths[index] ?? 0, text.length);
   }
-  return rows.map((row) =>
-    trimmed(
-      row.flatMap((cell, index) => {
-        const width = widths[index] ?? 0;
-        return width === 0 ? [] : [cell, span(' '.repeat(width - cell.text.length + 2))];
-      }),
-    ),
-  );
+  const padded = (cell: Span, index: number) => {
+    const width = widths[index] ?? 0;
+    return width === 0 ? [] : [cell, span(' '.repeat(width - cell.text.length + 2))];
+  };
+  return rows.map((row) => trimmed(row.flatMap(padded)));
 }
 
-function escaped({ text, tone }: Span): Span {
-  return { text: escapeControlCharacters(text), tone };
+function escaped(texts: readonly Text[]): Line {
+  return line(...texts).map(({ text, tone }) => span(escapeControlCharacters(text), tone));
 }
 
 /** Removes blanks at the end of a line. */
 function trimmed(spans: Line): Line {
-  const last = spans.at(-1);
-  if (last === undefined) return spans;
-  const text = last.text.trimEnd();
-  if (text === last.text && text !== '') return spans;
-  return text === ''
-    ? trimmed(spans.slice(0, -1))
-    : [...spans.slice(0, -1), { text, tone: last.tone }];
+  const end = spans.findLastIndex(({ text }) => text.trim() !== '');
+  const last = spans[end];
+  return last === undefined ? [] : [...spans.slice(0, end), span(last.text.trimEnd(), last.tone)];
 }

@@ -15,30 +15,19 @@ function wordFor(values: Readonly<Record<string, number>>, value: number): strin
   return name === 'UNSPECIFIED' ? 'unknown' : name.toLowerCase();
 }
 
-/** The tones of states. All other states are plain. */
-const TONES: Readonly<Record<string, Tone>> = {
-  failed: 'bad',
-  failing: 'bad',
-  disconnected: 'bad',
-  stopped: 'warning',
-  stopping: 'warning',
-  starting: 'warning',
-  demoting: 'warning',
-  promoting: 'warning',
-  live: 'warning',
-  unknown: 'warning',
-  master: 'good',
-  promoted: 'good',
-};
+/** The states that are not plain, by their tone. */
+const TONES: readonly (readonly [Tone, readonly string[]])[] = [
+  ['bad', ['failed', 'failing', 'disconnected']],
+  ['warning', ['stopped', 'stopping', 'starting', 'demoting', 'promoting', 'live', 'unknown']],
+  ['good', ['leader', 'master', 'promoted']],
+];
 
 function toned(word: string): Span {
-  return span(word, TONES[word]);
+  return span(word, TONES.find(([, words]) => words.includes(word))?.[0]);
 }
 
 export function roleSpan({ heard, role }: Pick<Elector, 'heard' | 'role'>): Span {
-  if (!heard) return span('not heard', 'bad');
-  const word = wordFor(ElectorRole, role);
-  return span(word, word === 'leader' ? 'good' : 'plain');
+  return heard ? toned(wordFor(ElectorRole, role)) : span('not heard', 'bad');
 }
 
 export function runnerStateSpan(state: RunnerState): Span {
@@ -70,17 +59,13 @@ export function writeTime(time: Timestamp): string {
   return `${iso(time).replace('T', ' ').replace('Z', '')} UTC`;
 }
 
-export function writeSecond(time: Timestamp): string {
-  return `${iso(time).slice(0, 19).replace('T', ' ')} UTC`;
+export function writeSecond(time: Timestamp | undefined): string {
+  return time === undefined ? '' : `${iso(time).slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** The time of day, for a table that already has the date. */
 export function writeClock(time: Timestamp): string {
   return iso(time).slice(11, 23);
-}
-
-export function between(from: Timestamp, to: Timestamp): number {
-  return timestampDate(to).getTime() - timestampDate(from).getTime();
 }
 
 /** An answer can contain a time that no calendar has. */

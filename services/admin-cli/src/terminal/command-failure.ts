@@ -41,6 +41,11 @@ export function misused(message: string, ...hints: readonly string[]): Failure {
   return new Failure(EXIT.USAGE, message, ...hints);
 }
 
+/** A failure because no elector answers or nobody leads: exit code 3. */
+export function unreachable(message: string, ...hints: readonly string[]): Failure {
+  return new Failure(EXIT.UNREACHABLE, message, ...hints);
+}
+
 /** The failure as printed: lower-case first letter, no full stop, hints below. */
 export function describeFailure(failure: Failure): string {
   // An invalid configuration has one line per problem.
