@@ -106,3 +106,9 @@ test('the real network', async (t) => {
     message: /have the same address, 127\.0\.0\.1:42012/,
   });
 });
+
+test('a host without a route to the others does not take 0.0.0.0 for its address', async (t) => {
+  // The kernel refuses to connect to the broadcast address of the loopback network. Nothing is sent.
+  const nodes = [readNode('localhost'), readNode('b=127.255.255.255')];
+  await t.throwsAsync(resolveNodes(nodes), { message: /it reaches no other host/ });
+});

@@ -2,6 +2,7 @@
 // addresses. koi.yaml gets the addresses, so that a cluster without its name server can still elect a leader.
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
 import { isIP, isIPv6 } from 'node:net';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { isLoopback, readAddress } from '@koi/lib/config/config-address';
@@ -113,17 +114,14 @@ async function ownAddress(
 
 const REAL_NETWORK: Network = {
   resolve: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
-  sourceTo: (host) =>
-    new Promise((resolve, reject) => {
-      const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
-      socket.once('error', (error) => {
-        socket.close();
-        reject(error);
-      });
-      socket.connect(ELECTOR_PORT, host, () => {
-        const { address } = socket.address();
-        socket.close();
-        resolve(address);
-      });
-    }),
+  async sourceTo(host) {
+    const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+    socket.connect(ELECTOR_PORT, host);
+    try {
+      await once(socket, 'connect');
+      return socket.address().address;
+    } finally {
+      socket.close();
+    }
+  },
 };
