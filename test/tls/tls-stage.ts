@@ -73,7 +73,6 @@ export function uncheckedMaterial(files: TestTls): TlsMaterial {
     identities: [],
     options,
     context: createSecureContext(options),
-    validFrom: leaf.validFromDate.getTime(),
     validTo: leaf.validToDate.getTime(),
   };
 }

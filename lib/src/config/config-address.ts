@@ -24,26 +24,28 @@ export function readAddress(text: string): Address | string {
   return `"${shown}" must be host:port, like 10.0.0.1:42012 or [fd00::1]:42012`;
 }
 
-/** Whether only this host can reach an address: 127.0.0.0/8, ::1 or localhost. */
-export function isLoopback(text: string): boolean {
-  const address = readAddress(text);
-  if (typeof address === 'string') return false;
-  const host = address.host.toLowerCase();
-  if (host === 'localhost' || host === '::1' || host === '0:0:0:0:0:0:0:1') return true;
-  return isIP(host) === 4 && host.startsWith('127.');
+/** The host of an address, without brackets and port; empty: it is not an address. */
+export function hostOf(address = ''): string {
+  const read = readAddress(address);
+  return typeof read === 'string' ? '' : read.host;
 }
 
-/** The host of each elector, without its port: its name, or its IP address in the form that `ip` prints. */
-export function electorHosts(
-  electors: readonly { readonly name: string; readonly address: string }[],
-) {
-  return electors.map(({ name, address }) => {
-    const read = readAddress(address);
-    const host = typeof read === 'string' ? '' : read.host;
-    const isV6 = isIP(host) === 6;
-    return {
-      name,
-      host: isV6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host,
-    };
-  });
+/** Whether only this host can reach an address: 127.0.0.0/8, ::1 or localhost. */
+export function isLoopback(address: string): boolean {
+  return isLoopbackHost(hostOf(address));
+}
+
+export function isLoopbackHost(host: string): boolean {
+  if (isIP(host) === 4) return host.startsWith('127.');
+  return ['localhost', '::1', '0:0:0:0:0:0:0:1'].includes(host.toLowerCase());
+}
+
+/** An IP address in the form that `ip` prints. A name stays as it is. */
+export function printedHost(host: string): string {
+  return isIP(host) === 6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host;
+}
+
+/** The host of each elector, without its port. */
+export function electorHosts(electors: readonly Readonly<Record<'name' | 'address', string>>[]) {
+  return electors.map(({ name, address }) => ({ name, host: printedHost(hostOf(address)) }));
 }

@@ -27,7 +27,7 @@ export interface LoadOptions {
 }
 
 /** Size of a configuration file; a larger one is refused. */
-export const CONFIG_BYTES_MAX = 1_048_576;
+const CONFIG_BYTES_MAX = 1_048_576;
 
 /** Reads and checks a file without blocking. Rejects with a `ConfigError` that lists the problems. */
 export async function loadConfig(file: string, options: LoadOptions = {}): Promise<Config> {
@@ -50,10 +50,7 @@ export function parseConfig(
 }
 
 /** The text of a file in UTF-8, or in UTF-16 with a byte-order mark. Rejects with a `ConfigError`. */
-export async function readConfigText(
-  file: string,
-  { lasting = false }: Pick<LoadOptions, 'lasting'> = {},
-): Promise<string> {
+export async function readConfigText(file: string, { lasting = false } = {}): Promise<string> {
   try {
     const found = await stat(file);
     if (found.size > CONFIG_BYTES_MAX) throw new Error('it is larger than 1 MiB');

@@ -28,10 +28,7 @@ interface Named {
 }
 
 /** Reads a configuration for a daemon. Rejects with a `ConfigError` if it is wrong or if others could change it. */
-export async function loadSafeConfig(
-  file: string,
-  options: LoadOptions & { readonly daemon: Daemon },
-): Promise<Config> {
+export async function loadSafeConfig(file: string, options: LoadOptions & { daemon: Daemon }) {
   const config = await loadConfig(file, options);
   const unsafe = await unsafeParts(config, options.daemon);
   if (unsafe.length > 0) throw new ConfigError(unsafe);
@@ -39,10 +36,7 @@ export async function loadSafeConfig(
 }
 
 /** The problems for which a daemon refuses to start or to reload. Without `daemon`: those of both daemons. */
-export async function unsafeParts(
-  config: Config,
-  daemon?: Daemon,
-): Promise<readonly ConfigProblem[]> {
+export async function unsafeParts(config: Config, daemon?: Daemon): Promise<ConfigProblem[]> {
   const seenPaths: SeenPaths = new Map();
   const problems: ConfigProblem[] = [];
   for (const { key, path, question, secret } of namedBy(config, daemon)) {

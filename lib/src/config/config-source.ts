@@ -124,13 +124,9 @@ export class ConfigSource {
         const at = TYPOGRAPHIC.test(plain) ? 0 : plain.search(MISLEADING);
         if (at < 0) return undefined;
         const code = plain.charCodeAt(at).toString(16).toUpperCase().padStart(4, '0');
-        const remedy =
-          at === 0 && TYPOGRAPHIC.test(plain) ? 'type "' : 'delete it, or type a space';
-        found = this.#problem(
-          range[0] + at,
-          [],
-          `has a misleading character here (U+${code}): ${remedy}`,
-        );
+        const remedy = TYPOGRAPHIC.test(plain) ? 'type "' : 'delete it, or type a space';
+        const mistake = `has a misleading character here (U+${code}): ${remedy}`;
+        found = this.#problem(range[0] + at, [], mistake);
         return visit.BREAK;
       },
     });

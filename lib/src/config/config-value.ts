@@ -20,14 +20,11 @@ export function shown(value: unknown): string {
 
 /** The known word nearest to a written one; undefined: none is similar enough. */
 export function nearest(written: string, known: readonly string[]): string | undefined {
-  let best: string | undefined;
-  let bestDistance = Number.POSITIVE_INFINITY;
-  for (const word of known) {
-    const distance = editDistance(written.toLowerCase(), word.toLowerCase());
-    if (distance < bestDistance) [best, bestDistance] = [word, distance];
-  }
+  const distances = known.map((word) => editDistance(written.toLowerCase(), word.toLowerCase()));
+  const least = Math.min(...distances);
   // Up to two letters may be wrong, or a third of them in a long word.
-  return bestDistance <= Math.max(2, Math.floor(written.length / 3)) ? best : undefined;
+  const allowed = Math.max(2, Math.floor(written.length / 3));
+  return least <= allowed ? known[distances.indexOf(least)] : undefined;
 }
 
 /** How many letters must be added, removed or changed to turn one word into the other. */
@@ -65,15 +62,19 @@ export function readBy<Output>(read: (input: unknown) => Reading<Output>) {
   );
 }
 
+/** A schema that converts the result of another one. */
+export function mapped<Schema extends v.GenericSchema, Output>(
+  schema: Schema,
+  convert: (value: v.InferOutput<Schema>) => Output,
+) {
+  return v.pipe(schema, v.transform(convert));
+}
+
 /**
  * A schema for a text, or for a credential with this text. `read` returns undefined if it is not `what`. The message
  * shows neither secrets nor the content of a credential.
  */
-function text<Output>(
-  what: string,
-  read: (written: string) => Output | undefined,
-  isSecret = false,
-) {
+function text<Output>(what: string, read: (text: string) => Output | undefined, isSecret = false) {
   return readBy<Output>((input) => {
     const credential = credentialName(input);
     const written = credential === undefined ? { value: input } : readCredential(credential);
@@ -101,29 +102,21 @@ export const percentage = text('a percentage of at most 50%, like 3%', (written)
   return share <= 0.5 ? share : undefined;
 });
 
-function numeric(kind: string, min: number, max: number, isKind: (number: number) => boolean) {
+export function number(min: number, max: number, kind = 'number', isKind = Number.isFinite) {
   return text(`a ${kind} from ${min} to ${max}`, (written) => {
-    const number = /\d/.test(written) ? Number(written) : Number.NaN;
-    return isKind(number) && number >= min && number <= max ? number : undefined;
+    const value = /\d/.test(written) ? Number(written) : Number.NaN;
+    return isKind(value) && value >= min && value <= max ? value : undefined;
   });
 }
 
-export function number(min: number, max: number) {
-  return numeric('number', min, max, Number.isFinite);
-}
-
 export function integer(min: number, max: number) {
-  return numeric('whole number', min, max, Number.isInteger);
+  return number(min, max, 'whole number', Number.isInteger);
 }
 
-/** Words that older versions of YAML, and many people, use for true and false. */
-const TRUTHS: ReadonlyMap<string, boolean> = new Map([
-  ...(['yes', 'on', 'true'] as const).map((word) => [word, true] as const),
-  ...(['no', 'off', 'false'] as const).map((word) => [word, false] as const),
-]);
-
+/** Also accepts the words that older versions of YAML, and many people, use for true and false. */
 export function truthOf(input: unknown): boolean | undefined {
-  return TRUTHS.get(String(input).toLowerCase());
+  if (/^(yes|on|true)$/i.test(String(input))) return true;
+  return /^(no|off|false)$/i.test(String(input)) ? false : undefined;
 }
 
 export const flag = text('true or false', truthOf);
@@ -143,14 +136,12 @@ export const address = text('an address like 10.0.0.1:42012 or "[fd00::1]:42012"
 );
 
 /** The URL of a webhook often contains a secret. */
-export const webhook = text(
-  'an address that begins with https:// or http://',
-  (written) => {
-    const url = URL.parse(written);
-    return url !== null && /^https?:$/.test(url.protocol) ? url.href : undefined;
-  },
-  true,
-);
+export const webhook = text('an address that begins with https:// or http://', httpUrl, true);
+
+function httpUrl(written: string): string | undefined {
+  const url = URL.parse(written);
+  return url !== null && /^https?:$/.test(url.protocol) ? url.href : undefined;
+}
 
 /** The longest path that the kernel accepts. */
 const PATH_BYTES_MAX = 4_095;
@@ -195,10 +186,7 @@ export function sectionOf<Entry extends v.GenericSchema>(
 }
 
 /** A section that may be missing or empty. */
-export function optionalSection<const Entries extends v.ObjectEntries>(
-  entries: Entries,
-  what?: string,
-) {
+export function optionalSection<const Keys extends v.ObjectEntries>(entries: Keys, what?: string) {
   return v.nullish(section(entries, what), {});
 }
 
@@ -208,19 +196,14 @@ const PREFIX = 'credential:';
 /** The longest value in a configuration, in bytes. */
 export const CREDENTIAL_BYTES_MAX = 4_096;
 
-/** The credentials of koi's units. When root types koi-admin, that process has no credentials of its own. */
-const OF_UNITS: readonly string[] = ['koi-elector', 'koi-runner'].map(
-  (unit) => `/run/credentials/${unit}.service`,
-);
-
 /** The name of the credential that a value stands for; undefined: it is an ordinary value. */
-export function credentialName(value: unknown): string | undefined {
+function credentialName(value: unknown): string | undefined {
   if (typeof value !== 'string' || !value.startsWith(PREFIX)) return undefined;
   return value.slice(PREFIX.length);
 }
 
 /** The path of a credential, or a sentence that says why there is none. */
-export function findCredential(name: string): { readonly value: string } | string {
+function findCredential(name: string): Reading<string> {
   // A file name that systemd accepts.
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.@:-]{0,254}$/.test(name)) {
     return 'must name a credential by letters, digits, dots, hyphens and underscores alone';
@@ -235,7 +218,7 @@ export function findCredential(name: string): { readonly value: string } | strin
 }
 
 /** The content of a credential without surrounding white space, or a sentence that says why there is none. */
-export function readCredential(name: string): { readonly value: string } | string {
+function readCredential(name: string): Reading<string> {
   const found = findCredential(name);
   if (typeof found === 'string') return found;
   try {
@@ -254,7 +237,9 @@ export function isCredential(path: string): boolean {
 
 function directories(): readonly string[] {
   const { CREDENTIALS_DIRECTORY: own } = process.env;
-  return own?.startsWith('/') === true ? [own] : OF_UNITS;
+  if (own?.startsWith('/')) return [own];
+  // When root types koi-admin, that process has no credentials of its own, so it uses those of koi's units.
+  return ['koi-elector', 'koi-runner'].map((unit) => `/run/credentials/${unit}.service`);
 }
 
 function isFile(path: string): boolean {

@@ -78,30 +78,23 @@ const recovery = value.optionalSection({
 });
 
 /** Where the elector listens for load balancers, Prometheus and browsers. By default only this host can reach it. */
-const httpSection = v.pipe(
-  value.optionalSection(
-    { listen: v.optional(value.address, '127.0.0.1:42080') },
-    '"off" or a section with listen',
-  ),
-  v.transform(({ listen }) => listen),
+const httpSection = value.optionalSection(
+  { listen: v.optional(value.address, '127.0.0.1:42080') },
+  '"off" or a section with listen',
 );
-const off = v.pipe(
-  v.unknown(),
-  v.transform(() => undefined),
-);
+const httpOn = value.mapped(httpSection, ({ listen }) => listen);
+const httpOff = value.mapped(v.unknown(), () => undefined);
+const http = v.lazy((input) => (value.truthOf(input) === false ? httpOff : httpOn));
 
-const webhook = v.pipe(
+const webhook = value.mapped(
   value.section({ webhook: value.webhook }),
-  v.transform(({ webhook: url }) => ({ kind: 'webhook', url }) as const),
+  ({ webhook: url }) => ({ kind: 'webhook', url }) as const,
 );
 
 /** The schema of the file. Relative paths start at `folder`, because a daemon's working directory is arbitrary. */
 export function configSchema(folder: string) {
   const path = value.pathIn(folder);
-  const program = v.pipe(
-    path,
-    v.transform((file) => ({ kind: 'program', file }) as const),
-  );
+  const program = value.mapped(path, (file) => ({ kind: 'program', file }) as const);
   /** `ca` has the trusted CAs: one certificate, or several while a CA is being replaced. */
   const certificates = value.section(
     { ca: path, certificate: path, key: path },
@@ -143,10 +136,7 @@ export function configSchema(folder: string) {
     timing: v.optional(timing, {}),
     services,
     recovery,
-    http: v.optional(
-      v.lazy((input) => (value.truthOf(input) === false ? off : httpSection)),
-      {},
-    ),
+    http: v.optional(http, {}),
     /** Where notifications go: to a program on this host, or to a URL. */
     notify: v.nullish(v.lazy((input) => (typeof input === 'string' ? program : webhook))),
     tls: v.optional(

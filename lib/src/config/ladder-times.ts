@@ -41,11 +41,7 @@ export const FENCE_TIMEOUT: Duration = 10_000;
  * + demoteGrace) × (1 + drift) from the receipt of that report. So the wait ends later than the lease, by demoteGrace
  * and the drift of both times.
  */
-export function ladderTimes({
-  masterLease,
-  demoteGrace,
-  drift,
-}: Pick<ProtocolTimes, 'masterLease' | 'demoteGrace' | 'drift'>) {
+export function ladderTimes({ masterLease, demoteGrace, drift }: Omit<ProtocolTimes, 'heartbeat'>) {
   return {
     /** koi-deadman starts the demotion if koi-runner has not. */
     deadman: deadmanMargin(demoteGrace),

@@ -46,7 +46,7 @@ export interface TimingProblem {
 }
 
 /** The longest election after all electors are free to vote, if the remaining ones are healthy (P4 to P6). */
-export function electionMax(times: ProtocolTimes, electors: number): Duration {
+function electionMax(times: ProtocolTimes, electors: number): Duration {
   const ranks = Math.max(0, electors - 1) * RANK_DELAY_HEARTBEATS;
   return (ELECTION_HEARTBEATS + ranks) * times.heartbeat;
 }
@@ -89,7 +89,8 @@ export function checkTimes(times: ProtocolTimes, electors: number): TimingProble
   if (times.masterLease < least) {
     const more = writeDuration(least - times.leaderLease);
     const sum = `timing.leaderLease (${leaderLease}) + ${more} = ${writeDuration(least)}`;
-    const bound = `${sum} with ${countElectors(electors)} and a heartbeat of ${heartbeat}`;
+    const count = electors === 1 ? '1 elector' : `${electors} electors`;
+    const bound = `${sum} with ${count} and a heartbeat of ${heartbeat}`;
     refuse('masterLease', writeDuration(times.masterLease), bound);
   }
   return problems;
@@ -154,8 +155,4 @@ export function tolerated(electors: number): number {
 
 export function percent(share: number): string {
   return `${Number((share * 100).toFixed(3))} %`;
-}
-
-function countElectors(count: number): string {
-  return count === 1 ? '1 elector' : `${count} electors`;
 }

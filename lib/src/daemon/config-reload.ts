@@ -11,9 +11,9 @@ import type { TlsReload } from '../tls/tls-reload.ts';
 
 /** The changes of a reload, as keys of the file. */
 export interface ReloadOutcome {
-  readonly applied: readonly string[];
+  readonly applied: string[];
   /** Keys that are changed in the file and take effect after a restart. */
-  readonly restart: readonly string[];
+  readonly restart: string[];
 }
 
 export interface ConfigReloadOptions {
@@ -65,17 +65,24 @@ export class ConfigReload {
   }
 
   async #reload(orderedBy: string): Promise<ReloadOutcome> {
-    const { log, daemon } = this.#options;
+    const { log, daemon, tls } = this.#options;
     try {
-      const { config, certificates } = await this.#read();
-      const outcome = this.#take(config, certificates);
+      const config = await loadSafeConfig(this.file, { daemon, lasting: true });
+      // Turning certificates on or off needs a restart. New files, and new contents, are used now.
+      const renewed = typeof config.tls === 'object' && (await tls?.reload(config.tls));
+      const outcome = this.#take(config);
+      if (renewed) outcome.applied.push('certificates');
       log.info(`${orderedBy}: ${describeOutcome(this.file, outcome)}`);
       for (const warning of configWarnings(config, daemon)) {
         if (!this.#warned.has(warning)) log.warn(warning);
         this.#warned.add(warning);
       }
       return outcome;
-    } catch (error) {
+    } catch (caught) {
+      const isTls = caught instanceof TlsFileError;
+      const error = isTls
+        ? new ConfigError([problemWith(this.file, caught.message, 'tls')])
+        : caught;
       if (!(error instanceof ConfigError)) throw error;
       log.error(
         `${orderedBy}: the configuration is wrong, and the previous one stays in force:\n${error.message}`,
@@ -84,20 +91,7 @@ export class ConfigReload {
     }
   }
 
-  async #read(): Promise<{ config: Config; certificates: boolean }> {
-    const { daemon, tls } = this.#options;
-    const config = await loadSafeConfig(this.file, { daemon, lasting: true });
-    // Turning certificates on or off needs a restart. New files, and new contents, are used now.
-    if (tls === undefined || typeof config.tls === 'string') return { config, certificates: false };
-    try {
-      return { config, certificates: await tls.reload(config.tls) };
-    } catch (error) {
-      if (!(error instanceof TlsFileError)) throw error;
-      throw new ConfigError([problemWith(this.file, error.message, 'tls')]);
-    }
-  }
-
-  #take(config: Config, certificates: boolean): ReloadOutcome {
+  #take(config: Config): ReloadOutcome {
     const { clock, config: first, daemon } = this.#options;
     this.#readAt = clock.wall();
     const applied = changedKeys(this.#applied, config).filter((key) =>
@@ -109,7 +103,7 @@ export class ConfigReload {
     );
     this.#applied = config;
     if (applied.length > 0) this.#apply(config);
-    return { applied: certificates ? [...applied, 'certificates'] : applied, restart };
+    return { applied, restart };
   }
 }
 

@@ -37,10 +37,7 @@ export const DAEMON_OPTIONS = {
 
 /** An administrator must repair something before the daemon can start: exit code 78. */
 export class StartRefusal extends Error {
-  constructor(text: string, options?: ErrorOptions) {
-    super(text, options);
-    this.name = 'StartRefusal';
-  }
+  override name = 'StartRefusal';
 }
 
 export interface DaemonContext {
@@ -78,7 +75,10 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   // The name in `ps` and `systemctl status`. Node would show that of its main thread.
   process.title = program;
   const file = readArguments(options);
-  const config = await readConfig(options, file);
+  const config = await loadSafeConfig(file, { daemon }).catch((error) => {
+    if (error instanceof ConfigError) refuse(program, error.message);
+    throw error;
+  });
   const log = createLog(program, config.name);
   const exit = (code: number) => void endLog(log).then(() => process.exit(code));
   const onFault = exitOnFault((error) => {
@@ -92,24 +92,22 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   for (const warning of configWarnings(config, daemon)) log.warn(warning);
   const notifier = connectNotifier();
   if (muteReason() !== '') log.warn(muteReason());
-  // A signal during the start waits for its end, so that the daemon always ends cleanly.
-  let early = 0;
-  let stop = () => {
-    early += 1;
-    wait?.end();
-  };
-  let wait: StartWait | undefined;
-  const stopped = (signal: NodeJS.Signals) => {
-    log.info(`${signal}: stopping`);
-    notifier?.stopping();
-    stop();
-  };
-  process.on('SIGTERM', stopped);
-  process.on('SIGINT', stopped);
   try {
     const clock = createClock();
-    wait = new StartWait({ clock, log, notifier });
-    if (early > 0) wait.end();
+    const wait = new StartWait({ clock, log, notifier });
+    // A signal during the start waits for its end, so that the daemon always ends cleanly.
+    let early = 0;
+    let stop = () => {
+      early += 1;
+      wait.end();
+    };
+    const stopped = (signal: NodeJS.Signals) => {
+      log.info(`${signal}: stopping`);
+      notifier?.stopping();
+      stop();
+    };
+    process.on('SIGTERM', stopped);
+    process.on('SIGINT', stopped);
     await wait.until(() => openState(config, daemon));
     const tls = await wait.until(() => openTls(config, daemon, clock, log));
     const reload = new ConfigReload({ config, daemon, clock, tls, log });
@@ -158,12 +156,7 @@ async function openState(config: Config, daemon: Daemon): Promise<void> {
 }
 
 /** Reads the configured certificates. If they cannot be used, the daemon does not start. */
-async function openTls(
-  config: Config,
-  daemon: Daemon,
-  clock: Clock,
-  log: Log,
-): Promise<TlsReload | undefined> {
+async function openTls(config: Config, daemon: Daemon, clock: Clock, log: Log) {
   const { tls, cluster, name } = config;
   if (typeof tls === 'string') return undefined;
   const unsafe = async (files: TlsFiles) => {
@@ -214,15 +207,6 @@ function usage({ program, purpose, signals }: DaemonOptions): string {
     `exit codes: ${EXIT_STOPPED} stopped cleanly, ${EXIT_CONFIGURATION} configuration refused, ` +
       `${EXIT_FAULT} internal fault`,
   ].join('\n');
-}
-
-async function readConfig({ program, daemon }: DaemonOptions, file: string): Promise<Config> {
-  try {
-    return await loadSafeConfig(file, { daemon });
-  } catch (error) {
-    if (error instanceof ConfigError) return refuse(program, error.message);
-    throw error;
-  }
 }
 
 function print(text: string): never {

@@ -1,12 +1,12 @@
 // Serves koi.local.v1, with which koi-admin asks a single daemon about itself. Both daemons offer it on their own
 // sockets.
 import { writeIdentity } from '../base/identity.ts';
-import type { Clock, Duration } from '../base/time.ts';
+import type { Clock, Duration, Instant } from '../base/time.ts';
 import { VERSION } from '../base/version.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { koiError } from '../rpc/errors.ts';
 import type { Link } from '../rpc/link.ts';
-import { countToWire, durationToWire, wallToWire } from '../rpc/wire-value.ts';
+import { countToWire, durationToWire, optional, wallToWire } from '../rpc/wire-value.ts';
 import type { RefusalLog } from '../server/refusal-log.ts';
 import type { TlsReload } from '../tls/tls-reload.ts';
 import type { ConfigReload } from './config-reload.ts';
@@ -32,56 +32,37 @@ export function createLocalApi<Own extends object>(
 ) {
   const { name, reload, clock, links, lag, tls, refusals } = options;
   const start = clock.now();
+  const ago = (moment: Instant) => durationToWire(clock.now() - moment);
   return {
     getLocal: async () => ({
       program,
       name,
       version: VERSION,
       processId: process.pid,
-      uptime: durationToWire(clock.now() - start),
+      uptime: ago(start),
       configuration: reload.file,
       configurationTime: wallToWire(reload.readAt),
-      links: links.map((link) => linkToWire(link, clock)),
+      links: links.map(({ peer, open, openedAt, lastHeard }) => ({
+        peer,
+        open,
+        lastHeard: optional(lastHeard, ago),
+        openFor: optional(openedAt, ago),
+      })),
       loopLag: durationToWire(lag()),
-      ...trustToWire(tls, refusals),
+      refusals: refusals.counts().map(({ peer, count, reason, last }) => ({
+        peer,
+        count: countToWire(count),
+        reason,
+        lastTime: wallToWire(last),
+      })),
+      identities: tls?.current.identities.map(writeIdentity) ?? [],
+      certificateExpiry: optional(tls?.current.validTo, wallToWire),
       ...own(),
     }),
-    reload: () => reloadForCaller(reload),
+    reload: () =>
+      reload.reload('reload over the local socket').catch((error) => {
+        if (!(error instanceof ConfigError)) throw error;
+        throw koiError('CONFIGURATION_INVALID', error.message, error);
+      }),
   };
-}
-
-function linkToWire({ peer, open, openedAt, lastHeard }: LinkStanding, clock: Clock) {
-  const now = clock.now();
-  return {
-    peer,
-    open,
-    ...(lastHeard === undefined ? {} : { lastHeard: durationToWire(now - lastHeard) }),
-    ...(openedAt === undefined ? {} : { openFor: durationToWire(now - openedAt) }),
-  };
-}
-
-function trustToWire(tls: LocalOptions['tls'], refusals: LocalOptions['refusals']) {
-  const told = refusals.counts().map(({ peer, count, reason, last }) => ({
-    peer,
-    count: countToWire(count),
-    reason,
-    lastTime: wallToWire(last),
-  }));
-  if (tls === undefined) return { refusals: told };
-  const { identities, validTo } = tls.current;
-  return {
-    refusals: told,
-    identities: identities.map(writeIdentity),
-    certificateExpiry: wallToWire(validTo),
-  };
-}
-
-async function reloadForCaller(reload: LocalOptions['reload']) {
-  try {
-    const { applied, restart } = await reload.reload('reload over the local socket');
-    return { applied: [...applied], restart: [...restart] };
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    throw koiError('CONFIGURATION_INVALID', error.message, error);
-  }
 }

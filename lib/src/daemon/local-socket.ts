@@ -13,16 +13,9 @@ interface Surroundings {
 }
 
 /** Listens on a socket file, now or later. Rejects if an administrator must repair something. */
-export function openLocalSocket(
-  server: Server,
-  path: string,
-  surroundings: Surroundings,
-): Promise<Pick<Listener, 'stop'>> {
-  return openWhenPossible(
-    `socket ${path} for koi-admin`,
-    () => listen(server, `unix:${path}`),
-    surroundings,
-  );
+export function openLocalSocket(server: Server, path: string, surroundings: Surroundings) {
+  const open = () => listen(server, `unix:${path}`);
+  return openWhenPossible(`socket ${path} for koi-admin`, open, surroundings);
 }
 
 /** Opens a listener, now or later. Rejects if an administrator must repair something. */

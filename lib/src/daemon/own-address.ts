@@ -3,7 +3,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Config } from '../config/config.ts';
-import { isLoopback, readAddress } from '../config/config-address.ts';
+import { hostOf, isLoopbackHost, readAddress } from '../config/config-address.ts';
 
 export interface OwnAddress {
   readonly address: string;
@@ -13,27 +13,25 @@ export interface OwnAddress {
   readonly reachable: boolean;
 }
 
-/** Looks up the addresses of a name. Rejects if there are none. */
-export type FindAddresses = (name: string) => Promise<readonly string[]>;
-
-/** The lookup of the system: first /etc/hosts, then name servers. */
-const findAddresses: FindAddresses = async (name) =>
-  (await lookup(name, { all: true })).map(({ address }) => address);
+/** Looks up the addresses of a name: first in /etc/hosts, then at name servers. Rejects if there are none. */
+export async function findAddresses(name: string): Promise<readonly string[]> {
+  return (await lookup(name, { all: true })).map(({ address }) => address);
+}
 
 /** Finds the address for this host's elector. Rejects if its name is not known yet. */
 export async function findOwnAddress(
   config: Pick<Config, 'name' | 'electors' | 'tls'>,
   listen: string,
-  find: FindAddresses = findAddresses,
+  find = findAddresses,
 ): Promise<OwnAddress> {
   const plain: OwnAddress = { address: listen, remark: '', reachable: true };
   const read = readAddress(listen);
-  if (typeof read === 'string' || isIP(read.host) !== 0 || isLoopback(listen)) return plain;
+  if (typeof read === 'string' || isIP(read.host) !== 0 || isLoopbackHost(read.host)) return plain;
   const { host, port } = read;
   const [first = ''] = await find(host);
-  if (!isOwnAlone(first)) return plain;
+  if (!isLoopbackHost(first)) return plain;
   const others = config.electors.filter(({ name }) => name !== config.name);
-  const local = await Promise.all(others.map(({ address }) => isHere(address, find)));
+  const local = await Promise.all(others.map(({ address }) => isHere(hostOf(address), find)));
   // All electors are on one host, so this is a trial.
   if (others.length > 0 && local.every(Boolean)) return plain;
   const remark = `${host} is ${first} on this host, an address that no other host can reach`;
@@ -47,15 +45,8 @@ export async function findOwnAddress(
   return { address: listen, remark: `${remark}: ${remedy}`, reachable: false };
 }
 
-async function isHere(address: string, find: FindAddresses): Promise<boolean> {
-  const read = readAddress(address);
-  if (typeof read === 'string') return false;
-  if (isIP(read.host) !== 0 || isLoopback(address)) return isLoopback(address);
-  const [first = ''] = await find(read.host).catch(() => []);
-  return isOwnAlone(first);
-}
-
-/** Whether only this host can reach an IP address. */
-function isOwnAlone(ip: string): boolean {
-  return isLoopback(isIP(ip) === 6 ? `[${ip}]:1` : `${ip}:1`);
+async function isHere(host: string, find: typeof findAddresses): Promise<boolean> {
+  if (isIP(host) !== 0 || isLoopbackHost(host)) return isLoopbackHost(host);
+  const [first = ''] = await find(host).catch(() => []);
+  return isLoopbackHost(first);
 }

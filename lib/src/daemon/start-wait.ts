@@ -72,15 +72,11 @@ export class StartWait {
   }
 
   async #pause(): Promise<void> {
-    if (!this.#ended) {
-      await new Promise<void>((resolve) => {
-        const cancel = this.#clock.at(this.#clock.now() + RETRY_EVERY, resolve);
-        this.#wake = () => {
-          cancel();
-          resolve();
-        };
-      });
-    }
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#clock.at(this.#clock.now() + RETRY_EVERY, resolve);
+    this.#wake = resolve;
+    if (!this.#ended) await promise;
+    cancel();
     if (this.#ended) throw new WaitEnded('told to end while it waited');
   }
 

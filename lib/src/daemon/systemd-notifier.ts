@@ -6,7 +6,7 @@ import { writeSync } from 'node:fs';
 import type { Duration, Instant } from '../base/time.ts';
 
 /** How many signs of life are sent within systemd's time limit: two may be lost. */
-export const FEEDS_PER_WATCHDOG = 3;
+const FEEDS_PER_WATCHDOG = 3;
 
 type Environment = Record<string, string | undefined>;
 
@@ -14,19 +14,13 @@ type Environment = Record<string, string | undefined>;
 export type Notify = (text: string) => void;
 
 /** Connects to the systemd that has started this process; undefined: it expects no messages. */
-export function connectNotifier(
-  env: Environment = process.env,
-  notify: Notify | undefined = notifyBy(env),
-): Notifier | undefined {
-  if (notify === undefined) return undefined;
-  return new Notifier(notify, feedInterval(env));
+export function connectNotifier(env: Environment = process.env, notify = notifyBy(env)) {
+  return notify && new Notifier(notify, feedInterval(env));
 }
 
 /** Why systemd will wait in vain for messages of this process; empty: it will not. */
 export function muteReason(env: Environment = process.env): string {
-  if (env['NOTIFY_SOCKET'] === undefined || descriptorOf(env) !== undefined) {
-    return '';
-  }
+  if (env['NOTIFY_SOCKET'] === undefined || notifyBy(env) !== undefined) return '';
   return (
     'systemd waits for messages that this daemon can send only if its launcher has started it: start ' +
     '/usr/sbin/koi-elector or /usr/sbin/koi-runner, or use Type=exec without WatchdogSec='
@@ -34,16 +28,8 @@ export function muteReason(env: Environment = process.env): string {
 }
 
 function notifyBy(env: Environment): Notify | undefined {
-  const descriptor = descriptorOf(env);
-  if (descriptor === undefined) return undefined;
-  return (text) => {
-    writeSync(descriptor, text);
-  };
-}
-
-function descriptorOf(env: Environment): number | undefined {
-  const text = env['KOI_NOTIFY_DESCRIPTOR'] ?? '';
-  return /^\d+$/.test(text) ? Number(text) : undefined;
+  const descriptor = env['KOI_NOTIFY_DESCRIPTOR'] ?? '';
+  return /^\d+$/.test(descriptor) ? (text) => writeSync(Number(descriptor), text) : undefined;
 }
 
 /** How often the watchdog needs a sign of life; undefined: it does not watch this process. */

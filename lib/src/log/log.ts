@@ -1,6 +1,6 @@
 // The log of a program: JSON lines on standard error, one per fact. systemd puts them into the journal, and standard
 // output stays free for the output of commands.
-import { type LogFn, type Logger, pino } from 'pino';
+import { type Logger, pino } from 'pino';
 import { escapeInJson } from '../base/escape-control-characters.ts';
 import type { Duration } from '../base/time.ts';
 
@@ -10,7 +10,7 @@ export type Log = Logger;
 export const LOG_TEXT_MAX = 4_096;
 
 /** Bytes buffered while nobody reads the log; further ones are dropped. */
-export const LOG_BUFFER_MAX = 1_048_576;
+const LOG_BUFFER_MAX = 1_048_576;
 
 /** How long a process that ends waits until its log was read. */
 export const LAST_WORDS_MAX: Duration = 300;
@@ -44,7 +44,10 @@ export function createLog(program: string, name: string): Log {
       hooks: {
         logMethod(args, method) {
           // A destination that has ended would throw. Later messages are simply lost.
-          if (destinations.has(log)) method.apply(this, cutAll(args));
+          if (!destinations.has(log)) return;
+          const cut = args.map((arg) => (typeof arg === 'string' ? cutText(arg) : arg));
+          // TypeScript loses the number and the types of the arguments here; they have not changed.
+          method.apply(this, cut as typeof args);
         },
         // pino escapes only what JSON requires, and other characters could still control a terminal.
         streamWrite: escapeInJson,
@@ -85,10 +88,4 @@ function shortError(error: Error): object {
 export function cutText(text: string): string {
   if (text.length <= LOG_TEXT_MAX) return text;
   return `${text.slice(0, LOG_TEXT_MAX)} … (${text.length - LOG_TEXT_MAX} more characters)`;
-}
-
-function cutAll(args: Parameters<LogFn>): Parameters<LogFn> {
-  const cut = args.map((arg) => (typeof arg === 'string' ? cutText(arg) : arg));
-  // TypeScript loses the number and the types of the arguments here; they have not changed.
-  return cut as Parameters<LogFn>;
 }

@@ -9,8 +9,8 @@ import { ACTIONS } from '../base/service-action.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
-import { flag, section, sectionOf, wanted } from '../config/config-value.ts';
-import { SETTING_TYPES, type Setting, valueSchema } from './setting.ts';
+import { section, sectionOf } from '../config/config-value.ts';
+import { prose, type Setting, sentence, settingSchema, valueSchema } from './setting.ts';
 
 /** The name of this file in an agent's directory. */
 export const AGENT_FILE = 'agent.yaml';
@@ -70,30 +70,11 @@ const settingName = v.pipe(
   v.check((name) => !RESERVED_KEYS.includes(name), 'means something else in a koi-service.yaml'),
 );
 
-const text = v.pipe(v.string(wanted('text')), v.trim(), v.minLength(1, 'must not be empty'));
-
-/** One line, even if the file breaks it into several. */
-const sentence = v.pipe(
-  text,
-  v.transform((written) => written.replaceAll(/\s+/g, ' ')),
-);
-
-const setting = section({
-  summary: sentence,
-  type: v.picklist(SETTING_TYPES, wanted(`one of ${SETTING_TYPES.join(', ')}`)),
-  many: v.optional(flag, 'no'),
-  prefix: v.optional(flag, 'no'),
-  choices: v.optional(v.array(sentence, wanted('a list of choices')), []),
-  required: v.optional(flag, 'no'),
-  default: v.optional(v.unknown()),
-  example: v.optional(v.unknown()),
-});
-
 const agentSchema = section({
   summary: sentence,
-  description: v.optional(text),
-  settings: v.nullish(sectionOf(settingName, setting, 'a section of settings'), {}),
-  example: text,
+  description: v.optional(prose),
+  settings: v.nullish(sectionOf(settingName, settingSchema, 'a section of settings'), {}),
+  example: prose,
 });
 
 /** Reads the text of an agent's file. Throws a `ConfigError` that lists the problems. */
@@ -115,22 +96,14 @@ export function parseAgent(written: string, file: string): Agent {
         throw new ConfigError(result.issues.map(({ message }) => source.atValue(path, message)));
       };
       textOf('example');
-      const unset = textOf('default');
-      return {
-        ...rule,
-        name,
-        default: asJson(rule.default, rule),
-        example: asJson(rule.example, rule),
-        unset,
-      };
+      const shown = { default: asJson(rule.default, rule), example: asJson(rule.example, rule) };
+      return { ...rule, name, ...shown, unset: textOf('default') };
     }),
   };
 }
 
 /** A value as JSON has it: the file has only texts. */
 function asJson(value: unknown, { type }: Pick<Setting, 'type'>): unknown {
-  const isText = type !== 'number' && type !== 'boolean';
-  return isText || !/^(true|false|-?\d+(\.\d+)?)$/.test(String(value))
-    ? value
-    : JSON.parse(String(value));
+  const isLiteral = /^(true|false|-?\d+(\.\d+)?)$/.test(String(value));
+  return isLiteral && (type === 'number' || type === 'boolean') ? JSON.parse(String(value)) : value;
 }

@@ -63,11 +63,7 @@ export async function readServiceFile(file: string, agents: string): Promise<Ser
 }
 
 /** The same for a text. */
-export async function parseServiceFile(
-  written: string,
-  file: string,
-  agents: string,
-): Promise<ServiceSettings> {
+export async function parseServiceFile(written: string, file: string, agents: string) {
   const source = new ConfigSource(written, file);
   // Some editors empty a file before they save it. The settings must not disappear in that moment.
   if (source.content === null) {

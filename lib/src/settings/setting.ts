@@ -1,45 +1,51 @@
 // The settings of agents: how a value in a koi-service.yaml becomes the text in a script's environment.
-import { isIP, SocketAddress } from 'node:net';
+import { isIP } from 'node:net';
 import * as v from 'valibot';
+import { printedHost } from '../config/config-address.ts';
 import {
   duration,
+  flag,
+  mapped,
   nearest,
   pathIn,
   type Reading,
   readBy,
+  section,
   shown,
   truthOf,
   wanted,
 } from '../config/config-value.ts';
 
-export const SETTING_TYPES = [
-  'text',
-  'number',
-  'duration',
-  'boolean',
-  'choice',
-  'path',
-  'address',
-] as const;
+const TYPES = ['text', 'number', 'duration', 'boolean', 'choice', 'path', 'address'] as const;
 
-export interface ValueRule {
-  readonly type: (typeof SETTING_TYPES)[number];
+export const prose = v.pipe(
+  v.string(wanted('text')),
+  v.trim(),
+  v.minLength(1, 'must not be empty'),
+);
+
+/** One line, even if the file breaks it into several. */
+export const sentence = mapped(prose, (written) => written.replaceAll(/\s+/g, ' '));
+
+/** A setting as agent.yaml describes it. */
+export const settingSchema = section({
+  summary: sentence,
+  type: v.picklist(TYPES, wanted(`one of ${TYPES.join(', ')}`)),
   /** Whether it is a list. A single value is then accepted, too. */
-  readonly many: boolean;
+  many: v.optional(flag, 'no'),
   /** Whether an address has a prefix length. */
-  readonly prefix: boolean;
-  readonly choices: readonly string[];
-  readonly required: boolean;
-  /** As it is written in a file; undefined: there is none. */
-  readonly example: unknown;
-}
+  prefix: v.optional(flag, 'no'),
+  choices: v.optional(v.array(sentence, wanted('a list of choices')), []),
+  required: v.optional(flag, 'no'),
+  /** These two are as they are written in a file. */
+  default: v.optional(v.unknown()),
+  example: v.optional(v.unknown()),
+});
 
-/** A setting as its agent describes it. */
+type ValueRule = Readonly<v.InferOutput<typeof settingSchema>>;
+
 export interface Setting extends ValueRule {
   readonly name: string;
-  readonly summary: string;
-  /** As it is written in a file; undefined: there is none. */
-  readonly default: unknown;
   /** The text for scripts if a service does not set it. */
   readonly unset: string;
 }
@@ -56,18 +62,10 @@ export function valueSchema(rule: ValueRule, folder: string) {
     one,
     v.check((text) => !text.includes('\n'), 'must be a single line, like each entry of a list'),
   );
-  const list = v.pipe(
-    v.array(line),
-    v.transform((texts) => texts.join('\n')),
-  );
+  const list = mapped(v.array(line), (texts) => texts.join('\n'));
   const value = rule.many ? v.lazy((input) => (Array.isArray(input) ? list : line)) : one;
-  return v.pipe(
-    value,
-    v.check(
-      (text) => !rule.required || text !== '',
-      `is missing or empty: write a value${likeOf(rule)}`,
-    ),
-  );
+  const isGiven = (text: string) => !rule.required || text !== '';
+  return v.pipe(value, v.check(isGiven, `is missing or empty: write a value${likeOf(rule)}`));
 }
 
 /** `, like nginx.service`; empty if there is no example. */
@@ -90,10 +88,7 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
         return isExact && /^-?\d+(\.\d+)?$/.test(String(number)) ? String(number) : undefined;
       });
     case 'duration':
-      return v.pipe(
-        duration(0),
-        v.transform((time) => String(Math.round(time))),
-      );
+      return mapped(duration(0), (time) => String(Math.round(time)));
     case 'boolean':
       return textBy('yes or no', (text) => {
         const truth = truthOf(text);
@@ -135,10 +130,8 @@ function ipAddress(text: string, hasPrefix: boolean): string | undefined {
   if (version === 0 || hasPrefix !== (length !== undefined)) return undefined;
   // An address with a zone, as in fe80::1%eth0, stays as it is.
   const isZoned = host.includes('%');
-  const family = version === 4 ? 'ipv4' : 'ipv6';
-  const address = isZoned ? host : new SocketAddress({ address: host, family }).address;
+  const address = isZoned ? host : printedHost(host);
   if (!hasPrefix) return address;
-  return isZoned || Number(length) > (version === 4 ? 32 : 128)
-    ? undefined
-    : `${address}/${Number(length)}`;
+  const lengthMax = version === 4 ? 32 : 128;
+  return isZoned || Number(length) > lengthMax ? undefined : `${address}/${Number(length)}`;
 }

@@ -3,15 +3,10 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
-import {
-  certifiedNames,
-  type Identity,
-  type IdentityRole,
-  writeIdentity,
-} from '../base/identity.ts';
+import { certifiedNames, type Identity, writeIdentity } from '../base/identity.ts';
 import type { WallTime } from '../base/time.ts';
 import { describeMoment } from './certificate-expiry.ts';
-import { issuerName } from './tls-files.ts';
+import { commonName } from './tls-files.ts';
 
 /** A peer with a valid certificate of the cluster. */
 export interface ProvenPeer {
@@ -22,8 +17,8 @@ export interface ProvenPeer {
 
 /** The expected peer. Without a name, any peer of that role is accepted. */
 export interface Expected {
-  readonly role: IdentityRole;
-  readonly name?: string;
+  readonly role: Identity['role'];
+  readonly name?: string | undefined;
 }
 
 /**
@@ -44,14 +39,6 @@ export function judgePeer(
   if (certificate.validToDate.getTime() < Date.now()) {
     return describeCode('CERT_HAS_EXPIRED', certificate);
   }
-  return judgeNames(certificate, cluster, expected);
-}
-
-function judgeNames(
-  certificate: X509Certificate,
-  cluster: string,
-  expected: Expected | undefined,
-): ProvenPeer | string {
   const { identities, strangers } = certifiedNames(certificate.subjectAltName ?? '', cluster);
   if (identities.length === 0) {
     const others = strangers.map((one) => quoted(one)).join(', ');
@@ -59,37 +46,30 @@ function judgeNames(
       ? `its certificate names no elector, runner or admin of cluster "${cluster}"`
       : `its certificate is for cluster ${others}, not for "${cluster}"`;
   }
-  const right = identities.some(
-    ({ role, name }) =>
-      expected === undefined ||
-      (role === expected.role && (expected.name === undefined || name === expected.name)),
-  );
-  if (!right) {
+  const fits = ({ role, name }: Identity) =>
+    role === expected?.role && name === (expected.name ?? name);
+  if (expected !== undefined && !identities.some(fits)) {
     const carried = identities.map(writeIdentity).join(', ');
-    const wanted = `${expected?.role}/${expected?.name ?? '…'}`;
+    const wanted = `${expected.role}/${expected.name ?? '…'}`;
     return `its certificate is for ${carried}, not for ${wanted}: is this the address of another host?`;
   }
   return { identities, certificate, expires: certificate.validToDate.getTime() };
 }
 
 function describeCode(code: string, certificate: X509Certificate): string {
-  const issuer = quoted(issuerName(certificate));
+  const issuer = quoted(commonName(certificate.issuer));
   const { validToDate, validFromDate } = certificate;
   // TLS has the same code for an expired CA.
   if (code === 'CERT_HAS_EXPIRED' && validToDate.getTime() > Date.now()) {
     return `the CA of its certificate, ${issuer}, has expired: make another one (koi-admin pki renew --ca)`;
   }
   if (code === 'CERT_HAS_EXPIRED') {
-    return (
-      `its certificate expired on ${describeMoment(validToDate)}: ` +
-      'renew it (koi-admin pki renew), or correct a clock that is wrong'
-    );
+    const remedy = 'renew it (koi-admin pki renew), or correct a clock that is wrong';
+    return `its certificate expired on ${describeMoment(validToDate)}: ${remedy}`;
   }
   if (code === 'CERT_NOT_YET_VALID') {
-    return (
-      `its certificate is not valid before ${describeMoment(validFromDate)}: ` +
-      'is the clock of one of both hosts wrong?'
-    );
+    const from = describeMoment(validFromDate);
+    return `its certificate is not valid before ${from}: is the clock of one of both hosts wrong?`;
   }
   const what = KNOWN_CHAIN_CODES.has(code)
     ? `its certificate is signed by ${issuer}, a CA that is not trusted here`

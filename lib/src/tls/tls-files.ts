@@ -16,10 +16,7 @@ export const ALPN_PROTOCOLS = ['h2'];
 
 /** The files contain no identity of this cluster. The message names the file and the remedy. */
 export class TlsFileError extends Error {
-  constructor(text: string, options?: ErrorOptions) {
-    super(text, options);
-    this.name = 'TlsFileError';
-  }
+  override name = 'TlsFileError';
 }
 
 /** A daemon's certificate and the CAs that it trusts. */
@@ -32,71 +29,52 @@ export interface TlsMaterial {
   readonly options: SecureContextOptions;
   /** For outgoing connections. */
   readonly context: SecureContext;
-  readonly validFrom: WallTime;
   readonly validTo: WallTime;
 }
 
-/** Reads the files. Throws a `TlsFileError` if they are wrong. */
-export function readTlsMaterial(files: TlsFiles, cluster: string): TlsMaterial {
-  const read = (file: string) => {
-    try {
-      return readFileSync(file);
-    } catch (error) {
-      throw unreadable(file, error);
-    }
-  };
-  return tlsMaterial(files, read(files.ca), read(files.certificate), read(files.key), cluster);
-}
-
-/** Whether one of the CAs has signed a certificate. Dates are not checked. */
-export function signedByAny(
-  certificate: X509Certificate,
-  authorities: readonly X509Certificate[],
-): boolean {
-  return authorities.some(
-    (authority) => certificate.checkIssued(authority) && certificate.verify(authority.publicKey),
-  );
-}
-
-function tlsMaterial(
-  files: TlsFiles,
-  ca: Buffer,
-  certificate: Buffer,
-  key: Buffer,
-  cluster: string,
-): TlsMaterial {
+/** Reads the files. Throws a `TlsFileError` if they are wrong, or if the certificate lacks the `wanted` identity. */
+export function readTlsMaterial(files: TlsFiles, cluster: string, wanted?: Identity): TlsMaterial {
+  const [ca, cert, key] = [read(files.ca), read(files.certificate), read(files.key)];
   const authorities = certificatesIn(ca, files.ca);
   const stray = authorities.find((authority) => !authority.ca);
   if (stray !== undefined) {
-    throw new TlsFileError(`${files.ca} contains a certificate that is not a CA: ${cn(stray)}`);
+    const name = commonName(stray.subject);
+    throw new TlsFileError(`${files.ca} contains a certificate that is not a CA: ${name}`);
   }
-  const [leaf] = certificatesIn(certificate, files.certificate);
+  const [leaf] = certificatesIn(cert, files.certificate);
   if (leaf === undefined) throw new TlsFileError(`${files.certificate} holds no certificate`);
   checkKey(leaf, key, files);
   if (!signedByAny(leaf, authorities)) {
     throw new TlsFileError(
-      `${files.certificate} is signed by "${issuerName(leaf)}", and ${files.ca} does not contain that CA: ` +
+      `${files.certificate} is signed by "${commonName(leaf.issuer)}", and ${files.ca} does not contain that CA: ` +
         'copy the files of one bundle',
     );
   }
   const { identities, strangers } = certifiedNames(leaf.subjectAltName ?? '', cluster);
   if (identities.length === 0) {
-    const names =
-      strangers.length === 0 ? 'no cluster' : strangers.map((one) => quoted(one)).join(', ');
+    const names = strangers.map((one) => quoted(one)).join(', ') || 'no cluster';
     throw new TlsFileError(
       `${files.certificate} is for ${names}, but the configuration is for "${cluster}": copy this cluster's bundle`,
     );
   }
-  const options = { ca, cert: certificate, key, minVersion: TLS_VERSION } as const;
-  return {
-    authorities,
-    leaf,
-    identities,
-    options,
-    context: contextOf(options, files),
-    validFrom: leaf.validFromDate.getTime(),
-    validTo: leaf.validToDate.getTime(),
-  };
+  if (
+    wanted &&
+    !identities.some(({ role, name }) => role === wanted.role && name === wanted.name)
+  ) {
+    const carried = identities.map((one) => identityUri(cluster, one)).join(', ');
+    throw new TlsFileError(
+      `${files.certificate} carries ${carried}, and ${identityUri(cluster, wanted)} is needed here: ` +
+        "copy this host's own bundle, or correct `name`",
+    );
+  }
+  const options = { ca, cert, key, minVersion: TLS_VERSION } as const;
+  const context = contextOf(options, files);
+  return { authorities, leaf, identities, options, context, validTo: leaf.validToDate.getTime() };
+}
+
+/** Whether one of the CAs has signed a certificate. Dates are not checked. */
+export function signedByAny(leaf: X509Certificate, authorities: readonly X509Certificate[]) {
+  return authorities.some((ca) => leaf.checkIssued(ca) && leaf.verify(ca.publicKey));
 }
 
 /** Files that pass the checks above may still be wrong for TLS: the key is too short, or a chain is incomplete. */
@@ -110,21 +88,6 @@ function contextOf(options: SecureContextOptions, files: TlsFiles): SecureContex
       { cause: error },
     );
   }
-}
-
-/** Throws if a certificate does not contain the identity of this daemon. */
-export function requireIdentity(
-  { identities }: Pick<TlsMaterial, 'identities'>,
-  wanted: Identity,
-  files: Pick<TlsFiles, 'certificate'>,
-  cluster: string,
-): void {
-  if (identities.some(({ role, name }) => role === wanted.role && name === wanted.name)) return;
-  const carried = identities.map((one) => identityUri(cluster, one)).join(', ');
-  throw new TlsFileError(
-    `${files.certificate} carries ${carried}, and ${identityUri(cluster, wanted)} is needed here: ` +
-      "copy this host's own bundle, or correct `name`",
-  );
 }
 
 function checkKey(leaf: X509Certificate, key: Buffer, files: TlsFiles): void {
@@ -153,23 +116,21 @@ function certificatesIn(pem: Buffer, file: string): readonly X509Certificate[] {
   }
 }
 
-function unreadable(file: string, error: unknown): TlsFileError {
-  const { code } = error as NodeJS.ErrnoException;
-  const why =
-    code === 'ENOENT'
-      ? 'there is no such file: `koi-admin pki` makes it'
-      : code === 'EACCES'
-        ? "this user may not read it: it has to belong to the daemon's user"
-        : String(code);
-  return new TlsFileError(`${file} cannot be read: ${why}`, { cause: error });
+const UNREADABLE: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file: `koi-admin pki` makes it',
+  EACCES: "this user may not read it: it has to belong to the daemon's user",
+};
+
+function read(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    const code = String((error as NodeJS.ErrnoException).code);
+    throw new TlsFileError(`${file} cannot be read: ${UNREADABLE[code] ?? code}`, { cause: error });
+  }
 }
 
-/** The common name in a subject. */
-function cn({ subject }: Pick<X509Certificate, 'subject'>): string {
-  return /(?:^|\n)CN=(.*)/.exec(subject)?.[1] ?? subject.replaceAll('\n', ', ');
-}
-
-/** The name of the CA that a certificate names as its issuer. */
-export function issuerName({ issuer }: Pick<X509Certificate, 'issuer'>): string {
-  return cn({ subject: issuer });
+/** The common name in the subject or the issuer of a certificate. */
+export function commonName(fields: string): string {
+  return /(?:^|\n)CN=(.*)/.exec(fields)?.[1] ?? fields.replaceAll('\n', ', ');
 }

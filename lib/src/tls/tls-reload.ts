@@ -9,7 +9,7 @@ import type { Log } from '../log/log.ts';
 import { DAY, describeExpiry } from './certificate-expiry.ts';
 import type { Expected } from './peer-verdict.ts';
 import type { DialTls } from './tls-dial.ts';
-import { readTlsMaterial, requireIdentity, TlsFileError, type TlsMaterial } from './tls-files.ts';
+import { readTlsMaterial, TlsFileError, type TlsMaterial } from './tls-files.ts';
 
 /** How often Node looks for changes. It notices a replaced directory too, which a watch of the files would not. */
 const LOOK_EVERY: Duration = 5_000;
@@ -43,7 +43,7 @@ export class TlsReload {
   constructor(options: TlsReloadOptions) {
     this.#options = options;
     this.#files = options.files;
-    this.#current = this.#read(options.files);
+    this.#current = readTlsMaterial(options.files, options.cluster, options.wanted);
   }
 
   get current(): TlsMaterial {
@@ -88,10 +88,10 @@ export class TlsReload {
   }
 
   async #reload(files: TlsFiles): Promise<boolean> {
-    const { log, objectionTo = async () => '' } = this.#options;
+    const { cluster, wanted, log, objectionTo = async () => '' } = this.#options;
     const objection = await objectionTo(files);
     if (objection !== '') throw new TlsFileError(objection);
-    const material = this.#read(files);
+    const material = readTlsMaterial(files, cluster, wanted);
     if (!isDeepStrictEqual(files, this.#files)) {
       this.#unwatch();
       this.#files = files;
@@ -107,16 +107,8 @@ export class TlsReload {
     return true;
   }
 
-  #read(files: TlsFiles): TlsMaterial {
-    const { wanted, cluster } = this.#options;
-    const material = readTlsMaterial(files, cluster);
-    if (wanted !== undefined) requireIdentity(material, wanted, files, cluster);
-    return material;
-  }
-
   #watch(): void {
-    const { ca, certificate, key } = this.#files;
-    for (const file of [ca, certificate, key]) {
+    for (const file of Object.values(this.#files)) {
       watchFile(file, { interval: LOOK_EVERY, persistent: false }, this.#changed);
     }
     // The files may have changed since they were read: a daemon can take minutes to start.
@@ -124,8 +116,7 @@ export class TlsReload {
   }
 
   #unwatch(): void {
-    const { ca, certificate, key } = this.#files;
-    for (const file of [ca, certificate, key]) unwatchFile(file, this.#changed);
+    for (const file of Object.values(this.#files)) unwatchFile(file, this.#changed);
   }
 
   #readSoon(isLastTry = false): void {
