@@ -18,8 +18,8 @@ export type Change = ChangeCall & {
   /** What the change does: "promoting b". */
   readonly title: string;
   /**
-   * Returns the result; undefined: the change is not complete yet. Throws if it has failed. `before`: the cluster before
-   * the request. A change without a goal is complete as soon as it is committed.
+   * Returns the result; undefined: the change is not complete yet. Throws if it has failed. `before`: the cluster
+   * before the request. A change without a goal is complete as soon as it is committed.
    */
   readonly goal?: (now: Cluster, before: Cluster) => string | undefined;
   readonly danger?: Danger | undefined;

@@ -1,4 +1,6 @@
+// Asks the cluster for a change, prints the revision that contains it, and can wait until it is complete.
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
@@ -67,30 +69,32 @@ export async function requestChange(
   const bounded = AbortSignal.any([signal, AbortSignal.timeout(timeout)]);
   const before = clusterOf(seen, group);
   const live = liveLine(session);
+  let end: Cluster | undefined;
   try {
     for await (const { cluster } of watchReconnecting(session, clusterStream, bounded, live.show)) {
       // This elector does not have the change yet, so it cannot show its progress.
       if (cluster === undefined || cluster.revision < response.revision) continue;
       const now = clusterOf(cluster, group);
       const result = goal(now, before);
-      if (result === undefined) {
-        live.show(activityOf(now));
-        continue;
+      if (result !== undefined) {
+        live.finish(result);
+        end = now;
+        break;
       }
-      live.finish(result);
-      signal.throwIfAborted();
-      if (now.epoch !== before.epoch && now.master !== '')
-        await showGap(session, now.epoch, live, bounded);
-      return;
+      live.show(activityOf(now));
     }
+    signal.throwIfAborted();
+    if (end === undefined) {
+      throw refused(
+        `${title} is not complete after ${writeDuration(timeout)}`,
+        'it continues without this command: follow it with `koi-admin watch`, or wait longer with --timeout',
+      );
+    }
+    const hasNewMaster = end.epoch !== before.epoch && end.master !== '';
+    if (hasNewMaster) await showGap(session, end.epoch, live, bounded);
   } finally {
     live.clear();
   }
-  signal.throwIfAborted();
-  throw refused(
-    `${title} is not complete after ${writeDuration(timeout)}`,
-    'it continues without this command: follow it with `koi-admin watch`, or wait longer with --timeout',
-  );
 }
 
 /** Asks the user to type the name of the runner. */

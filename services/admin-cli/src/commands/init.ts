@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename } from 'node:path';
-import { readAddress } from '@koi/lib/config/config-address';
+import { hostOf } from '@koi/lib/config/config-address';
 import { quotePath } from '@koi/lib/config/path-safety';
 import { readNode, requireName, type WantedNode } from '../pki/node-address.ts';
 import { misused, refused } from '../terminal/command-failure.ts';
@@ -51,7 +51,6 @@ export const run: Run<InitOptions> = async ({ terminal }, hosts, options) => {
       'correct the error, and run koi-admin init again: it skips the finished steps',
     );
   }
-  return undefined;
 };
 
 function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly Step[] {
@@ -60,12 +59,13 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
   if (new Set(names).size < names.length) throw misused('a host is listed twice');
   if (cluster !== undefined) requireName(cluster);
   if (!/^[\w.-]+$/.test(user)) throw misused(`--user ${user}: must be a user name`);
-  const hosts = wanted.map((node) => hostOf(node, user));
+  const hosts = wanted.map((node) => overSsh(node, user));
   const [first, ...others] = hosts;
   if (first === undefined) throw misused('no hosts are given');
   const nodes = wanted.map(({ name, address }) => (address ? `${name}=${address}` : name));
   const called = cluster === undefined ? '' : `--cluster ${cluster} `;
   const init = `koi-admin pki init ${called}--name ${first.name} ${nodes.join(' ')}`;
+  const start = 'systemctl enable --now koi-elector koi-runner';
   const look = 'koi-admin get-cluster';
   return [
     ...hosts.map((host) => installation(host, file)),
@@ -79,9 +79,7 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
       const line = `${has} || ${pack} | ${there('tar -x -C /etc/koi')}`;
       return [`copies the certificate and koi.yaml of ${name}`, line];
     }),
-    ...hosts.map(({ name, run: there }): Step => {
-      return [`starts koi on ${name}`, there('systemctl enable --now koi-elector koi-runner')];
-    }),
+    ...hosts.map((host): Step => [`starts koi on ${host.name}`, host.run(start)]),
     [
       'waits for a leader, and shows the cluster',
       // Exit code 3: there is no leader yet.
@@ -92,9 +90,8 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
   ];
 }
 
-function hostOf({ name, address = '' }: WantedNode, user: string): Host {
-  const read = readAddress(address);
-  const ssh = `ssh ${user}@${typeof read === 'string' ? name : read.host}`;
+function overSsh({ name, address }: WantedNode, user: string): Host {
+  const ssh = `ssh ${user}@${hostOf(address) || name}`;
   if (user === 'root') return { name, run: (line) => `${ssh} ${quotePath(line)}` };
   return { name, run: (line) => `${ssh} ${quotePath(`sudo -n sh -c ${quotePath(line)}`)}` };
 }

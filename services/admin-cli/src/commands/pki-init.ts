@@ -1,8 +1,9 @@
 // `koi-admin pki init`: makes a cluster's CA, the certificates of its first hosts, and koi.yaml.
-import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { readAddress } from '@koi/lib/config/config-address';
+import { hostOf } from '@koi/lib/config/config-address';
+import { parseConfig } from '@koi/lib/config/config-file';
 import { installHostFiles, refuseInstalled } from '../pki/host-files.ts';
 import {
   type ResolvedNode,
@@ -11,35 +12,25 @@ import {
   resolveNodes,
   type WantedNode,
 } from '../pki/node-address.ts';
+import { completeClusterText, readClusterText, writeClusterText } from '../pki/pki-config.ts';
 import {
-  completeClusterText,
-  parseClusterFile,
-  readClusterText,
-  writeClusterText,
-} from '../pki/pki-config.ts';
-import {
-  addAuthority,
-  addNode,
   createFile,
-  DIRECTORY_MODE,
+  createPki,
   hostMaterial,
+  lastDayOf,
   nodeOf,
   type Pki,
   PUBLIC_MODE,
-  readPki,
   replaceFile,
-  unusedName,
-  writeAuthorities,
 } from '../pki/pki-directory.ts';
 import {
   copyCommand,
-  dayOf,
-  type NextStep,
   ownNameAmong,
   type PkiOutcome,
   type PkiPlace,
   pkiCommand,
   pkiRun,
+  step,
 } from '../pki/pki-session.ts';
 import { misused, refused } from '../terminal/command-failure.ts';
 
@@ -57,7 +48,6 @@ interface Plan {
   readonly text: string;
 }
 
-/** Makes the directory under a temporary name, and renames it when it is complete. */
 export const run = pkiRun<InitOptions>(async (place, words, options, { terminal }) => {
   const { directory, config } = place;
   refuseExisting(place);
@@ -70,36 +60,22 @@ export const run = pkiRun<InitOptions>(async (place, words, options, { terminal 
   const plan = empty
     ? await newCluster(config, present, wanted, options)
     : existingCluster(config, present, wanted, options);
-  if (options.name !== undefined && plan.own === undefined) {
-    const names = plan.nodes.map((node) => node.name).join(', ');
-    throw misused(`--name ${options.name}: must be one of ${names}`);
+  const { cluster, own, text } = plan;
+  const names = plan.nodes.map((node) => node.name);
+  if (options.name !== undefined && own === undefined) {
+    throw misused(`--name ${options.name}: must be one of ${names.join(', ')}`);
   }
-  if (plan.own !== undefined) refuseInstalled(folder);
+  if (own !== undefined) refuseInstalled(folder);
   const now = terminal.wall();
-  // The directory may be a symbolic link.
-  const target = existsSync(directory) ? realpathSync(directory) : resolve(directory);
-  const made = unusedName(target);
-  mkdirSync(dirname(target), { recursive: true });
-  mkdirSync(made, { mode: DIRECTORY_MODE });
-  try {
-    const { cluster, nodes } = plan;
-    const authority = await addAuthority(made, cluster, now);
-    const roles = ['elector', 'runner'] as const;
-    for (const { name } of nodes) await addNode(made, authority, { cluster, name, roles }, now);
-    writeAuthorities(made, [authority.certificate]);
-    // koi.yaml comes before the directory, so that an interrupted run can be repeated.
-    if (plan.text !== present) {
-      mkdirSync(folder, { recursive: true });
-      const write = exists ? replaceFile : createFile;
-      write(config, plan.text, PUBLIC_MODE);
-    }
-    renameSync(made, target);
-  } finally {
-    rmSync(made, { recursive: true, force: true });
-  }
-  const pki = readPki(directory);
-  if (plan.own !== undefined) installHostFiles(folder, hostMaterial(pki, plan.own), now);
-  return outcomeOf(place, plan, pki, plan.text === present);
+  // koi.yaml comes before the directory, so that an interrupted run can be repeated.
+  const pki = await createPki(directory, { cluster, names }, now, () => {
+    if (text === present) return;
+    mkdirSync(folder, { recursive: true });
+    const write = exists ? replaceFile : createFile;
+    write(config, text, PUBLIC_MODE);
+  });
+  if (own !== undefined) installHostFiles(folder, hostMaterial(pki, own), now);
+  return outcomeOf(place, plan, pki, text === present);
 });
 
 /** Throws if the directory already has a CA, or other files. */
@@ -139,7 +115,7 @@ async function newCluster(
   const nodes = await resolveNodes(wanted);
   const own = ownNameAmong(names, name);
   const text = writeClusterText(cluster, own, nodes, before);
-  parseClusterFile(file, text, own ?? 'x');
+  parseConfig(text, file, own ?? 'x');
   return { cluster, nodes, own, text };
 }
 
@@ -151,7 +127,7 @@ function existingCluster(
   { cluster, name: given }: InitOptions,
 ): Plan {
   const text = completeClusterText(file, present);
-  const { config } = parseClusterFile(file, text, given ?? hostname());
+  const config = parseConfig(text, file, given ?? hostname());
   const { electors } = config;
   const isListed = ({ name, address }: WantedNode) =>
     electors.some((one) => one.name === name && (address ?? one.address) === one.address);
@@ -171,30 +147,18 @@ function existingCluster(
 }
 
 /** `kept`: whether koi.yaml has not changed. */
-function outcomeOf(
-  place: PkiPlace,
-  { cluster, nodes, own }: Plan,
-  pki: Pki,
-  kept: boolean,
-): PkiOutcome {
+function outcomeOf(place: PkiPlace, { nodes, own }: Plan, pki: Pki, kept: boolean): PkiOutcome {
   const { directory, config } = place;
-  const [authority] = pki.authorities;
   const names = nodes.map(({ name }) => name);
-  const until = nodeOf(pki, names[0] ?? '').x509.validToDate;
-  const others = nodes.filter(({ name }) => name !== own);
-  const copies: NextStep = {
-    text:
-      own === undefined ? 'copy the bundles to the hosts' : 'copy the bundles to the other hosts',
-    commands: others.map(({ name, address, known }) => {
-      const read = readAddress(address);
-      const host = known || typeof read === 'string' ? name : read.host;
-      return copyCommand(place, name, host);
-    }),
-  };
+  const copies = nodes
+    .filter(({ name }) => name !== own)
+    .map(({ name, address, known }) => copyCommand(place, name, known ? name : hostOf(address)));
+  const copy = step(`copy the bundles to the ${own === undefined ? '' : 'other '}hosts`, ...copies);
+  const backup = `keep a backup of ${directory} in a safe place: its keys can impersonate every member of the cluster`;
   return {
     made: [
-      `made the CA of cluster ${cluster} in ${directory}, valid until ${dayOf(authority.x509.validToDate)}`,
-      `made certificates for ${names.join(', ')}, valid until ${dayOf(until)}`,
+      `made the CA of cluster ${pki.cluster} in ${directory}, valid until ${lastDayOf(pki.authorities[0])}`,
+      `made certificates for ${names.join(', ')}, valid until ${lastDayOf(nodeOf(pki, names[0] ?? ''))}`,
       kept
         ? `kept ${config} unchanged`
         : `wrote ${config}: ${nodes.map(({ name, address }) => `${name} is ${address}`).join(', ')}`,
@@ -203,15 +167,9 @@ function outcomeOf(
         : `installed ${join(dirname(config), 'tls')}: this host is ${own}`,
     ],
     next: [
-      ...(others.length > 0 ? [copies] : []),
-      {
-        text: 'then on each host',
-        commands: ['systemctl enable --now koi-elector koi-runner'],
-      },
-      {
-        text: `keep a backup of ${directory} in a safe place: its keys can impersonate every member of the cluster`,
-        commands: [],
-      },
+      ...(copies.length > 0 ? [copy] : []),
+      step('then on each host', 'systemctl enable --now koi-elector koi-runner'),
+      step(backup),
     ],
   };
 }

@@ -1,9 +1,10 @@
 // `koi-admin pki issue`: makes a key and a certificate for another host, or for a user.
 import type { Identity } from '@koi/lib/base/identity';
+import { parseConfig } from '@koi/lib/config/config-file';
 import { requireName } from '../pki/node-address.ts';
-import { parseClusterFile, readClusterText } from '../pki/pki-config.ts';
-import { addNode, nodeOf, readPki, signingCa } from '../pki/pki-directory.ts';
-import { copyCommand, dayOf, type NextStep, pkiCommand, pkiRun } from '../pki/pki-session.ts';
+import { readClusterText } from '../pki/pki-config.ts';
+import { addNode, lastDayOf, readPki } from '../pki/pki-directory.ts';
+import { copyCommand, pkiCommand, pkiRun, step } from '../pki/pki-session.ts';
 import { refused } from '../terminal/command-failure.ts';
 
 type Role = Identity['role'];
@@ -15,7 +16,6 @@ type WantedRoles = Partial<Record<Role, boolean>>;
 
 export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { terminal }) => {
   requireName(name);
-  const now = terminal.wall();
   const electors = await electorNames(place.config);
   const named = CERTIFIED_ROLES.filter((role) => wanted[role] === true);
   if (named.length === 0 && electors === undefined) {
@@ -35,33 +35,26 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
       `for other roles, first move ${place.directory}/nodes/${name} away`,
     );
   }
-  const { cluster } = pki;
-  await addNode(place.directory, signingCa(pki, now), { cluster, name, roles }, now);
-  const until = dayOf(nodeOf(readPki(place.directory), name).x509.validToDate);
-  const next: NextStep[] = [];
+  const node = await addNode(pki, name, roles, terminal.wall());
+  const next = [];
   if (roles.includes('elector') && electors !== undefined && !isListed) {
     const text = `${name} is not in the elector list of ${place.config}: add it there and on every other host`;
-    next.push({ text, commands: [] });
+    next.push(step(text));
   }
   const daemons = roles.filter((role) => role !== 'admin').map((role) => `koi-${role}`);
   if (daemons.length === 0) {
-    next.push({
-      text: `pack the bundle for ${name}, who unpacks it with tar -x and runs koi-admin --config ./koi.yaml`,
-      commands: [pkiCommand(place, 'bundle', name, '--to', `${name}.tar`)],
-    });
+    const text = `pack the bundle for ${name}, who unpacks it with tar -x and runs koi-admin --config ./koi.yaml`;
+    next.push(step(text, pkiCommand(place, 'bundle', name, '--to', `${name}.tar`)));
   } else {
-    next.push(
-      { text: `copy the bundle to ${name}`, commands: [copyCommand(place, name)] },
-      { text: `then on ${name}`, commands: [`systemctl enable --now ${daemons.join(' ')}`] },
-    );
+    next.push(step(`copy the bundle to ${name}`, copyCommand(place, name)));
+    next.push(step(`then on ${name}`, `systemctl enable --now ${daemons.join(' ')}`));
   }
-  const what = `${name} (${roles.join(', ')}) of cluster ${cluster}`;
-  return { made: [`made a certificate for ${what}, valid until ${until}`], next };
+  const what = `${name} (${roles.join(', ')}) of cluster ${pki.cluster}`;
+  return { made: [`made a certificate for ${what}, valid until ${lastDayOf(node)}`], next };
 });
 
 /** The names in the elector list; undefined: there is no configuration. */
 async function electorNames(file: string): Promise<readonly string[] | undefined> {
   const { text, empty } = await readClusterText(file);
-  if (empty) return undefined;
-  return parseClusterFile(file, text, 'x').config.electors.map((elector) => elector.name);
+  return empty ? undefined : parseConfig(text, file, 'x').electors.map(({ name }) => name);
 }

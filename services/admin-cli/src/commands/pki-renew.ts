@@ -4,22 +4,21 @@ import {
   addAuthority,
   authorityOf,
   type CertifiedNode,
+  lastDayOf,
   nodeOf,
   type Pki,
   readPki,
   renewNode,
-  signingCa,
   writeAuthorities,
 } from '../pki/pki-directory.ts';
 import {
   copyCommand,
-  dayOf,
-  type NextStep,
   ownNameAmong,
   type PkiOutcome,
   type PkiPlace,
   pkiCommand,
   pkiRun,
+  step,
 } from '../pki/pki-session.ts';
 import { misused, refused } from '../terminal/command-failure.ts';
 
@@ -43,42 +42,29 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
   const pki = readPki(place.directory);
   if (ca) return await addSecondCa(place, pki, now);
   if (retire) return await retireOldCa(place, pki);
-  return await renewNodes(place, pki, names, { newKey, now });
-});
-
-async function renewNodes(
-  place: PkiPlace,
-  pki: Pki,
-  names: readonly string[],
-  how: { readonly newKey: boolean; readonly now: number },
-): Promise<PkiOutcome> {
   const nodes = names.length > 0 ? names.map((name) => nodeOf(pki, name)) : pki.nodes;
   if (nodes.length === 0) {
     throw refused('there is no certificate yet', 'make one with `koi-admin pki issue NAME`');
   }
-  const authority = signingCa(pki, how.now);
-  for (const node of nodes) await renewNode(pki, authority, node, how);
+  for (const node of nodes) await renewNode(pki, node, newKey, now);
   const renewed = readPki(place.directory);
   const made = nodes.map(({ name }) => {
-    const until = dayOf(nodeOf(renewed, name).x509.validToDate);
-    return `made a new certificate${how.newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
+    const until = lastDayOf(nodeOf(renewed, name));
+    return `made a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
   });
-  const left = olderNodes(renewed);
   const next = [await copies(place, nodes)];
-  // The steps that follow are only for a change of the CA.
-  if (pki.authorities.length === 1) return { made, next };
-  if (left.length > 0) {
-    next.push({
-      text: `renew the certificates of ${namesOf(left)}, which the old CA has signed`,
-      commands: [pkiCommand(place, 'renew', ...left.map(({ name }) => name))],
-    });
-  } else {
-    next.push({
-      text: 'when all hosts and users have their new certificates, retire the old CA',
-      commands: [pkiCommand(place, 'renew', '--retire')],
-    });
-  }
+  if (pki.authorities.length > 1) next.push(stepToRetirement(place, olderNames(renewed)));
   return { made, next };
+});
+
+/** The next step while there are two CAs. `left`: the hosts and users with certificates of the old one. */
+function stepToRetirement(place: PkiPlace, left: readonly string[]) {
+  if (left.length > 0) {
+    const text = `renew the certificates of ${left.join(', ')}, which the old CA has signed`;
+    return step(text, pkiCommand(place, 'renew', ...left));
+  }
+  const text = 'when all hosts and users have their new certificates, retire the old CA';
+  return step(text, pkiCommand(place, 'renew', '--retire'));
 }
 
 async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiOutcome> {
@@ -89,21 +75,18 @@ async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiO
       '`koi-admin pki renew` makes certificates with the new CA, `koi-admin pki renew --retire` retires the old one',
     );
   }
-  const added = await addAuthority(directory, cluster, now);
-  writeAuthorities(directory, [added.certificate, ...authorities.map(({ pem }) => pem)]);
-  const [newest] = readPki(directory).authorities;
+  const [newest] = (await addAuthority(directory, cluster, [authorities[0].pem], now)).authorities;
+  const renew =
+    'when all hosts and users have the new ca.pem, make certificates with the new CA, and copy them too';
   return {
     made: [
-      `made a second CA, valid until ${dayOf(newest.x509.validToDate)}`,
+      `made a second CA, valid until ${lastDayOf(newest)}`,
       'hosts with the new ca.pem trust both CAs',
     ],
     next: [
       await copies(place, nodes),
-      {
-        text: 'when all hosts and users have the new ca.pem, make certificates with the new CA, and copy them too',
-        commands: [pkiCommand(place, 'renew')],
-      },
-      { text: 'finally, retire the old CA', commands: [pkiCommand(place, 'renew', '--retire')] },
+      step(renew, pkiCommand(place, 'renew')),
+      step('finally, retire the old CA', pkiCommand(place, 'renew', '--retire')),
     ],
   };
 }
@@ -117,46 +100,38 @@ async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
       'to replace the current CA, start with `koi-admin pki renew --ca`',
     );
   }
-  const left = olderNodes(pki);
+  const left = olderNames(pki);
   if (left.length > 0) {
     throw refused(
-      `the old CA has signed the certificates of ${namesOf(left)}: without it, no host would trust them`,
+      `the old CA has signed the certificates of ${left.join(', ')}: without it, no host would trust them`,
       `make new ones with \`${pkiCommand(place, 'renew')}\`, and copy them first`,
     );
   }
   writeAuthorities(directory, [newest.pem]);
-  const keys = older.map(({ keyFile }) => keyFile);
+  const shreds = older.map(({ keyFile }) => `shred -u ${keyFile}`);
   return {
     made: ['hosts with the new ca.pem no longer trust the old CA'],
-    next: [
-      await copies(place, nodes),
-      { text: 'delete the key of the old CA', commands: keys.map((file) => `shred -u ${file}`) },
-    ],
+    next: [await copies(place, nodes), step('delete the key of the old CA', ...shreds)],
   };
 }
 
 /** The commands that copy the new bundles to their hosts. Users get theirs as files. */
-async function copies(place: PkiPlace, nodes: readonly CertifiedNode[]): Promise<NextStep> {
+async function copies(place: PkiPlace, nodes: readonly CertifiedNode[]) {
   const names = nodes.map(({ name }) => name);
   const file = await readClusterFile(place.config).catch(() => undefined);
   const own = ownNameAmong(names, file?.config.name);
-  return {
-    text: 'copy the new bundles to their hosts and users; daemons load them without a restart',
-    commands: nodes.map(({ name, identities }) => {
-      if (identities.every(({ role }) => role === 'admin')) {
-        return pkiCommand(place, 'bundle', name, '--tls-only', '--to', `${name}.tar`);
-      }
-      if (name !== own) return copyCommand(place, name, name, '--tls-only');
-      return `${pkiCommand(place, 'bundle', name, '--tls-only')} | tar -x -C /etc/koi`;
-    }),
-  };
+  const commands = nodes.map(({ name, identities }) => {
+    if (identities.every(({ role }) => role === 'admin')) {
+      return pkiCommand(place, 'bundle', name, '--tls-only', '--to', `${name}.tar`);
+    }
+    if (name !== own) return copyCommand(place, name, name, '--tls-only');
+    return `${pkiCommand(place, 'bundle', name, '--tls-only')} | tar -x -C /etc/koi`;
+  });
+  const text = 'copy the new bundles to their hosts and users; daemons load them without a restart';
+  return step(text, ...commands);
 }
 
 /** The hosts and users whose certificates the newest CA has not signed. */
-function olderNodes({ authorities: [newest], nodes }: Pki): readonly CertifiedNode[] {
-  return nodes.filter((node) => authorityOf(node, [newest]) === undefined);
-}
-
-function namesOf(nodes: readonly CertifiedNode[]): string {
-  return nodes.map(({ name }) => name).join(', ');
+function olderNames({ authorities: [newest], nodes }: Pki): readonly string[] {
+  return nodes.filter((node) => authorityOf(node, [newest]) === undefined).map(({ name }) => name);
 }

@@ -6,11 +6,12 @@ import { DAY, describeDays, NOTICE } from '@koi/lib/tls/certificate-expiry';
 import {
   authorityOf,
   type CertifiedNode,
+  lastDayOf,
   type Pki,
   readPki,
   type StoredCertificate,
 } from '../pki/pki-directory.ts';
-import { dayOf, pkiRun } from '../pki/pki-session.ts';
+import { pkiRun } from '../pki/pki-session.ts';
 import { line, type Page, type Row, type Span, span, tree } from '../render/page.ts';
 import { isWide, printAnswer } from '../render/print.ts';
 
@@ -47,10 +48,11 @@ function described({ x509, keyFile }: StoredCertificate, now: WallTime): object 
 }
 
 function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: boolean): Page {
-  const row = ({ x509, keyFile }: StoredCertificate, names: string[], notes: Page = []): Row => {
+  const row = (certificate: StoredCertificate, names: string[], notes: Page = []): Row => {
+    const { x509, keyFile } = certificate;
     const fingerprint = wide ? x509.fingerprint256 : `${x509.fingerprint256.slice(0, 23)}…`;
     return {
-      cells: [...names, expiry(x509.validToDate, now), span(fingerprint, 'quiet')],
+      cells: [...names, expiry(certificate, now), span(fingerprint, 'quiet')],
       below: [...notes, !existsSync(keyFile) && span(`its key is missing: ${keyFile}`, 'warning')],
     };
   };
@@ -72,10 +74,10 @@ function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: bool
 }
 
 /** The expiry date, in colour if the certificate should be renewed. */
-function expiry(until: Date, now: WallTime): Span {
-  const left = until.getTime() - now;
-  if (left <= 0) return span(`expired on ${dayOf(until)}: renew it`, 'bad');
+function expiry(certificate: StoredCertificate, now: WallTime): Span {
+  const left = certificate.x509.validToDate.getTime() - now;
+  if (left <= 0) return span(`expired on ${lastDayOf(certificate)}: renew it`, 'bad');
   const soon = left <= NOTICE;
-  const text = `valid until ${dayOf(until)} (${describeDays(left)}${soon ? ': renew it' : ''})`;
+  const text = `valid until ${lastDayOf(certificate)} (${describeDays(left)}${soon ? ': renew it' : ''})`;
   return span(text, soon ? 'warning' : 'plain');
 }

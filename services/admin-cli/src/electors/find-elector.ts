@@ -13,11 +13,8 @@ import type { CommandRun } from '../terminal/terminal.ts';
 /** The configuration file, unless --config or KOI_CONFIG names another one. */
 export const CONFIG_FILE = '/etc/koi/koi.yaml';
 
-/** The elector's socket, unless the configuration names another one. */
-const ELECTOR_SOCKET = '/run/koi-elector/elector.sock';
-
-/** The runner's socket, unless the configuration names another one. */
-const RUNNER_SOCKET = '/run/koi/runner.sock';
+/** The daemons' sockets, unless the configuration names others. */
+const SOCKETS = { elector: '/run/koi-elector/elector.sock', runner: '/run/koi/runner.sock' };
 
 /** How long an address may take to connect before the next address is tried. */
 const CONNECT_MAX: Duration = 1_000;
@@ -80,13 +77,13 @@ export async function* electorTargets(session: CommandRun): AsyncGenerator<Targe
     yield { address: elector, tls: config && (await tlsByName(config))(name) };
     return;
   }
-  const quick = configFile(session) === CONFIG_FILE && existsSync(ELECTOR_SOCKET);
-  if (quick) yield { address: `unix:${ELECTOR_SOCKET}` };
+  const quick = configFile(session) === CONFIG_FILE && existsSync(SOCKETS.elector);
+  if (quick) yield { address: `unix:${SOCKETS.elector}` };
   // The socket did not answer, and without a configuration no other elector is known.
   if (quick && !existsSync(CONFIG_FILE)) return;
   const config = await readConfig(session);
   const { socket } = config.elector;
-  if (existsSync(socket) && !(quick && socket === ELECTOR_SOCKET)) {
+  if (existsSync(socket) && !(quick && socket === SOCKETS.elector)) {
     yield { address: `unix:${socket}` };
   }
   const tlsOf = await tlsByName(config);
@@ -100,11 +97,7 @@ async function tlsByName(config: Config): Promise<(name?: string) => DialTls | u
   const { readTlsMaterial, TlsFileError } = await import('@koi/lib/tls/tls-files');
   try {
     const material = readTlsMaterial(tls, cluster);
-    return (name) => ({
-      cluster,
-      material: () => material,
-      expected: { role: 'elector', ...(name === undefined ? {} : { name }) },
-    });
+    return (name) => ({ cluster, material: () => material, expected: { role: 'elector', name } });
   } catch (error) {
     if (!(error instanceof TlsFileError)) throw error;
     // A missing or damaged file is not a matter of rights: running as root would not help.
@@ -119,9 +112,7 @@ async function tlsByName(config: Config): Promise<(name?: string) => DialTls | u
 
 /** The sockets of this host's daemons. */
 export async function localSockets(session: CommandRun) {
-  if (configFile(session) === CONFIG_FILE && !existsSync(CONFIG_FILE)) {
-    return { elector: ELECTOR_SOCKET, runner: RUNNER_SOCKET };
-  }
+  if (configFile(session) === CONFIG_FILE && !existsSync(CONFIG_FILE)) return SOCKETS;
   const { elector, runner } = await readConfig(session);
   return { elector: elector.socket, runner: runner.socket };
 }

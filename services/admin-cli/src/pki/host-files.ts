@@ -20,17 +20,13 @@ interface BundledFile {
 }
 
 /** `config`: the text of koi.yaml; undefined: the host keeps its own. */
-export function packBundle(
-  { ca, certificate, key }: HostMaterial,
-  config: string | undefined,
-  now: WallTime,
-): Buffer {
+export function packBundle(host: HostMaterial, config: string | undefined, now: WallTime): Buffer {
   const root = { mode: PUBLIC_MODE, user: 'root', group: DAEMON };
   const files: BundledFile[] = [
     { ...root, path: `${dirname(HOST_FILES.key)}/`, mode: 0o750 },
-    { ...root, path: HOST_FILES.ca, text: ca },
-    { ...root, path: HOST_FILES.certificate, text: certificate },
-    { path: HOST_FILES.key, mode: SECRET_MODE, user: DAEMON, group: DAEMON, text: key },
+    { ...root, path: HOST_FILES.ca, text: host.ca },
+    { ...root, path: HOST_FILES.certificate, text: host.certificate },
+    { path: HOST_FILES.key, mode: SECRET_MODE, user: DAEMON, group: DAEMON, text: host.key },
   ];
   // Last, so that a program that waits for koi.yaml finds the files named in it.
   if (config !== undefined) files.push({ ...root, path: 'koi.yaml', group: 'root', text: config });

@@ -1,15 +1,15 @@
 // Parses the hosts that `koi-admin pki init` gets (`b`, `b=10.0.0.2` or `b=10.0.0.2:42012`) and resolves names to
 // addresses. koi.yaml gets the addresses, so that a cluster without its name server can still elect a leader.
 import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP, isIPv6 } from 'node:net';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
-import { isLoopback, readAddress } from '@koi/lib/config/config-address';
+import { hostOf, isLoopback, readAddress } from '@koi/lib/config/config-address';
+import { findAddresses } from '@koi/lib/daemon/own-address';
 import { misused, refused } from '../terminal/command-failure.ts';
 
 /** The electors' default port. */
-export const ELECTOR_PORT = 42_012;
+const ELECTOR_PORT = 42_012;
 
 /** A node from the command line. */
 export interface WantedNode {
@@ -68,10 +68,8 @@ export async function resolveNodes(
     const address = found[at] ?? (await ownAddress(name, others, network));
     const first = placed.find((one) => one.address === address);
     if (first !== undefined) {
-      throw refused(
-        `${first.name} and ${name} have the same address, ${address}`,
-        `write ${name}=ADDRESS`,
-      );
+      const text = `${first.name} and ${name} have the same address, ${address}`;
+      throw refused(text, `write ${name}=ADDRESS`);
     }
     placed.push({ name, address, known: given === undefined });
   }
@@ -95,15 +93,9 @@ async function lookUp(name: string, network: Network): Promise<string | undefine
 }
 
 /** The address from which this host reaches the first of the other nodes that it can reach. */
-async function ownAddress(
-  name: string,
-  others: readonly string[],
-  network: Network,
-): Promise<string> {
+async function ownAddress(name: string, others: readonly string[], network: Network) {
   for (const other of others) {
-    const read = readAddress(other);
-    if (typeof read === 'string') continue;
-    const source = await network.sourceTo(read.host).catch(() => undefined);
+    const source = await network.sourceTo(hostOf(other)).catch(() => undefined);
     if (source !== undefined) return joined(source);
   }
   throw refused(
@@ -113,7 +105,7 @@ async function ownAddress(
 }
 
 const REAL_NETWORK: Network = {
-  resolve: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
+  resolve: findAddresses,
   async sourceTo(host) {
     const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
     socket.connect(ELECTOR_PORT, host);

@@ -5,12 +5,7 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import test from 'ava';
 import fc from 'fast-check';
 import { Failure } from '../terminal/command-failure.ts';
-import {
-  completeClusterText,
-  parseClusterFile,
-  textForNode,
-  writeClusterText,
-} from './pki-config.ts';
+import { completeClusterText, textForNode, writeClusterText } from './pki-config.ts';
 
 const FILE = '/etc/koi/koi.yaml';
 const TLS = {
@@ -18,6 +13,10 @@ const TLS = {
   certificate: '/etc/koi/tls/host.pem',
   key: '/etc/koi/tls/host.key',
 };
+
+function clusterFile(file: string, text: string, host: string) {
+  return { file, text, config: parseConfig(text, file, host) };
+}
 
 const PLACED = [
   { name: 'a', address: '10.0.0.1:42012', known: true },
@@ -57,7 +56,7 @@ test('every valid name is read back unchanged, even one that looks like a number
     const text = writeClusterText(cluster, own, placed, '');
     const read = parseConfig(text, FILE, 'x');
     t.deepEqual([read.cluster, read.name, read.electors[0]?.name], [cluster, own, own]);
-    const bundled = textForNode(parseClusterFile(FILE, text, 'x'), cluster);
+    const bundled = textForNode(clusterFile(FILE, text, 'x'), cluster);
     t.is(parseConfig(bundled, FILE, 'x').name, cluster);
   });
   fc.assert(property, { numRuns: 200 });
@@ -111,7 +110,7 @@ tls: { ca: /etc/koi/tls/ca.pem, certificate: tls/host.pem, key: tls/host.key }
 `;
 
 test("another host gets the same koi.yaml, with its own name and without this host's listen address", (t) => {
-  const file = parseClusterFile(FILE, OWN, 'x');
+  const file = clusterFile(FILE, OWN, 'x');
   const text = textForNode(file, 'b');
   const read = parseConfig(text, '/home/b/koi.yaml', 'x');
   t.is(read.name, 'b');
@@ -127,11 +126,7 @@ test("another host gets the same koi.yaml, with its own name and without this ho
     t.true(text.includes(comment), comment);
   t.is(parseConfig(textForNode(file, 'a'), FILE, 'x').elector.listen, '10.0.0.1:42012');
   for (const all of ['0.0.0.0:42012', '"[::]:42012"']) {
-    const wide = parseClusterFile(
-      FILE,
-      OWN.replace('listen: 10.0.0.1:42012', `listen: ${all}`),
-      'x',
-    );
+    const wide = clusterFile(FILE, OWN.replace('listen: 10.0.0.1:42012', `listen: ${all}`), 'x');
     t.is(parseConfig(textForNode(wide, 'b'), FILE, 'x').elector.listen, all.replaceAll('"', ''));
   }
 });
@@ -146,7 +141,7 @@ runner: { groups: { 03: { priority: 1 } } }
 tls: { ca: tls/ca.pem, certificate: tls/host.pem, key: tls/host.key }
 `;
   const { cluster, name, electors, runner } = parseConfig(
-    textForNode(parseClusterFile(FILE, text, 'x'), '02'),
+    textForNode(clusterFile(FILE, text, 'x'), '02'),
     FILE,
     'x',
   );
@@ -156,6 +151,6 @@ tls: { ca: tls/ca.pem, certificate: tls/host.pem, key: tls/host.key }
 
 test('a missing name is added below the cluster', (t) => {
   const text = completeClusterText(FILE, PRESENT);
-  const written = textForNode(parseClusterFile(FILE, text, 'a'), 'true');
+  const written = textForNode(clusterFile(FILE, text, 'a'), 'true');
   t.regex(written, /^# Ours\.\ncluster: shop +# since 2019\nname: "true"\n/);
 });

@@ -4,10 +4,9 @@ import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '@koi/lib/config/config';
-import { readAddress } from '@koi/lib/config/config-address';
+import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig, readConfigText } from '@koi/lib/config/config-file';
 import { isMap, isScalar, parseDocument, type Scalar, stringify, visit } from 'yaml';
-import { configFailure } from '../electors/find-elector.ts';
 import { refused } from '../terminal/command-failure.ts';
 import type { ResolvedNode } from './node-address.ts';
 
@@ -18,16 +17,14 @@ export const HOST_FILES = {
   key: 'tls/host.key',
 } as const;
 
-const TLS_SECTION = `tls:
-  ca: ${HOST_FILES.ca}
-  certificate: ${HOST_FILES.certificate}
-  key: ${HOST_FILES.key}
+const TLS_KEYS = Object.entries(HOST_FILES).map(([key, path]) => `${key}: ${path}`);
+
+const TLS_SECTION = `# The certificates by which hosts identify each other, made by \`koi-admin pki\`.
+tls:
+  ${TLS_KEYS.join('\n  ')}
 `;
 
 const NAME_KEYS: ReadonlySet<unknown> = new Set(['cluster', 'name']);
-
-const TLS_COMMENT =
-  '# The certificates by which hosts identify each other, made by `koi-admin pki`.';
 
 export interface ClusterFile {
   readonly file: string;
@@ -37,28 +34,17 @@ export interface ClusterFile {
 
 /** Reads the text of a configuration. `empty`: the file does not exist, or has only comments. */
 export async function readClusterText(file: string) {
-  const text = existsSync(file)
-    ? await readConfigText(file).catch((error) => Promise.reject(configFailure(file, error)))
-    : '';
+  const text = existsSync(file) ? await readConfigText(file) : '';
   const { contents, errors } = parseDocument(text);
   const empty =
     errors.length === 0 && (contents === null || (isScalar(contents) && contents.value === null));
   return { text, empty };
 }
 
-/** Parses a configuration as the daemons do. `host`: this host's name if the file has none. */
-export function parseClusterFile(file: string, text: string, host: string): ClusterFile {
-  try {
-    return { file, text, config: parseConfig(text, file, host) };
-  } catch (error) {
-    throw configFailure(file, error);
-  }
-}
-
 /** Reads the configuration of an existing cluster. */
 export async function readClusterFile(file: string): Promise<ClusterFile> {
   const { text, empty } = await readClusterText(file);
-  if (!empty) return parseClusterFile(file, text, hostname());
+  if (!empty) return { file, text, config: parseConfig(text, file, hostname()) };
   throw refused(
     existsSync(file) ? `${file} has no settings` : `${file} does not exist`,
     'run the command on the host where you ran `koi-admin pki init`, or name the file with --config',
@@ -89,7 +75,6 @@ export function writeClusterText(
     'electors:',
     ...electors,
     '',
-    TLS_COMMENT,
     TLS_SECTION,
   ];
   const made = lines.join('\n');
@@ -103,20 +88,15 @@ export function writeClusterText(
 export function completeClusterText(file: string, text: string): string {
   const present = contentOf(text);
   const tls = present?.['tls'];
-  const completed = `${text.trimEnd()}\n\n${TLS_COMMENT}\n${TLS_SECTION}`;
+  const completed = `${text.trimEnd()}\n\n${TLS_SECTION}`;
   const wanted = { ...present, tls: HOST_FILES };
   if (tls === undefined && isDeepStrictEqual(contentOf(completed), wanted)) return completed;
   if (namesHostFiles(file, tls)) return text;
-  const section =
-    tls === undefined
-      ? 'no tls section'
-      : tls === 'insecure'
-        ? 'tls: insecure'
-        : 'other files in its tls section';
-  const entries = Object.entries(HOST_FILES).map(([key, path]) => `${key}: ${path}`);
+  const wrong = tls === 'insecure' ? 'tls: insecure' : 'other files in its tls section';
+  const section = tls === undefined ? 'no tls section' : wrong;
   throw refused(
     `${file} has ${section}, and koi-admin cannot correct that safely`,
-    `write \`tls: { ${entries.join(', ')} }\` there, and run the command again`,
+    `write \`tls: { ${TLS_KEYS.join(', ')} }\` there, and run the command again`,
   );
 }
 
@@ -127,10 +107,9 @@ function contentOf(text: string): Readonly<Record<string, unknown>> | undefined 
 }
 
 function namesHostFiles(file: string, tls: unknown): boolean {
-  if (typeof tls !== 'object' || tls === null) return false;
   const folder = dirname(resolve(file));
   return Object.entries(HOST_FILES).every(([key, path]) => {
-    const written = (tls as Readonly<Record<string, unknown>>)[key];
+    const written: unknown = Object(tls)[key];
     return typeof written === 'string' && resolve(folder, written) === join(folder, path);
   });
 }
@@ -159,17 +138,15 @@ export function textForNode({ file, text, config }: ClusterFile, name: string): 
   }
   // Relative paths are right wherever the bundle is unpacked.
   for (const [key, path] of Object.entries(HOST_FILES)) document.setIn(['tls', key], path);
-  const { listen } = config.elector;
   const place = ['elector', 'listen'];
-  const foreign = name !== config.name && !isWildcard(listen);
+  // These mean all addresses of a host, so they are right for every host.
+  const isWildcard = ['0.0.0.0', '::'].includes(hostOf(config.elector.listen));
+  const foreign = name !== config.name && !isWildcard;
   if (foreign && document.hasIn(place)) document.deleteIn(place);
-  return parseClusterFile(file, document.toString({ lineWidth: 0 }), name).text;
-}
-
-/** Whether an address means all addresses of a host, as 0.0.0.0 does. */
-function isWildcard(address: string | undefined): boolean {
-  const read = address === undefined ? '' : readAddress(address);
-  return typeof read !== 'string' && ['0.0.0.0', '::'].includes(read.host);
+  const adapted = document.toString({ lineWidth: 0 });
+  // Throws if the daemons would refuse it.
+  parseConfig(adapted, file, name);
+  return adapted;
 }
 
 /** The text of a name as typed, even if YAML reads it as a number or a boolean. */

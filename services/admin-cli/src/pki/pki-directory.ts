@@ -14,10 +14,13 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
 import { certifiedNames, type Identity } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { WallTime } from '@koi/lib/base/time';
@@ -25,7 +28,6 @@ import { refused } from '../terminal/command-failure.ts';
 import {
   AUTHORITY_LIFETIME,
   CERTIFICATE_LIFETIME,
-  type CertificateRequest,
   type CertifiedKey,
   certifyAuthority,
   clusterOfAuthority,
@@ -34,11 +36,8 @@ import {
   validFor,
 } from './certificate-maker.ts';
 
-/** The default of --directory. */
-export const PKI_DIRECTORY = '/etc/koi/pki';
-
 /** Only the owner may read the directory. */
-export const DIRECTORY_MODE = 0o700;
+const DIRECTORY_MODE = 0o700;
 
 /** All users may read the file. */
 export const PUBLIC_MODE = 0o644;
@@ -83,15 +82,13 @@ export function replaceFile(path: string, text: string, mode: number): void {
 }
 
 /** A temporary name in the same directory. */
-export function unusedName(path: string): string {
+function unusedName(path: string): string {
   return join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
 }
 
 export function readPki(directory: string): Pki {
   const file = join(directory, 'ca.pem');
-  const [newest, ...older] = readAuthorities(file).map((pem) =>
-    readCertificate(pem, file, directory, 'ca'),
-  );
+  const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
   const cluster = newest === undefined ? undefined : clusterOfAuthority(newest.x509);
   if (newest === undefined || cluster === undefined) {
     throw refused(`${file} is not a CA certificate made by \`koi-admin pki init\``);
@@ -115,32 +112,49 @@ export function nodeOf({ nodes, directory }: Pki, name: string): CertifiedNode {
   );
 }
 
-/** The newest CA with its key. Throws if it has expired. */
-export function signingCa({ authorities: [newest] }: Pki, now: WallTime): CertifiedKey {
-  if (newest.x509.validToDate.getTime() <= now) {
-    throw refused(
-      `the CA expired on ${newest.x509.validToDate.toISOString().slice(0, 10)}`,
-      '`koi-admin pki renew --ca` makes a new one',
-    );
-  }
-  return { certificate: newest.pem, key: readKeyFile(newest.keyFile) };
-}
-
 function readKeyFile(file: string): string {
   if (existsSync(file)) return readFileSync(file, 'utf8');
   throw refused(`the key ${file} is missing`, 'restore it from a backup');
 }
 
-/** Makes a CA, and writes its key. Hosts trust the CA only after `writeAuthorities`. */
+/**
+ * Makes the directory, with a CA and certificates for these hosts, under a temporary name. `beforeRename` runs
+ * when it is complete.
+ */
+export async function createPki(
+  directory: string,
+  { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
+  now: WallTime,
+  beforeRename: () => void,
+): Promise<Pki> {
+  // The directory may be a symbolic link.
+  const target = existsSync(directory) ? realpathSync(directory) : resolve(directory);
+  const made = unusedName(target);
+  mkdirSync(dirname(target), { recursive: true });
+  mkdirSync(made, { mode: DIRECTORY_MODE });
+  try {
+    const pki = await addAuthority(made, cluster, [], now);
+    for (const name of names) await addNode(pki, name, ['elector', 'runner'], now);
+    beforeRename();
+    renameSync(made, target);
+  } finally {
+    rmSync(made, { recursive: true, force: true });
+  }
+  return readPki(directory);
+}
+
+/** Makes a CA, which signs from now on. Hosts also trust the `older` ones. Returns the changed directory. */
 export async function addAuthority(
   directory: string,
   cluster: string,
+  older: readonly string[],
   now: WallTime,
-): Promise<CertifiedKey> {
+): Promise<Pki> {
   const key = makeKey();
   const certificate = await certifyAuthority(cluster, key, validFor(AUTHORITY_LIFETIME, now));
   createFile(join(directory, keyName('ca', key)), key, SECRET_MODE);
-  return { certificate, key };
+  writeAuthorities(directory, [certificate, ...older]);
+  return readPki(directory);
 }
 
 /** Writes ca.pem: the CAs that hosts trust, the newest first. */
@@ -148,56 +162,52 @@ export function writeAuthorities(directory: string, certificates: readonly strin
   replaceFile(join(directory, 'ca.pem'), certificates.join(''), PUBLIC_MODE);
 }
 
+type Roles = readonly Identity['role'][];
+
 /** Makes the first key and certificate for a host or a user. */
-export async function addNode(
-  directory: string,
-  authority: CertifiedKey,
-  request: Pick<CertificateRequest, 'cluster' | 'name' | 'roles'>,
-  now: WallTime,
-): Promise<void> {
-  const folder = join(directory, 'nodes', request.name);
+export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTime) {
+  const key = makeKey();
+  const certificate = await certify(pki, name, roles, key, now);
+  const folder = join(pki.directory, 'nodes', name);
   const made = unusedName(folder);
   mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
-  const key = makeKey();
-  const certificate = await certify(authority, { ...request, key }, now);
   createFile(join(made, keyName('host', key)), key, SECRET_MODE);
   createFile(join(made, 'host.pem'), certificate, PUBLIC_MODE);
   renameSync(made, folder);
+  return readNode(dirname(folder), pki.cluster, name);
 }
 
 /** Makes a new certificate for a host or a user, for the existing key or a new one. */
-export async function renewNode(
-  { directory, cluster }: Pki,
-  authority: CertifiedKey,
-  { name, identities, keyFile }: CertifiedNode,
-  { newKey, now }: { readonly newKey: boolean; readonly now: WallTime },
-): Promise<void> {
-  const folder = join(directory, 'nodes', name);
-  const key = newKey ? makeKey() : readKeyFile(keyFile);
-  const roles = identities.map(({ role }) => role);
-  const certificate = await certify(authority, { cluster, name, roles, key }, now);
+export async function renewNode(pki: Pki, node: CertifiedNode, newKey: boolean, now: WallTime) {
+  const folder = dirname(node.keyFile);
+  const key = newKey ? makeKey() : readKeyFile(node.keyFile);
+  const roles = node.identities.map(({ role }) => role);
+  const certificate = await certify(pki, node.name, roles, key, now);
   if (newKey) createFile(join(folder, keyName('host', key)), key, SECRET_MODE);
   replaceFile(join(folder, 'host.pem'), certificate, PUBLIC_MODE);
 }
 
-function certify(
-  authority: CertifiedKey,
-  request: Omit<CertificateRequest, 'validity'>,
-  now: WallTime,
-): Promise<string> {
-  const { from, until } = validFor(CERTIFICATE_LIFETIME, now);
+/** Makes a certificate with the newest CA. Throws if that has expired. */
+function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTime) {
+  const [newest] = pki.authorities;
+  const end = newest.x509.validToDate.getTime();
+  if (end <= now) {
+    const text = `the CA expired on ${lastDayOf(newest)}`;
+    throw refused(text, '`koi-admin pki renew --ca` makes a new one');
+  }
   // A certificate must not be valid for longer than its CA.
-  const end = new X509Certificate(authority.certificate).validToDate.getTime();
-  return issueCertificate(authority, {
-    ...request,
-    validity: { from, until: Math.min(until, end) },
-  });
+  const validity = validFor(Math.min(CERTIFICATE_LIFETIME, end - now), now);
+  const authority = { certificate: newest.pem, key: readKeyFile(newest.keyFile) };
+  return issueCertificate(authority, { cluster: pki.cluster, name, roles, key, validity });
+}
+
+export function lastDayOf({ x509 }: StoredCertificate): string {
+  return x509.validToDate.toISOString().slice(0, 10);
 }
 
 function readNode(nodes: string, cluster: string, name: string): CertifiedNode {
-  const folder = join(nodes, name);
-  const file = join(folder, 'host.pem');
-  const certificate = readCertificate(readFileSync(file, 'utf8'), file, folder, 'host');
+  const file = join(nodes, name, 'host.pem');
+  const certificate = readCertificate(readFileSync(file, 'utf8'), file, 'host');
   const { identities } = certifiedNames(certificate.x509.subjectAltName ?? '', cluster);
   return { name, identities: identities.filter((one) => one.name === name), ...certificate };
 }
@@ -208,7 +218,7 @@ function readAuthorities(file: string): readonly string[] {
     const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
     return found.map((pem) => `${pem}\n`);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    if (!hasCode(error, 'ENOENT')) throw error;
     throw refused(
       `there is no CA in ${dirname(file)}: ${file} does not exist`,
       'make one with `koi-admin pki init a b c`, or name another directory with --directory',
@@ -216,15 +226,10 @@ function readAuthorities(file: string): readonly string[] {
   }
 }
 
-function readCertificate(
-  pem: string,
-  file: string,
-  folder: string,
-  kind: KeyKind,
-): StoredCertificate {
+function readCertificate(pem: string, file: string, kind: KeyKind): StoredCertificate {
   try {
     const x509 = new X509Certificate(pem);
-    return { pem, x509, keyFile: join(folder, keyName(kind, x509)) };
+    return { pem, x509, keyFile: join(dirname(file), keyName(kind, x509)) };
   } catch (error) {
     throw refused(`${file} is not a certificate: ${String(error)}`);
   }
@@ -252,9 +257,6 @@ export function hostMaterial(pki: Pki, name: string): HostMaterial {
 }
 
 /** The CA that has signed a certificate; undefined: it is not among these. */
-export function authorityOf(
-  { x509 }: StoredCertificate,
-  authorities: readonly StoredCertificate[],
-): StoredCertificate | undefined {
+export function authorityOf({ x509 }: CertifiedNode, authorities: readonly StoredCertificate[]) {
   return authorities.find((one) => x509.verify(one.x509.publicKey));
 }

@@ -2,27 +2,28 @@
 // the results and the commands to type next.
 import { hostname } from 'node:os';
 import { quotePath } from '@koi/lib/config/path-safety';
-import { CONFIG_FILE, configFile } from '../electors/find-elector.ts';
+import { CONFIG_FILE, configFailure, configFile } from '../electors/find-elector.ts';
 import { line, span } from '../render/page.ts';
 import { printAnswer } from '../render/print.ts';
 import { Failure, refused } from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
-import { PKI_DIRECTORY } from './pki-directory.ts';
+
+/** The default of --directory. */
+const PKI_DIRECTORY = '/etc/koi/pki';
 
 export interface PkiPlace {
   readonly directory: string;
   readonly config: string;
 }
 
-export interface NextStep {
-  readonly text: string;
-  /** Command lines to type. */
-  readonly commands: readonly string[];
+/** What the user should do next, with the command lines to type. */
+export function step(text: string, ...commands: readonly string[]) {
+  return { text, commands };
 }
 
 export interface PkiOutcome {
   readonly made: readonly string[];
-  readonly next: readonly NextStep[];
+  readonly next: readonly ReturnType<typeof step>[];
 }
 
 /** Turns a function that makes certificates into a command, which prints the outcome or the error. */
@@ -36,7 +37,9 @@ export function pkiRun<Options>(
 ): Run<Options & { readonly directory?: string }> {
   return async (session, args, options) => {
     const place = { directory: options.directory ?? PKI_DIRECTORY, config: configFile(session) };
-    const outcome = await act(place, args, options, session).catch(explainFileError);
+    const outcome = await act(place, args, options, session).catch((error) =>
+      explainFileError(configFailure(place.config, error)),
+    );
     if (outcome === undefined) return;
     const steps = outcome.next.flatMap(({ text, commands }) => [
       commands.length > 0 ? `${text}:` : text,
@@ -78,16 +81,6 @@ export function pkiCommand({ directory, config }: PkiPlace, ...words: readonly s
 }
 
 /** The command line that copies a bundle to its host. */
-export function copyCommand(
-  place: PkiPlace,
-  name: string,
-  host = name,
-  ...options: readonly string[]
-): string {
-  const pack = pkiCommand(place, 'bundle', name, ...options);
-  return `${pack} | ssh root@${host} tar -x -C /etc/koi`;
-}
-
-export function dayOf(moment: Date): string {
-  return moment.toISOString().slice(0, 10);
+export function copyCommand(place: PkiPlace, name: string, host = name, ...options: string[]) {
+  return `${pkiCommand(place, 'bundle', name, ...options)} | ssh root@${host} tar -x -C /etc/koi`;
 }
