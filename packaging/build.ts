@@ -11,17 +11,15 @@ const bundles = await Promise.all(BUNDLES.map((bundle) => makeBundle(bundle, tru
 await demo;
 for (const { path, bytes } of bundles) console.log(`${path} ${(bytes / 1024).toFixed(0)} KiB`);
 
-// The deadman and its helper are scripts. koi-runner looks for them next to its bundle.
-for (const name of ['koi-deadman', 'koi-priority']) {
-  const target = `services/runner/dist/${name}`;
-  copyFileSync(`${ROOT}/services/runner/deadman/${name}`, `${ROOT}/${target}`);
-  console.log(target);
+// The deadman, its helper and the elector's page are not bundled. The daemons look for them next to their bundles.
+for (const [from, to] of [
+  ['runner/deadman/koi-deadman', 'runner/dist/koi-deadman'],
+  ['runner/deadman/koi-priority', 'runner/dist/koi-priority'],
+  ['elector/src/io/http/page.html', 'elector/dist/page.html'],
+]) {
+  copyFileSync(`${ROOT}/services/${from}`, `${ROOT}/services/${to}`);
+  console.log(`services/${to}`);
 }
-
-copyFileSync(
-  `${ROOT}/services/elector/src/io/http/page.html`,
-  `${ROOT}/services/elector/dist/page.html`,
-);
 
 const lock = readLock();
 const packages = bundledPackages(bundles, lock);

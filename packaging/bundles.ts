@@ -1,6 +1,6 @@
 // Makes the bundles with esbuild: one per program, with all dependencies inside.
 import { fileURLToPath } from 'node:url';
-import { build, type Metafile, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
@@ -9,8 +9,6 @@ export interface Bundle {
   /** The program to which the bundle belongs. */
   readonly program: string;
   readonly folder: string;
-  /** The first source, in the `src` of the folder. */
-  readonly entry: string;
   /** The name of the bundle. If it ends in .cjs, the bundle is CommonJS. */
   readonly file: string;
 }
@@ -19,31 +17,31 @@ export interface Bundle {
 const CERTIFICATE_MAKER = 'koi-admin-certificates.cjs';
 
 export const BUNDLES: readonly Bundle[] = [
-  {
-    program: 'koi-elector',
-    folder: 'services/elector',
-    entry: 'main.ts',
-    file: 'koi-elector.js',
-  },
-  { program: 'koi-runner', folder: 'services/runner', entry: 'main.ts', file: 'koi-runner.js' },
-  { program: 'koi-admin', folder: 'services/admin-cli', entry: 'main.ts', file: 'koi-admin.js' },
-  {
-    program: 'koi-admin',
-    folder: 'services/admin-cli',
-    entry: 'pki/certificate-maker.ts',
-    file: CERTIFICATE_MAKER,
-  },
+  { program: 'koi-elector', folder: 'services/elector', file: 'koi-elector.js' },
+  { program: 'koi-runner', folder: 'services/runner', file: 'koi-runner.js' },
+  { program: 'koi-admin', folder: 'services/admin-cli', file: 'koi-admin.js' },
+  { program: 'koi-admin', folder: 'services/admin-cli', file: CERTIFICATE_MAKER },
 ];
+
+const COMMON: BuildOptions = {
+  absWorkingDir: ROOT,
+  bundle: true,
+  platform: 'node',
+  // The oldest supported Node. The one in package-lock.json is newer.
+  target: 'node22',
+  // Names are not shortened, so that the stack traces in users' logs can be read.
+  minifyWhitespace: true,
+  // Programs that print a source line, as Node does for an exception, then do not print a whole page.
+  lineLimit: 160,
+  // The full licences are in dist/third-party-licenses.txt.
+  legalComments: 'none',
+  logLevel: 'warning',
+};
 
 /** For users who install koi with npm: Node does not run TypeScript from installed packages. */
 export async function makeDemo(): Promise<void> {
-  await build({
-    absWorkingDir: ROOT,
-    entryPoints: ['examples/demo/main.ts'],
-    outfile: 'examples/dist/koi-demo.js',
-    ...{ bundle: true, platform: 'node', format: 'esm', target: 'node22', banner: { js: REQUIRE } },
-    ...{ minifyWhitespace: true, lineLimit: LINE_MAX, legalComments: 'none', logLevel: 'warning' },
-  });
+  const files = { entryPoints: ['examples/demo/main.ts'], outfile: 'examples/dist/koi-demo.js' };
+  await build({ ...COMMON, ...files, format: 'esm', banner: { js: REQUIRE } });
 }
 
 /** Keeps the certificate maker in its own file, next to the bundle that uses it. */
@@ -70,37 +68,24 @@ const REQUIRE = [
   'const koiUrl = import.meta.url;',
 ].join('\n');
 
-/** The longest line of a bundle, unless it contains a longer text. */
-const LINE_MAX = 160;
-
 /** Makes one bundle. `write`: whether it is written to the dist of its folder. */
 export async function makeBundle(bundle: Bundle, write: boolean): Promise<MadeBundle> {
-  const { folder, entry, file } = bundle;
+  const { folder, file } = bundle;
+  const entry = file === CERTIFICATE_MAKER ? 'pki/certificate-maker.ts' : 'main.ts';
   const path = `${folder}/dist/${file}`;
   const common = file.endsWith('.cjs');
   // An ES module loads all its imports from Node before it runs. koi-admin only loads those that the command needs.
   const format = bundle.program === 'koi-admin' ? 'iife' : 'esm';
   const { metafile } = await build({
-    absWorkingDir: ROOT,
+    ...COMMON,
     entryPoints: [`${folder}/src/${entry}`],
     outfile: path,
     write,
-    bundle: true,
-    platform: 'node',
-    // The oldest supported Node. The one in package-lock.json is newer.
-    target: 'node22',
     ...(common ? { format: 'cjs' } : { format, banner: { js: REQUIRE } }),
     // import.meta does not exist inside a function.
     ...(format === 'iife' ? { define: { 'import.meta.url': 'koiUrl' } } : {}),
-    // Names are not shortened, so that the stack traces in users' logs can be read.
-    minifyWhitespace: true,
-    // Programs that print a source line, as Node does for an exception, then do not print a whole page.
-    lineLimit: LINE_MAX,
-    // The full licences are in dist/third-party-licenses.txt.
-    legalComments: 'none',
     plugins: [certificateMakerApart],
     metafile: true,
-    logLevel: 'warning',
   });
   return { ...bundle, path, bytes: metafile.outputs[path]?.bytes ?? 0, metafile };
 }

@@ -19,7 +19,7 @@ export function debianChangelog(markdown: string, version: string, epoch: number
         '',
         ...entries,
         '',
-        ` -- ${MAINTAINER}  ${mailDate(at)}`,
+        ` -- ${MAINTAINER}  ${at.toUTCString().replace('GMT', '+0000')}`,
         '',
       ].join('\n');
     })
@@ -30,9 +30,4 @@ export function debianChangelog(markdown: string, version: string, epoch: number
 function entry(paragraph: string): string {
   const text = paragraph.replaceAll('**', '').replaceAll(/\s+/g, ' ');
   return `  * ${text.match(/(\S.{0,73}|\S+)(?= |$)/g)?.join('\n    ')}`;
-}
-
-/** A date as in e-mail: Mon, 23 Nov 2026 03:14:03 +0000. */
-function mailDate(at: Date): string {
-  return at.toUTCString().replace('GMT', '+0000');
 }

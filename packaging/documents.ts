@@ -8,7 +8,7 @@ import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
 import { ROLES } from '@koi/lib/base/identity';
 import { REFLECTION_ALPHA } from '@koi/lib/server/reflection';
 import { RIGHTS, rolesFor } from '@koi/lib/server/rights';
-import { AGENT_FILE, parseAgent } from '@koi/lib/settings/agent-file';
+import { type Agent, agentNames, readAgent } from '@koi/lib/settings/agent-file';
 import type { Setting } from '@koi/lib/settings/setting';
 import { ROOT } from './bundles.ts';
 
@@ -17,9 +17,9 @@ export async function writtenPages() {
   const agents = 'docs/AGENTS.md';
   const contract = 'docs/KOI-SERVICE.md';
   return [
-    { path: agents, present: read(agents), wanted: agentsPage() },
-    withParts('docs/SECURITY.md', { rights: rightsTable(await knownServices()) }),
-    withParts('docs/development/BOUNDS.md', { bounds: boundsTable() }),
+    { path: agents, present: read(agents), wanted: await agentsPage() },
+    pageWith('docs/SECURITY.md', 'rights', rightsTable(await knownServices())),
+    pageWith('docs/development/BOUNDS.md', 'bounds', boundsTable()),
     { path: contract, present: read(contract), wanted: contractPage() ?? read(contract) },
   ];
 }
@@ -34,13 +34,8 @@ function contractPage(): string | undefined {
   return `# koi-service(7)\nWritten by \`npm run docs\` from [the manual page](man/koi-service.7).\n\n${text}\n`;
 }
 
-function withParts(path: string, parts: Readonly<Record<string, string>>) {
-  const present = read(path);
-  const wanted = Object.entries(parts).reduce(
-    (page, [name, text]) => withPart(page, name, text),
-    present,
-  );
-  return { path, present, wanted };
+function pageWith(path: string, part: string, text: string) {
+  return { path, present: read(path), wanted: withPart(read(path), part, text) };
 }
 
 /** Replaces the text between the marks of a part. */
@@ -59,8 +54,9 @@ function read(path: string): string {
 }
 
 /** docs/AGENTS.md: the purpose and the settings of each agent, from its agent.yaml. */
-function agentsPage(): string {
-  const names = readdirSync(join(ROOT, 'agents')).toSorted();
+async function agentsPage(): Promise<string> {
+  const folder = join(ROOT, 'agents');
+  const agents = await Promise.all((await agentNames(folder)).map((one) => readAgent(folder, one)));
   return `# Agents
 An agent is a set of scripts that koi ships, for services that need no scripts of their own. The directory of such a
 service contains one file, \`koi-service.yaml\`, the same on every host:
@@ -74,12 +70,10 @@ Then \`koi-admin try web\` runs every action that koi would run for the service,
 A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](KOI-SERVICE.md)
 describes the file, and how to write an agent. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.
 
-${names.map(agentSection).join('\n')}`;
+${agents.map(agentSection).join('\n')}`;
 }
 
-function agentSection(name: string): string {
-  const file = join(ROOT, 'agents', name, AGENT_FILE);
-  const { summary, description, settings, example } = parseAgent(readFileSync(file, 'utf8'), file);
+function agentSection({ name, summary, description, settings, example }: Agent): string {
   return `## ${name}
 For ${summary}.
 

@@ -1,5 +1,5 @@
 // Makes an .rpm, and an archive for any other Linux, from the files of the Debian package.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './bundles.ts';
@@ -48,25 +48,12 @@ export function makeOtherPackages(options: OtherPackagesOptions): readonly strin
 function makeArchive({ scratch, to, epoch, quick }: OtherPackagesOptions, name: string): string {
   const file = join(to, `${name}-linux-${process.arch}.tar.gz`);
   const order = ['--sort=name', `--mtime=@${epoch}`, '--owner=0', '--group=0', '--numeric-owner'];
-  const tar = [
-    '-c',
-    ...order,
-    '-I',
-    `gzip -n ${quick ? '-1' : '-9'}`,
-    '-f',
-    file,
-    '-C',
-    scratch,
-    name,
-  ];
-  execFileSync('tar', tar);
+  const compressor = `gzip -n ${quick ? '-1' : '-9'}`;
+  execFileSync('tar', ['-c', ...order, '-I', compressor, '-f', file, '-C', scratch, name]);
   return file;
 }
 
-function makeRpm(
-  { scratch, version, to, epoch, quick }: OtherPackagesOptions,
-  files: string,
-): string {
+function makeRpm({ scratch, version, to, epoch, quick }: OtherPackagesOptions, files: string) {
   const spec = join(scratch, 'koi.spec');
   writeFileSync(spec, specOf(version, files, quick));
   const rpms = join(scratch, 'rpms');
@@ -77,11 +64,8 @@ function makeRpm(
   ];
   const words = defines.flatMap((define) => ['--define', define]);
   const env = { ...process.env, SOURCE_DATE_EPOCH: String(epoch) };
-  const { status, stderr, error } = spawnSync('rpmbuild', ['-bb', ...words, spec], {
-    env,
-    encoding: 'utf8',
-  });
-  if (status !== 0) throw new Error(`rpmbuild failed: ${error?.message ?? stderr}`);
+  // If it fails, the error contains its output.
+  execFileSync('rpmbuild', ['-bb', ...words, spec], { env, stdio: 'pipe' });
   const [made = ''] = readdirSync(rpms);
   cpSync(join(rpms, made), join(to, made));
   return join(to, made);

@@ -16,8 +16,9 @@ import {
 } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import manifest from '../package.json' with { type: 'json' };
 import { BUNDLES, ROOT } from './bundles.ts';
 import { debianChangelog } from './debian-changelog.ts';
 import { makeOtherPackages } from './other-packages.ts';
@@ -91,8 +92,7 @@ function sourceTime(): number {
 function layOut(place: string, node: string): void {
   cpSync(join(ROOT, 'packaging/debian'), join(place, 'debian'), { recursive: true });
   for (const [from, to] of FILES) {
-    const name = from.slice(from.lastIndexOf('/') + 1);
-    const target = join(place, to.endsWith('/') ? `${to}${name}` : to);
+    const target = join(place, to, to.endsWith('/') ? basename(from) : '');
     cpSync(join(ROOT, from), target, { recursive: true });
   }
   for (const name of ['koi.yaml', 'needrestart.conf', 'sysctl.conf']) {
@@ -126,7 +126,7 @@ function installedBundle(text: string): string {
   return text
     .replace(/^#!.*\n/, '')
     .replaceAll(/\b(VERSION\d*)="(.*?)"/g, (all, name, value) =>
-      value === release ? `${name}=${JSON.stringify(version)}` : all,
+      value === manifest.version ? `${name}=${JSON.stringify(version)}` : all,
     );
 }
 
@@ -167,32 +167,21 @@ const architecture = ARCHITECTURES[process.arch] ?? refuse(`there is no Node for
 const node = join(ROOT, 'node_modules', `node-linux-${process.arch}`);
 if (spawnSync('dh', ['--help']).error !== undefined) refuse('type: apt-get install debhelper');
 const epoch = sourceTime();
-const { version: release } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
-  version: string;
-};
-const version = values.version ?? release;
+const version = values.version ?? manifest.version;
 
 if (!values.built) run(process.execPath, ['packaging/build.ts'], ROOT, epoch);
 const scratch = await mkdtemp(join(tmpdir(), 'koi-package-'));
 try {
   const place = join(scratch, 'koi');
   layOut(place, node);
-  const changelog = debianChangelog(
-    readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'),
-    version,
-    epoch,
-  );
-  writeText(join(place, 'debian/changelog'), changelog);
+  const changes = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8');
+  writeText(join(place, 'debian/changelog'), debianChangelog(changes, version, epoch));
   normalizeModes(place);
   run('debian/rules', ['binary'], place, epoch);
   const name = `koi_${version}_${architecture}.deb`;
-  mkdirSync(values.to, { recursive: true });
-  cpSync(join(scratch, name), join(values.to, name));
-  const { to, quick } = values;
-  const deb = join(to, name);
-  const others = values.deb
-    ? []
-    : makeOtherPackages({ ...{ deb, scratch, version, to, epoch, quick } });
+  const deb = join(values.to, name);
+  cpSync(join(scratch, name), deb);
+  const others = values.deb ? [] : makeOtherPackages({ ...values, deb, scratch, version, epoch });
   for (const made of [...others, deb]) console.log(made);
 } finally {
   rmSync(scratch, { recursive: true });

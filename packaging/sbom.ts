@@ -1,8 +1,7 @@
 // Makes the software bill of materials in CycloneDX format, for scanners: the packages in the bundles, and Node. The
 // same sources always give the same bytes, so it contains no random number, and a time only from SOURCE_DATE_EPOCH.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { BUNDLES, ROOT } from './bundles.ts';
+import manifest from '../package.json' with { type: 'json' };
+import { BUNDLES } from './bundles.ts';
 import type { BundledPackage, LockedPackage, PrivateNode } from './shipped-packages.ts';
 
 /** The fields of a component that koi uses. */
@@ -31,7 +30,7 @@ export function makeSbom(
   node: PrivateNode | undefined,
   epoch: string | undefined,
 ) {
-  const { version, description } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  const { version, description } = manifest;
   const own = (name: string): Component => {
     const licenses = [{ license: { id: 'Apache-2.0' } }];
     return { type: 'application', 'bom-ref': `${name}@${version}`, name, version, licenses };

@@ -53,10 +53,7 @@ export function packagePathOf(file: string): string | undefined {
 }
 
 /** All bundled packages, by name and version. Throws if one is missing in the lockfile. */
-export function bundledPackages(
-  bundles: readonly MadeBundle[],
-  lock: Lock,
-): readonly BundledPackage[] {
+export function bundledPackages(bundles: readonly MadeBundle[], lock: Lock): BundledPackage[] {
   const files = [...new Set(bundles.flatMap(codeIn))].toSorted();
   return [...Map.groupBy(files, packagePathOf)]
     .flatMap(([path, own]) => {
@@ -104,22 +101,12 @@ export function licenceTexts(
   node: LockedPackage | undefined,
 ): string {
   const sections = packages.map((one) => section(one, textsOf(one)));
-  const runtime = node === undefined ? [] : [section(node, filesOf(node))];
-  return [
-    "The third-party software in koi's programs, and its licences.",
-    ...sections,
-    ...runtime,
-    '',
-  ].join('\n\n');
+  if (node !== undefined) sections.push(section(node, filesOf(node)));
+  return `The third-party software in koi's programs, and its licences.\n\n${sections.join('\n\n')}\n\n`;
 }
 
 function section({ name, version, license }: LockedPackage, texts: readonly string[]): string {
   return [RULER, `${name} ${version}: ${license}`, RULER, ...texts].join('\n');
-}
-
-function textsOf(one: BundledPackage): readonly string[] {
-  const files = filesOf(one);
-  return files.length > 0 ? files : notices(one);
 }
 
 function filesOf({ path }: LockedPackage): readonly string[] {
@@ -130,12 +117,14 @@ function filesOf({ path }: LockedPackage): readonly string[] {
 }
 
 /** If a package has no licence file, the licence is in the first comments of its sources. */
-function notices({ name, files }: BundledPackage): readonly string[] {
-  const found = files.flatMap((file) => {
+function textsOf(one: BundledPackage): readonly string[] {
+  const licences = filesOf(one);
+  if (licences.length > 0) return licences;
+  const found = one.files.flatMap((file) => {
     const text = readFileSync(join(ROOT, file), 'utf8');
     const [opening = ''] = /^(?:\/\/.*\n)+|^\/\*[\s\S]*?\*\//.exec(text) ?? [];
     return /copyright/i.test(opening) ? [opening.trim()] : [];
   });
-  if (found.length === 0) throw new Error(`${name} has no licence text: it cannot be shipped`);
+  if (found.length === 0) throw new Error(`${one.name} has no licence text: it cannot be shipped`);
   return [...new Set(found)];
 }
