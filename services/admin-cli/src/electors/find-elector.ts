@@ -7,17 +7,14 @@ import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { type DialOptions, Http2Connection } from '@koi/lib/rpc/http2-client';
 import type { DialTls } from '@koi/lib/tls/tls-dial';
-import { EXIT, Failure, refused } from '../terminal/command-failure.ts';
+import { type Failure, refused, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun } from '../terminal/terminal.ts';
 
 /** The configuration file, unless --config or KOI_CONFIG names another one. */
 export const CONFIG_FILE = '/etc/koi/koi.yaml';
 
-/** The elector's socket, unless the configuration names another one. */
-const ELECTOR_SOCKET = '/run/koi-elector/elector.sock';
-
-/** The runner's socket, unless the configuration names another one. */
-const RUNNER_SOCKET = '/run/koi/runner.sock';
+/** The daemons' sockets, unless the configuration names others. */
+const SOCKETS = { elector: '/run/koi-elector/elector.sock', runner: '/run/koi/runner.sock' };
 
 /** How long an address may take to connect before the next address is tried. */
 const CONNECT_MAX: Duration = 1_000;
@@ -28,7 +25,7 @@ export function configFile({ options, terminal }: CommandRun): string {
   return options.config ?? (KOI_CONFIG || CONFIG_FILE);
 }
 
-export interface Target {
+interface Target {
   /** host:port, or unix:/path. */
   readonly address: string;
   /** This client's certificate, and the identity expected of the elector; undefined: no TLS. */
@@ -66,13 +63,11 @@ export function nobodyAnswers(
   remedy = 'start koi-elector there, or correct the addresses in the configuration',
 ): Failure {
   const asked = [...silent].map(([address, why]) => `${address.replace('unix:', '')} (${why})`);
-  return new Failure(EXIT.UNREACHABLE, text, `asked ${asked.join(', ')}`, remedy);
+  return unreachable(text, `asked ${asked.join(', ')}`, remedy);
 }
 
 /** Yields the electors to ask. The configuration is read only if the caller needs more than the local socket. */
-export async function* electorTargets(
-  session: CommandRun,
-): AsyncGenerator<Target, void, undefined> {
+export async function* electorTargets(session: CommandRun): AsyncGenerator<Target> {
   const { elector } = session.options;
   if (elector !== undefined) {
     // A host without a configuration can ask an elector too.
@@ -82,13 +77,13 @@ export async function* electorTargets(
     yield { address: elector, tls: config && (await tlsByName(config))(name) };
     return;
   }
-  const quick = configFile(session) === CONFIG_FILE && existsSync(ELECTOR_SOCKET);
-  if (quick) yield { address: `unix:${ELECTOR_SOCKET}` };
+  const quick = configFile(session) === CONFIG_FILE && existsSync(SOCKETS.elector);
+  if (quick) yield { address: `unix:${SOCKETS.elector}` };
   // The socket did not answer, and without a configuration no other elector is known.
   if (quick && !existsSync(CONFIG_FILE)) return;
   const config = await readConfig(session);
   const { socket } = config.elector;
-  if (existsSync(socket) && !(quick && socket === ELECTOR_SOCKET)) {
+  if (existsSync(socket) && !(quick && socket === SOCKETS.elector)) {
     yield { address: `unix:${socket}` };
   }
   const tlsOf = await tlsByName(config);
@@ -102,11 +97,7 @@ async function tlsByName(config: Config): Promise<(name?: string) => DialTls | u
   const { readTlsMaterial, TlsFileError } = await import('@koi/lib/tls/tls-files');
   try {
     const material = readTlsMaterial(tls, cluster);
-    return (name) => ({
-      cluster,
-      material: () => material,
-      expected: { role: 'elector', ...(name === undefined ? {} : { name }) },
-    });
+    return (name) => ({ cluster, material: () => material, expected: { role: 'elector', name } });
   } catch (error) {
     if (!(error instanceof TlsFileError)) throw error;
     // A missing or damaged file is not a matter of rights: running as root would not help.
@@ -121,9 +112,7 @@ async function tlsByName(config: Config): Promise<(name?: string) => DialTls | u
 
 /** The sockets of this host's daemons. */
 export async function localSockets(session: CommandRun) {
-  if (configFile(session) === CONFIG_FILE && !existsSync(CONFIG_FILE)) {
-    return { elector: ELECTOR_SOCKET, runner: RUNNER_SOCKET };
-  }
+  if (configFile(session) === CONFIG_FILE && !existsSync(CONFIG_FILE)) return SOCKETS;
   const { elector, runner } = await readConfig(session);
   return { elector: elector.socket, runner: runner.socket };
 }
