@@ -70,4 +70,18 @@ export function testData(kind: ServerKind): void {
     ]);
     t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
   });
+
+  test('configurations with which a standby would lack data are refused', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    trial.files.wipe('b');
+    trial.configure('b', `innodb_undo_directory = ${join(trial.files.folder, 'b/data/')}`);
+    t.is(trial.run('b', 'start').said, '');
+    trial.configure('b', 'innodb-log-group-home-dir = /srv/redo');
+    t.regex(
+      trial.run('b', 'start').said,
+      /remove innodb-log-group-home-dir from the configuration/,
+    );
+    trial.configure('c', 'replicate_ignore_db = shop');
+    t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
+  });
 }

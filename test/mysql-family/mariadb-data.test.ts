@@ -1,7 +1,7 @@
 // Tests what the agent `mariadb` does with the data of hosts: it keeps those of the cluster and those that are not the
 // cluster's, and copies only what is missing.
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
@@ -55,8 +55,7 @@ test('an old primary takes back what nobody has confirmed, or is copied, as an e
 test('replication made by hand continues without a copy, and other data are not overwritten', async (t) => {
   const trial = await SqlTrial.openFor(t, MARIADB);
   for (const [index, host] of (['a', 'b'] as const).entries()) {
-    const lines = `log_bin\nserver_id = ${index + 1}\nbind-address = *\n`;
-    writeFileSync(join(trial.files.folder, host, 'my.cnf'), lines, { flag: 'a' });
+    trial.configure(host, `log_bin\nserver_id = ${index + 1}\nbind-address = *`);
   }
   const servers = await Promise.all(
     (['a', 'b', 'c'] as const).map((host) => trial.startByHand(host)),

@@ -1,9 +1,9 @@
 // Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose a commit or to delay a failover.
-import { appendFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import anyTest from 'ava';
-import { HOSTS, type Host } from '../agents/replicated-trial.ts';
+import { HOSTS } from '../agents/replicated-trial.ts';
 import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
@@ -12,15 +12,11 @@ const test = MYSQL.missing === undefined ? anyTest.serial : anyTest.serial.skip;
 
 testData(MYSQL);
 
-function configure(trial: SqlTrial, host: Host, lines: string): void {
-  appendFileSync(join(trial.files.folder, host, 'my.cnf'), `${lines}\n`);
-}
-
 test('an old primary is copied only if it has commits that nobody has confirmed', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   // The copy must not inherit the old binary logs.
-  configure(trial, 'a', `log_bin = ${join(trial.files.folder, 'a/outside')}`);
-  configure(trial, 'c', 'skip-log-bin');
+  trial.configure('a', `log_bin = ${join(trial.files.folder, 'a/outside')}`);
+  trial.configure('c', 'skip-log-bin');
   await trial.settle();
   trial.sql('a', 'set persist max_connections = 77');
   trial.write('a', '1');
@@ -87,8 +83,8 @@ test('half a transaction does not delay a failover', async (t) => {
 test('replication made by hand continues without a copy, whatever it has persisted', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   for (const [index, host] of HOSTS.entries()) {
-    configure(trial, host, `server_id = ${index + 1}\nbind-address = *`);
-    configure(trial, host, 'gtid_mode = ON\nenforce_gtid_consistency = ON');
+    trial.configure(host, `server_id = ${index + 1}\nbind-address = *`);
+    trial.configure(host, 'gtid_mode = ON\nenforce_gtid_consistency = ON');
   }
   const servers = await Promise.all(HOSTS.map((host) => trial.startByHand(host)));
   const table = 'create database shop; create table shop.deed (text varchar(100) primary key)';
@@ -108,7 +104,7 @@ test('replication made by hand continues without a copy, whatever it has persist
     install plugin rpl_semi_sync_slave soname 'semisync_slave.so'; set persist super_read_only = 0, sync_binlog = 0;
     set persist_only skip_replica_start = 0; set persist max_connections = 77`,
   );
-  configure(trial, 'b', 'rpl_semi_sync_slave_enabled = 1');
+  trial.configure('b', 'rpl_semi_sync_slave_enabled = 1');
   trial.sql('c', `${table}; insert into shop.deed values ('only here')`);
   await trial.untilAnswer('b', 'select text from shop.deed', 'before');
   for (const end of servers) await end();
@@ -137,7 +133,7 @@ test('a replica without GTIDs is refused, and keeps its data', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   const hosts = ['a', 'b'] as const;
   for (const [index, host] of hosts.entries()) {
-    configure(trial, host, `server_id = ${index + 1}\nbind-address = *`);
+    trial.configure(host, `server_id = ${index + 1}\nbind-address = *`);
   }
   const servers = await Promise.all(hosts.map((host) => trial.startByHand(host)));
   trial.sql(
@@ -153,18 +149,14 @@ test('a replica without GTIDs is refused, and keeps its data', async (t) => {
   t.true(existsSync(join(trial.files.folder, 'b/data/shop')));
 });
 
-test('hosts on which MySQL cannot work are refused with the reason, and a slow start is awaited', async (t) => {
+test('a password that is too long is refused, and a slow start is awaited', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   const { folder } = trial.files;
-  const refusal = (changes = {}) => trial.run('b', 'start', changes).said;
   writeFileSync(join(folder, 'long'), 'x'.repeat(33));
-  t.regex(refusal({ KOI_SET_PASSWORD_FILE: join(folder, 'long') }), /allows 32 bytes/);
-  configure(trial, 'b', `innodb_undo_directory = ${join(folder, 'b/data/')}`);
-  t.is(refusal(), '');
-  configure(trial, 'b', 'innodb-log-group-home-dir = /srv/redo');
-  t.regex(refusal(), /remove innodb-log-group-home-dir from the configuration/);
-  configure(trial, 'c', 'replicate_ignore_db = shop');
-  t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
+  t.regex(
+    trial.run('b', 'start', { KOI_SET_PASSWORD_FILE: join(folder, 'long') }).said,
+    /allows 32 bytes/,
+  );
 
   // Crash recovery and upgrades can take longer than a script has by default.
   const programs = join(folder, 'programs');

@@ -1,6 +1,6 @@
 // Runs the scripts of the agent `mariadb` or `mysql` on three hosts with real servers, as koi would.
 import { spawn } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { appendFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
@@ -49,6 +49,11 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
       host,
       "select ifnull(group_concat(text order by text separator ' '), '') from shop.deed",
     );
+  }
+
+  /** Adds lines to a host's my.cnf. */
+  configure(host: Host, lines: string): void {
+    appendFileSync(join(this.files.folder, host, 'my.cnf'), `${lines}\n`);
   }
 
   /** Identifies the data: a copy has other files. */
