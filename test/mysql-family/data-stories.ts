@@ -41,7 +41,7 @@ export function testData(kind: ServerKind): void {
     t.is(trial.rows('b'), '0 1');
   });
 
-  test('standbys follow again after a seal, and keep what they have received when they crash', async (t) => {
+  test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     await trial.settle();
     // The master was silent for a moment, and stays master.
@@ -71,7 +71,7 @@ export function testData(kind: ServerKind): void {
     t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
   });
 
-  test('configurations with which a standby would lack data are refused', async (t) => {
+  test('a host is refused if it would lack data as a standby, or lose its own', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     trial.files.wipe('b');
     trial.configure('b', `innodb_undo_directory = ${join(trial.files.folder, 'b/data/')}`);
@@ -81,6 +81,10 @@ export function testData(kind: ServerKind): void {
       trial.run('b', 'start').said,
       /remove innodb-log-group-home-dir from the configuration/,
     );
+    const end = await trial.startByHand('c');
+    trial.sql('c', 'create database test; create table test.own (number int)');
+    await end();
+    t.regex(trial.run('c', 'start', { KOI_VALUE: 'cluster' }).said, /a copy would replace: test\./);
     trial.configure('c', 'replicate_ignore_db = shop');
     t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
   });

@@ -80,7 +80,7 @@ test('half a transaction does not delay a failover', async (t) => {
   t.is(trial.sql('c', 'select count(*) from shop.bulk'), '0');
 });
 
-test('replication made by hand continues without a copy, whatever it has persisted', async (t) => {
+test('replication made by hand continues without a copy, in spite of persisted settings', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   for (const [index, host] of HOSTS.entries()) {
     trial.configure(host, `server_id = ${index + 1}\nbind-address = *`);
