@@ -31,8 +31,8 @@ export class BareStreams {
         ['elector', ca, certificate, key, own, ...others],
         ['runner', ca, certificate, key, own, ...ports],
       ].map((words) =>
-        spawn(process.execPath, [...nodeFlags, PROGRAM, ...words], {
-          env: { ...process.env, ...nodeSettings },
+        spawn(process.execPath, [...nodeFlags(), PROGRAM, ...words], {
+          env: { ...process.env, ...nodeSettings() },
           stdio: ['ignore', 'ignore', 'inherit'],
         }),
       );

@@ -10,6 +10,7 @@ import { costsFigure } from './costs.ts';
 import { electorRestartFigure } from './elector-restart.ts';
 import { failoverFigure } from './failover.ts';
 import { describeResult, type Figure, keeps, type Result } from './figure.ts';
+import { firstVersionFigure } from './first-version.ts';
 import { getClusterFigure } from './get-cluster-time.ts';
 import { groupCostFigure, groupFailoverFigure } from './groups.ts';
 import { handoverSystemdFigure } from './handover-systemd.ts';
@@ -52,6 +53,7 @@ const figures: readonly Figure[] = [
   attacksFigure,
   costsFigure,
   idleFigure,
+  firstVersionFigure,
   groupFailoverFigure,
   groupCostFigure,
   ...hostFigures,

@@ -41,6 +41,8 @@ export interface HostFile {
   readonly http: string | undefined;
   /** The URL for notifications. */
   readonly webhook?: string | undefined;
+  /** Top-level keys that are left out. */
+  readonly unknownKeys?: readonly string[] | undefined;
   /** The host's certificate. Absent: no TLS, for any address. */
   readonly tls: TestTls | undefined;
 }
@@ -86,5 +88,6 @@ export function clusterFile(file: HostFile): string {
     ...(file.webhook === undefined ? {} : { notify: { webhook: file.webhook } }),
     http: file.http === undefined ? 'off' : { listen: file.http },
   };
-  return `${JSON.stringify(content, undefined, 2)}\n`;
+  const known = Object.entries(content).filter(([key]) => !file.unknownKeys?.includes(key));
+  return `${JSON.stringify(Object.fromEntries(known), undefined, 2)}\n`;
 }

@@ -2,25 +2,27 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-const launcher = readFileSync(new URL('../../packaging/koi-daemon', import.meta.url), 'utf8');
+const present = readFileSync(new URL('../../packaging/koi-daemon', import.meta.url), 'utf8');
 
-/** The options for Node, before the bundle. */
-export const nodeFlags: readonly string[] = listed('flags');
+/** The options for Node, before the bundle. `launcher`: the text of another version's launcher. */
+export function nodeFlags(launcher = present): readonly string[] {
+  return listed('flags', launcher);
+}
 
 /** The environment variables for the C library. */
-export const nodeSettings: Readonly<Record<string, string>> = Object.fromEntries(
-  listed('settings').map((setting) => setting.split('=')),
-);
+export function nodeSettings(launcher = present): Readonly<Record<string, string>> {
+  return Object.fromEntries(listed('settings', launcher).map((setting) => setting.split('=')));
+}
 
 const isRealTimeAllowed = spawnSync('chrt', ['--rr', '3', 'true']).status === 0;
 
 /**
  * The command that gives a daemon its real-time priority, as the launcher does. Empty if this machine does not
- * permit that.
+ * permit that, or if the launcher gives none.
  */
-export function realTimeOf(daemon: 'elector' | 'runner'): readonly string[] {
-  const [, priority = ''] = new RegExp(`'koi-${daemon}' => (\\d)`).exec(launcher) ?? [];
-  return isRealTimeAllowed ? ['chrt', '--rr', priority] : [];
+export function realTimeOf(daemon: 'elector' | 'runner', launcher = present): readonly string[] {
+  const [, priority] = new RegExp(`'koi-${daemon}' => (\\d)`).exec(launcher) ?? [];
+  return isRealTimeAllowed && priority !== undefined ? ['chrt', '--rr', priority] : [];
 }
 
 /** The command that resets the priority of a child process. */
@@ -36,7 +38,7 @@ export function hurry(): void {
   }
 }
 
-function listed(name: string): readonly string[] {
+function listed(name: string, launcher: string): readonly string[] {
   const words = new RegExp(`^my @${name} *= qw\\((.+)\\);$`, 'm').exec(launcher)?.[1];
   if (words === undefined) throw new Error(`packaging/koi-daemon has no list of ${name}`);
   return words.split(' ');

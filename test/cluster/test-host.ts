@@ -22,6 +22,8 @@ import { killedLine } from './promotion-log.ts';
 export interface Programs {
   readonly elector: string;
   readonly runner: string;
+  /** The text of packaging/koi-daemon, which has their settings. */
+  readonly launcher?: string;
 }
 
 /** The options of a host. */
@@ -92,9 +94,9 @@ export class TestHost {
     const { cluster, enter, environment } = this.#options;
     const words = [
       ...enter,
-      ...realTimeOf(daemon),
+      ...realTimeOf(daemon, programs.launcher),
       process.execPath,
-      ...nodeFlags,
+      ...nodeFlags(programs.launcher),
       program,
       '--config',
       file,
@@ -105,7 +107,7 @@ export class TestHost {
       detached: true,
       env: {
         ...process.env,
-        ...nodeSettings,
+        ...nodeSettings(programs.launcher),
         ...environment,
         ...hostEnvironment(cluster, this.name),
       },

@@ -48,9 +48,7 @@ export class PackageMaker {
   /** The package of the first version, with another number. */
   async first(version: string): Promise<string> {
     const place = this.#makeFolder('first');
-    const git = (...words: readonly string[]) =>
-      execFileSync('git', words, { cwd: ROOT, maxBuffer: 1 << 28 });
-    execFileSync('tar', ['-x', '-C', place], { input: git('archive', FIRST_RELEASE) });
+    unpackFirstRelease(place);
     const made = `${git('show', '--no-patch', '--format=%ct', FIRST_RELEASE)}`.trim();
     const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
     const said = await inside(place, command, { SOURCE_DATE_EPOCH: made });
@@ -114,6 +112,20 @@ export class PackageMaker {
 export function hasFirstRelease(): boolean {
   const words = ['cat-file', '-e', `${FIRST_RELEASE}^{commit}`];
   return spawnSync('git', words, { cwd: ROOT }).status === 0;
+}
+
+/** Builds the bundles of the first version in an empty directory. */
+export async function buildFirstRelease(place: string): Promise<void> {
+  unpackFirstRelease(place);
+  await build(place);
+}
+
+function unpackFirstRelease(place: string): void {
+  execFileSync('tar', ['-x', '-C', place], { input: git('archive', FIRST_RELEASE) });
+}
+
+function git(...words: readonly string[]): Buffer {
+  return execFileSync('git', words, { cwd: ROOT, maxBuffer: 1 << 28 });
 }
 
 async function build(place: string): Promise<void> {
