@@ -9,34 +9,37 @@ import { firstLineOf, HEAD_BYTES, soughtByEnv } from './first-line.ts';
 /** The PATH of scripts. */
 export const SCRIPT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
+/** The first bytes of each script that was checked. They are read again only if the file has changed. */
+const heads = new Map<string, { readonly version: string; readonly head: Buffer }>();
+
 /** A sentence with the file, the cause and the remedy; empty: the script can be run, or does not exist. */
 export async function scriptFlaw(file: string, directory: string): Promise<string> {
-  const why = await flawOf(file);
+  const version = await executableVersion(file);
+  // Only the file of a flaw is looked at again, because that blocks the loop.
+  const why = version === '' ? whyNotExecutable(file) : '';
   if (why !== '') return why === 'does not exist' ? '' : `${file} ${why}`;
-  const head = await readHead(file);
+  const known = heads.get(file);
+  const head = known?.version === version ? known.head : await readHead(file);
+  if (head !== undefined) heads.set(file, { version, head });
   // This user may not read it, but may run it if it is a binary.
   const first = head === undefined ? undefined : firstLineOf(file, head);
   if (first?.kind === 'none') return first.flaw;
   if (first?.kind !== 'script') return '';
   const program = resolve(directory, first.program);
-  const cause = await flawOf(program);
+  const cause = (await executableVersion(program)) === '' ? whyNotExecutable(program) : '';
   if (cause !== '') return `${program}, the interpreter of ${file}, ${cause}`;
   const sought = soughtByEnv(first.program, first.argument);
   if (sought === undefined || (await isInPath(sought, directory))) return '';
   return `${program}, the interpreter of ${file}, does not find "${sought}" in ${SCRIPT_PATH}`;
 }
 
-async function flawOf(file: string): Promise<string> {
-  // Only the file of a flaw is looked at again, because that blocks the loop.
-  return (await isExecutable(file)) ? '' : whyNotExecutable(file);
-}
-
-async function isExecutable(path: string): Promise<boolean> {
+/** A text that changes with the file. Empty if it is not an executable file. */
+async function executableVersion(path: string): Promise<string> {
   try {
-    await access(path, constants.X_OK);
-    return (await stat(path)).isFile();
+    const [found] = await Promise.all([stat(path), access(path, constants.X_OK)]);
+    return found.isFile() ? `${found.ino} ${found.ctimeMs} ${found.size}` : '';
   } catch {
-    return false;
+    return '';
   }
 }
 
@@ -52,6 +55,6 @@ async function readHead(path: string): Promise<Buffer | undefined> {
 
 async function isInPath(name: string, directory: string): Promise<boolean> {
   const folders = name.includes('/') ? [directory] : SCRIPT_PATH.split(':');
-  for (const folder of folders) if (await isExecutable(resolve(folder, name))) return true;
+  for (const folder of folders) if (await executableVersion(resolve(folder, name))) return true;
   return false;
 }

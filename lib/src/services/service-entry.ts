@@ -33,6 +33,8 @@ export interface FolderReading {
   readonly settings: KnownSettings;
   readonly seen: SeenPaths;
   readonly agents: Map<string, Promise<AgentFiles>>;
+  /** The scripts that are not in the listing of their directory. Most services lack some, and errors are costly. */
+  readonly absent: Set<string>;
   readonly problems: string[];
 }
 
@@ -85,12 +87,12 @@ export async function readEntry(
 /** Looks for scripts that could not be run. If others could change a service, its scripts are not run anyway. */
 export async function withScriptFlaws(
   entry: FolderEntry,
-  { problems }: FolderReading,
+  { absent, problems }: FolderReading,
 ): Promise<FolderEntry> {
   const { objection, place, noWayDown: mistake } = entry;
   if (objection !== undefined) return entry;
   const directory = place.kind === 'executable' ? dirname(place.file) : place.directory;
-  const actions = actionsOf(place);
+  const actions = actionsOf(place).filter((action) => !absent.has(scriptFile(place, action)));
   const flaws = await Promise.all(
     actions.map((action) => scriptFlaw(scriptFile(place, action), directory)),
   );
@@ -109,19 +111,23 @@ async function readDirectory(
   path: string,
   reading: FolderReading,
 ): Promise<Omit<FolderEntry, 'name' | 'priority'>> {
-  const disabled = (await printOf(join(path, 'disabled'))) !== ABSENT;
+  const own = new Set(await readdir(path));
+  const disabled = own.has('disabled') && (await printOf(join(path, 'disabled'))) !== ABSENT;
   const inForce = await reading.settings.of(path);
   const { agent: folder = '', variables = {} } = inForce?.settings ?? {};
   const agent = await agentIn(folder, reading);
-  const own = new Set(await readdir(path));
   const shared = ACTIONS.filter(
     (action) => !own.has(action) && agent.files.includes(join(folder, action)),
   );
   const settings = inForce && { agent: folder, shared, variables };
   const place = { kind: 'directory', directory: path, ...(settings && { settings }) } as const;
   const actions = actionsOf(place);
-  const scripts = actions.map((action) => scriptFile(place, action));
-  const prints = await Promise.all(scripts.map(printOf));
+  const isListed = (action: Action) => own.has(action) || shared.includes(action);
+  for (const action of actions) if (!isListed(action)) reading.absent.add(join(path, action));
+  const scripts = actions.filter(isListed).map((action) => scriptFile(place, action));
+  const prints = await Promise.all(
+    actions.map((action) => (isListed(action) ? printOf(scriptFile(place, action)) : ABSENT)),
+  );
   const there = new Set(actions.filter((_, index) => prints[index] !== ABSENT));
   const files = inForce === undefined ? [] : [join(path, SERVICE_FILE), ...agent.files];
   const unsafe = await objectionToScripts([path, ...scripts, ...files], reading);

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { objectionTo, parseName } from './service-entry.ts';
 import type { FolderEntry } from './service-place.ts';
@@ -221,4 +222,26 @@ test('a script that is made non-executable has changed, an executable has gone',
   );
   t.not(after[0]?.fingerprint, before[1]?.fingerprint);
   t.regex(warnings[0] ?? '', /mail is ignored: it is neither a directory nor executable/);
+});
+
+test('each reading finds the new flaws of scripts, also of those that it has read before', async (t) => {
+  const { directory, read, script } = await openFolder(t);
+  const [demote, shell] = [join(directory, 'web', 'demote'), join(directory, 'web', 'sh')];
+  const flaw = async () => (await read())[0]?.noWayDown ?? '';
+  await mkdir(join(directory, 'web'));
+  t.is(await flaw(), '');
+  await symlink('nothing', demote);
+  t.regex(await flaw(), /demote is a link to a missing file/);
+  await rm(demote);
+  await script('web/sh');
+  await writeFile(demote, '#!./sh\n', { mode: 0o755 });
+  await utimes(demote, 1, 1);
+  t.is(await flaw(), '');
+  await rm(shell);
+  t.regex(await flaw(), /the interpreter of .*demote, does not exist/);
+  // The same file, size and date. The kernel's time of a change counts in steps of some milliseconds.
+  await sleep(20);
+  await writeFile(demote, 'exit 0\n');
+  await utimes(demote, 1, 1);
+  t.regex(await flaw(), /demote does not begin with #!/);
 });

@@ -71,7 +71,7 @@ export function createFolderReader(
       return { kind: 'folder-failed', reason: messageOf(error) };
     }
     const problems: string[] = [];
-    const shared = { seen: new Map(), agents: new Map() };
+    const shared = { seen: new Map(), agents: new Map(), absent: new Set<string>() };
     const reading: FolderReading = { directory, settings, problems, ...shared };
     const entries = await Promise.all(names.map((name) => readEntry(name, reading)));
     const found = withoutDuplicates(
