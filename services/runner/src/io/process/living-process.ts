@@ -26,7 +26,7 @@ export interface ProcessState extends ProcessIdentity {
 export function readProcess(pid: number): ProcessState | undefined {
   let text: string;
   try {
-    text = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    text = readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch {
     return undefined;
   }
