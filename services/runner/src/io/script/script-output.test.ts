@@ -1,4 +1,6 @@
 // Tests the output of scripts: it arrives line by line and limited, and a flood does not block the event loop.
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
 import { LINE_MAX, LINES_PER_SECOND, ScriptOutput } from './script-output.ts';
 import { isRunning, Stage } from './script-stage.fixture.ts';
@@ -75,6 +77,39 @@ test('the output of a remaining daemon and that of the next script both arrive',
     stage.lines.filter(({ text }) => text === 'line 5').length === 2 ? true : undefined;
   t.true(await stage.until('both', both));
 });
+
+test('status scripts share one opening of their FIFO, and an unfinished line still arrives', async (t) => {
+  const stage = await Stage.open(t, { copied: true });
+  const status = async (text: string) => {
+    writeFileSync(join(stage.services, 'slow', 'status'), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    await stage.ended(stage.run('slow', 'status'));
+  };
+  const fifo = join(stage.stateDirectory, 'output', 'slow.status');
+  await status('echo one');
+  const opened = descriptorsOf(fifo);
+  await status('echo two');
+  t.deepEqual([opened.length, descriptorsOf(fifo)], [2, opened]);
+  await status('printf thr; sleep 0.1; printf ee');
+  await stage.line(/^three$/);
+  await status('printf four');
+  await stage.line(/^four$/);
+  t.deepEqual(
+    stage.lines.map(({ text }) => text),
+    ['one', 'two', 'three', 'four'],
+  );
+  stage.scripts.detach();
+  await stage.until('it is closed', () => (descriptorsOf(fifo).length === 0 ? true : undefined));
+  stage.succeed([]);
+});
+
+/** The descriptors with which this process has a file open. */
+function descriptorsOf(file: string): readonly string[] {
+  const { ino, dev } = statSync(file);
+  return readdirSync('/proc/self/fd').filter((name) => {
+    const found = statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false });
+    return found?.ino === ino && found.dev === dev;
+  });
+}
 
 /** Passes text on in pieces, and returns the lines. */
 function linesOf(...chunks: readonly (string | Buffer)[]): readonly string[] {

@@ -2,7 +2,7 @@
 // would break at the end of koi-runner, and end the daemons that a script has left running. A FIFO waits for its next
 // reader.
 import { spawnSync } from 'node:child_process';
-import { constants, existsSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, constants, existsSync, mkdirSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
@@ -45,6 +45,11 @@ export class ScriptOutput {
     return this.#bytes > FLOOD;
   }
 
+  /** Whether the last line lacks its end so far. */
+  get isInLine(): boolean {
+    return this.#rest !== '';
+  }
+
   take(chunk: Buffer): void {
     this.#second ??= setTimeout(() => this.close(), SECOND).unref();
     this.#bytes += chunk.length;
@@ -58,7 +63,7 @@ export class ScriptOutput {
 
   /** Called when no writer is left. Logs a last line without a line end. */
   end(): void {
-    if (this.#rest !== '') this.take(Buffer.from('\n'));
+    if (this.isInLine) this.take(Buffer.from('\n'));
   }
 
   /** Ends the current second: logs how many of its lines were dropped. */
@@ -94,7 +99,7 @@ export class ServiceOutput {
     if (!isThere) makeFifos([path]);
     this.#sockets.get(path)?.destroy();
     const say = (line: string) => this.#log.info(line, { service, action });
-    this.#read(path, new ScriptOutput(say));
+    this.#read(path, action, new ScriptOutput(say));
     return path;
   }
 
@@ -122,13 +127,20 @@ export class ServiceOutput {
     return join(this.#directory, `${fileNameOf(service)}.${action}`);
   }
 
-  #read(path: string, output: ScriptOutput): void {
-    const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  #read(path: string, action: Action, output: ScriptOutput): void {
+    const { O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
+    const fd = openSync(path, O_RDONLY | O_NONBLOCK);
     // Late output does not keep this program running.
     const socket = new Socket({ fd, readable: true, writable: false }).unref();
     this.#sockets.set(path, socket);
+    // While this process is a writer too, the FIFO does not end after each status, and need not be opened again. Its end
+    // only matters for an unfinished line.
+    const writers = action === 'status' ? [openSync(path, O_WRONLY | O_NONBLOCK)] : [];
+    const allowEnd = () => writers.splice(0).map(closeSync);
+    socket.once('close', allowEnd);
     socket.on('data', (chunk: Buffer) => {
       output.take(chunk);
+      if (output.isInLine) allowEnd();
       if (!output.floods) return;
       // Meanwhile the writers wait.
       socket.pause();
@@ -140,7 +152,7 @@ export class ServiceOutput {
       output.end();
       // The FIFO must be opened again before it is closed here. If no process has it open, output of the next
       // script is lost.
-      if (existsSync(path)) this.#read(path, output);
+      if (existsSync(path)) this.#read(path, action, output);
     });
   }
 }
