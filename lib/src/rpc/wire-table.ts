@@ -93,13 +93,15 @@ export function message<Table extends Fields>(title: string, table: Table) {
     return { key, codec, field: `${title}.${field}` };
   });
   return {
-    toWire: (value: Partial<Values<Table>>) =>
-      Object.fromEntries(
-        fields.map(({ key, codec }) => [key, codec.toWire(Reflect.get(value, key))]),
-      ) as Inits<Table>,
-    fromWire: (wire: Partial<Wires<Table>>) =>
-      Object.fromEntries(
-        fields.map(({ key, codec, field }) => [key, codec.fromWire(Reflect.get(wire, key), field)]),
-      ) as Values<Table>,
+    toWire(value: Partial<Values<Table>>) {
+      const wire: Record<string, unknown> = {};
+      for (const { key, codec } of fields) wire[key] = codec.toWire(value[key]);
+      return wire as Inits<Table>;
+    },
+    fromWire(wire: Partial<Wires<Table>>) {
+      const value: Record<string, unknown> = {};
+      for (const { key, codec, field } of fields) value[key] = codec.fromWire(wire[key], field);
+      return value as Values<Table>;
+    },
   };
 }
