@@ -23,7 +23,7 @@ import {
 } from './dial-error.ts';
 import { KoiError } from './errors.ts';
 import { framed, MessageDecoder, writeMessages } from './message-decoder.ts';
-import { type Answer, answerOf, LostAnswer, RpcError } from './rpc-error.ts';
+import { LostAnswer, outcomeOf, RpcError } from './rpc-error.ts';
 import { Status } from './status-code.ts';
 
 export interface CallOptions {
@@ -61,11 +61,10 @@ type Request = Record<string, unknown>;
 /** A connection to a server that has answered. */
 export class Http2Connection {
   readonly #session: ClientHttp2Session;
-  #keepalive: NodeJS.Timeout | undefined;
 
   private constructor(session: ClientHttp2Session, keepalive: Duration | undefined) {
     this.#session = session;
-    if (keepalive !== undefined) this.#keepAlive(keepalive);
+    if (keepalive !== undefined) keepAlive(session, keepalive);
   }
 
   /** This host's address on the connection; undefined: it uses a socket file, or is broken. */
@@ -99,12 +98,12 @@ export class Http2Connection {
       socket.off('error', refused);
     });
     try {
-      if (tls === undefined || address.startsWith('unix:')) {
-        return new Http2Connection(await greeted(socket), keepalive);
-      }
+      const isPlain = tls === undefined || to === undefined;
       // Loaded only here, since most calls use a socket file.
-      const { secure } = await import('../tls/tls-dial.ts');
-      return new Http2Connection(await greeted(await secure(socket, tls)), keepalive);
+      const wire = isPlain
+        ? socket
+        : await (await import('../tls/tls-dial.ts')).secure(socket, tls);
+      return new Http2Connection(await greeted(wire), keepalive);
     } catch (error) {
       throw ended ?? error;
     } finally {
@@ -133,7 +132,7 @@ export class Http2Connection {
     const { signal } = options;
     signal.throwIfAborted();
     const stream = this.#begin(method, options);
-    const answer = answerOf(stream);
+    const outcome = outcomeOf(stream);
     const decoder = new MessageDecoder();
     const encode = (request: MessageInitShape<Input>) =>
       framed(toBinary(method.input, create(method.input, request)));
@@ -143,11 +142,10 @@ export class Http2Connection {
     );
     try {
       for await (const bytes of stream) {
-        for (const message of decoder.write(bytes)) {
-          yield fromBinary(method.output, message);
-        }
+        for (const message of decoder.write(bytes)) yield fromBinary(method.output, message);
       }
-      await conclude(stream, answer);
+      const error = await outcome;
+      if (error !== undefined) throw error;
     } catch (error) {
       signal.throwIfAborted();
       throw asRpcError(error);
@@ -157,23 +155,7 @@ export class Http2Connection {
   }
 
   close(): void {
-    clearInterval(this.#keepalive);
     this.#session.destroy();
-  }
-
-  #keepAlive(every: Duration): void {
-    let answered = true;
-    this.#keepalive = setInterval(() => {
-      if (this.#session.destroyed) return;
-      if (!answered) {
-        this.#session.destroy();
-        return;
-      }
-      answered = false;
-      this.#session.ping(() => {
-        answered = true;
-      });
-    }, every);
   }
 
   #begin({ parent, name }: DescMethod, { signal, headers }: CallOptions): ClientHttp2Stream {
@@ -196,6 +178,19 @@ export class Http2Connection {
   }
 }
 
+/** Pings the server, and ends the session if an answer has not come when the next ping is due. */
+function keepAlive(session: ClientHttp2Session, every: Duration): void {
+  let answered = true;
+  const timer = setInterval(() => {
+    if (!answered || session.destroyed) return session.destroy();
+    answered = false;
+    session.ping(() => {
+      answered = true;
+    });
+  }, every).unref();
+  session.once('close', () => clearInterval(timer));
+}
+
 /** A broken stream and an unreadable message become errors of their own. */
 function asRpcError(error: unknown): unknown {
   if (!(error instanceof Error) || error instanceof RpcError || error instanceof KoiError) {
@@ -204,15 +199,6 @@ function asRpcError(error: unknown): unknown {
   if ('code' in error) return new LostAnswer(error);
   const text = `its answer cannot be read: ${error.message}`;
   return new RpcError(Status.INTERNAL, text, { cause: error });
-}
-
-/** Throws the error in the status of the answer, unless that is OK. */
-async function conclude(stream: ClientHttp2Stream, answer: Answer): Promise<void> {
-  if (!answer.complete && !stream.closed) {
-    await new Promise((resolve) => stream.once('close', resolve).once('trailers', resolve));
-  }
-  if (!answer.complete) throw new LostAnswer();
-  if (answer.error !== undefined) throw answer.error;
 }
 
 /** Resolves when the server speaks HTTP/2. */

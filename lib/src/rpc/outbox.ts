@@ -91,14 +91,10 @@ export class Outbox<Message> implements AsyncIterable<Message> {
     this.#iterated = true;
     for (;;) {
       const message = this.take();
-      if (message !== undefined) {
-        yield message;
-      } else if (this.#ended) {
-        if (this.#failure !== undefined) throw this.#failure;
-        return;
-      } else {
-        await new Promise<void>((resolve) => this.whenReady(resolve));
-      }
+      if (message !== undefined) yield message;
+      else if (this.#failure !== undefined) throw this.#failure;
+      else if (this.#ended) return;
+      else await new Promise<void>((resolve) => this.whenReady(resolve));
     }
   }
 

@@ -31,38 +31,33 @@ export class ForeignAnswer extends RpcError {
   }
 }
 
-/** The end of a call, once it has come. */
-export interface Answer {
-  complete: boolean;
-  /** Undefined: the call succeeded. */
-  error: Error | undefined;
+/** Follows the headers and trailers of a stream. Resolves to the error of the call, or to undefined if it succeeded. */
+export function outcomeOf(stream: ClientHttp2Stream): Promise<Error | undefined> {
+  return new Promise((resolve) => {
+    stream.once('response', (headers) => {
+      const { ':status': status = 0, 'content-type': type } = headers;
+      // The body of such an answer is of no use. Its reader gets the error.
+      if (status !== 200 || type?.startsWith('application/grpc') !== true) {
+        const error = new ForeignAnswer(status, type);
+        resolve(error);
+        stream.destroy(error);
+      }
+      // A refusal without any message has its status in the headers.
+      else if ('grpc-status' in headers) resolve(errorIn(headers));
+    });
+    stream.once('trailers', (trailers) => resolve(errorIn(trailers)));
+    stream.once('end', () => stream.closed && resolve(new LostAnswer()));
+    stream.once('close', () => resolve(new LostAnswer()));
+  });
 }
 
-/** Follows the headers and trailers of a stream. */
-export function answerOf(stream: ClientHttp2Stream): Answer {
-  const answer: Answer = { complete: false, error: undefined };
-  const read = (headers: IncomingHttpHeaders): void => {
-    const { 'grpc-status': status, [DETAILS_KEY]: details } = headers;
-    if (typeof status !== 'string') return;
-    const reason =
-      typeof details === 'string' ? decodeDetails(Buffer.from(details, 'base64')) : undefined;
-    const code = Number(status);
-    const error = code === Status.OK ? undefined : new RpcError(code, textOf(headers));
-    Object.assign(answer, { complete: true, error: reason ?? error });
-  };
-  stream.once('response', (headers) => {
-    const { ':status': status = 0, 'content-type': type } = headers;
-    // A refusal without any message has its status in the headers.
-    if (status === 200 && type?.startsWith('application/grpc') === true) read(headers);
-    else {
-      const error = new ForeignAnswer(status, type);
-      Object.assign(answer, { complete: true, error });
-      // The body of the answer is of no use.
-      stream.destroy(error);
-    }
-  });
-  stream.once('trailers', read);
-  return answer;
+function errorIn(headers: IncomingHttpHeaders): Error | undefined {
+  const { 'grpc-status': status, [DETAILS_KEY]: details } = headers;
+  if (typeof status !== 'string') return new LostAnswer();
+  const reason =
+    typeof details === 'string' ? decodeDetails(Buffer.from(details, 'base64')) : undefined;
+  const code = Number(status);
+  return reason ?? (code === Status.OK ? undefined : new RpcError(code, textOf(headers)));
 }
 
 /** The text is percent-encoded. If it is not, it is returned as it is. */

@@ -17,8 +17,7 @@ export class SharedConnection {
 
   /** Connects like `Http2Connection.dial`. `close` leaves the connection, and its last user closes it. */
   readonly dial = async (address: string, options: DialOptions): Promise<LinkConnection> => {
-    const { signal, ...rest } = options;
-    this.#newest ??= begin(address, rest);
+    this.#newest ??= begin(address, options);
     const shared = this.#newest;
     shared.users += 1;
     let left = false;
@@ -28,10 +27,12 @@ export class SharedConnection {
       // A link reconnects after a silence, and its next stream must not use the same silent connection.
       if (this.#newest === shared) this.#newest = undefined;
       shared.users -= 1;
-      if (shared.users === 0) end(shared);
+      if (shared.users > 0) return;
+      shared.stop.abort();
+      shared.connection.then((open) => open.close()).catch(() => {});
     };
     try {
-      const connection = await unlessAborted(shared.connection, signal);
+      const connection = await unlessAborted(shared.connection, options.signal);
       const { localAddress } = connection;
       return { localAddress, converse: connection.converse.bind(connection), close };
     } catch (error) {
@@ -41,18 +42,11 @@ export class SharedConnection {
   };
 }
 
-function begin(address: string, options: Omit<DialOptions, 'signal'>): Shared {
+function begin(address: string, options: DialOptions): Shared {
   const stop = new AbortController();
+  // The attempt ends with its last user, not with the signal of its first one.
   const connection = Http2Connection.dial(address, { ...options, signal: stop.signal });
   return { connection, stop, users: 0 };
-}
-
-function end({ connection, stop }: Shared): void {
-  stop.abort();
-  connection.then(
-    (open) => open.close(),
-    () => {},
-  );
 }
 
 function unlessAborted<Value>(promise: Promise<Value>, signal: AbortSignal): Promise<Value> {
