@@ -78,8 +78,8 @@ export class RunDirectories {
 
   /** Stores an order, before a wrapper gets it. */
   create(order: RunOrder, plan: ScriptPlan): RunDirectory {
-    const created = new RunDirectory(join(this.#directory, `${this.#session}-${order.run}`), order);
-    const { path } = created;
+    const path = join(this.#directory, `${this.#session}-${order.run}`);
+    const created = new RunDirectory(path, order);
     mkdirSync(path, { mode: STATE_DIRECTORY_MODE });
     try {
       const mode = STATE_FILE_MODE;

@@ -38,10 +38,10 @@ export interface ScriptRunOptions {
 
 export class ScriptRun {
   readonly directory: RunDirectory;
+  readonly order: RunOrder;
   readonly #options: ScriptRunOptions;
   /** The wrapper, if it is a child of this process. */
   #wrapper: Wrapper | undefined;
-  #isUrgent = false;
   #reason: ScriptEnd | undefined;
   #timer: NodeJS.Timeout | undefined;
   #cancelWatch: (() => void) | undefined;
@@ -51,11 +51,8 @@ export class ScriptRun {
   constructor(options: ScriptRunOptions) {
     this.#options = options;
     this.directory = options.directory;
+    this.order = options.directory.order;
     this.#waitUntil(this.order.deadline);
-  }
-
-  get order(): RunOrder {
-    return this.directory.order;
   }
 
   /** The script's process group, if it is known yet. */
@@ -84,13 +81,11 @@ export class ScriptRun {
     const { trees, wrappers } = this.#options.state;
     const wrapper = wrappers.take(this.order.service, isUrgent);
     this.#wrapper = wrapper;
-    this.#isUrgent = isUrgent;
     trees.began?.(this.order.service, wrapper.identity);
     // The core measures the time until this call to judge how fast this host starts scripts.
     const onBegun = () => this.#tell();
-    wrapper.run(this.directory.path, isUrgent, onBegun, (end) => {
-      const signal = end?.signal ?? null;
-      this.#onEnd(signal === null ? unplaced(end?.code) : { kind: 'signalled', signal });
+    wrapper.run(this.directory.path, onBegun, (code, signal) => {
+      this.#onEnd(signal ? { kind: 'signalled', signal } : unplaced(code));
     });
   }
 
@@ -193,11 +188,8 @@ export class ScriptRun {
   #finish(end: ScriptEnd | undefined): void {
     this.#tell();
     const { wrappers } = this.#options.state;
-    const wrapper = this.#wrapper;
-    if (end === undefined && wrapper !== undefined) {
-      const isKept = wrappers.keep(this.order.service, wrapper, this.#isUrgent);
-      if (isKept) this.#wrapper = undefined;
-    }
+    const reusable = end === undefined ? this.#wrapper : undefined;
+    if (reusable && wrappers.keep(this.order.service, reusable)) this.#wrapper = undefined;
     this.leave();
     this.#options.onEnded(end);
   }

@@ -74,13 +74,9 @@ export class ScriptRunner {
       if (plan === undefined) throw new Error('it is not in the services directory');
       const objection = this.plans.objectionTo(service, action);
       if (objection !== '') throw new Error(objection);
-      const { kind, file } = plan;
-      const deadline = uptime() + timeout;
-      const place = { kind, directory: plan.directory, file };
-      directory = this.state.runs.create(
-        { run, service, action, timeout, deadline, ...place },
-        plan,
-      );
+      const place = { kind: plan.kind, directory: plan.directory, file: plan.file };
+      const order = { run, service, action, timeout, deadline: uptime() + timeout, ...place };
+      directory = this.state.runs.create(order, plan);
       script = this.#follow(directory, true);
       script.begin(action === 'failed' || environment.reason === 'lost-lease');
     } catch (error) {

@@ -31,18 +31,18 @@ read -r -a stat </proc/self/stat
 ((stat[18] == 0)) || renice -n 0 -p $$ >/dev/null
 exec "$0" "$@"`;
 
-/** How a wrapper ended: by an exit code or a signal. */
-interface WrapperEnd {
-  readonly code: number | null;
-  readonly signal: NodeJS.Signals | null;
-}
-
-type Report = (end?: WrapperEnd) => void;
+/** Gets the exit code or the signal of the wrapper, if that has ended. */
+type Report = (code?: number | null, signal?: NodeJS.Signals | null) => void;
 
 /** A process that runs one script after the other. */
 export class Wrapper {
   /** It leads its own process group. */
   readonly identity: ProcessIdentity;
+  /**
+   * A wrapper for urgent scripts keeps the real-time priority of koi-runner. The others give it up, and would need
+   * another program to get it back, which takes too long on a busy host.
+   */
+  readonly isUrgent: boolean;
   readonly end: Promise<void>;
   /** The processes of its service that are known to be in other groups. */
   others: ReadonlySet<number> = new Set();
@@ -51,7 +51,8 @@ export class Wrapper {
   #reports: Report[] = [];
 
   /** Throws if no process can be started. */
-  constructor(file: string, entrance: string, service: string) {
+  constructor(file: string, entrance: string, service: string, isUrgent: boolean) {
+    this.isUrgent = isUrgent;
     // If its input is a socket, bash reads .bashrc unless told otherwise.
     const words = ['--norc', '-c', FRESH_START, '/bin/sh', file, entrance, service];
     this.#child = spawn('/bin/bash', words, {
@@ -62,17 +63,16 @@ export class Wrapper {
       detached: true,
       stdio: ['pipe', 'pipe', 'ignore'],
     });
-    this.#child.stdout?.on('error', () => {});
     this.#child.stdout?.on('data', (lines: Buffer) => {
       for (const _ of lines) this.#reports.shift()?.();
     });
     // Any failure shows in how it ends.
-    this.#child.stdin?.on('error', () => {});
-    this.#child.on('error', () => {});
+    for (const part of [this.#child, this.#child.stdin, this.#child.stdout])
+      part?.on('error', () => {});
     this.end = new Promise((resolve) => {
       this.#child.once('exit', (code, signal) => {
         resolve();
-        this.#reports.at(-1)?.({ code, signal });
+        this.#reports.at(-1)?.(code, signal);
       });
     });
     const { pid } = this.#child;
@@ -84,10 +84,10 @@ export class Wrapper {
     return findLiving(this.identity) !== undefined;
   }
 
-  /** Runs the script of an order. `onEnded` gets the end of the wrapper if that has ended too. */
-  run(directory: string, isUrgent: boolean, onBegun: () => void, onEnded: Report): void {
+  /** Runs the script of an order. */
+  run(directory: string, onBegun: () => void, onEnded: Report): void {
     this.#reports = [onBegun, onEnded];
-    this.#child.stdin?.write(`${isUrgent ? 'urgent' : 'usual'} ${directory}\n`);
+    this.#child.stdin?.write(`${this.isUrgent ? 'urgent' : 'usual'} ${directory}\n`);
   }
 
   dismiss(): void {
@@ -106,10 +106,7 @@ export class Wrapper {
 export class WrapperPool {
   readonly #file: string;
   readonly #trees: Pick<ProcessTrees, 'entranceOf' | 'processesOf'>;
-  /**
-   * The waiting wrappers, by service. Those for urgent scripts keep the real-time priority of koi-runner. The others
-   * have given it up, and would need another program to get it back, which takes too long on a busy host.
-   */
+  /** The waiting wrappers, by service. */
   readonly #usual = new Map<string, Wrapper>();
   readonly #urgent = new Map<string, Wrapper>();
   #preparing: NodeJS.Timeout | undefined;
@@ -126,7 +123,7 @@ export class WrapperPool {
     const service = services.find((name) => !this.#urgent.has(name));
     if (service === undefined) return;
     try {
-      this.#urgent.set(service, this.#start(service));
+      this.#urgent.set(service, this.#start(service, true));
     } catch {
       // Then a script starts later. If starting a process fails then too, that is reported.
       return;
@@ -140,15 +137,15 @@ export class WrapperPool {
     const wrapper = waiting.get(service);
     waiting.delete(service);
     // It may have been killed a moment ago.
-    return wrapper?.isAlive === true ? wrapper : this.#start(service);
+    return wrapper?.isAlive === true ? wrapper : this.#start(service, isUrgent);
   }
 
   /**
    * Keeps a wrapper for the next script of its service. Returns false if the last script has left processes in the
    * wrapper's group: they must not end with a later script.
    */
-  keep(service: string, wrapper: Wrapper, isUrgent: boolean): boolean {
-    const waiting = isUrgent ? this.#urgent : this.#usual;
+  keep(service: string, wrapper: Wrapper): boolean {
+    const waiting = wrapper.isUrgent ? this.#urgent : this.#usual;
     if (waiting.has(service)) return false;
     const { pid } = wrapper.identity;
     const processes = this.#trees.processesOf(service);
@@ -179,8 +176,8 @@ export class WrapperPool {
     await Promise.all(wrappers.map(({ end }) => end));
   }
 
-  #start(service: string): Wrapper {
-    return new Wrapper(this.#file, this.#trees.entranceOf(service), service);
+  #start(service: string, isUrgent: boolean): Wrapper {
+    return new Wrapper(this.#file, this.#trees.entranceOf(service), service, isUrgent);
   }
 
   #end(): readonly Wrapper[] {
