@@ -60,8 +60,8 @@ async function measureBoth(rounds: number): Promise<readonly (readonly IdleCost[
   }
 }
 
-function describe({ cpu, statuses, memory }: IdleCost): string {
-  return `${cpu.toFixed(2)} s CPU, ${statuses} statuses, ${memory.toFixed(0)} MB`;
+function describe({ cpu, clusterCpu, statuses, memory }: IdleCost): string {
+  return `${cpu.toFixed(2)} s CPU (all hosts ${clusterCpu.toFixed(2)}), ${statuses} statuses, ${memory.toFixed(0)} MB`;
 }
 
 export const firstVersionFigure: Figure = {

@@ -32,6 +32,8 @@ export interface Subject {
 export interface IdleCost {
   /** In seconds a minute. */
   readonly cpu: number;
+  /** The same for all three hosts together. The median host is a standby, and the master costs more. */
+  readonly clusterCpu: number;
   /** In MB. */
   readonly memory: number;
   /** Status scripts a minute; 0 if they are not counted. */
@@ -129,9 +131,10 @@ async function measureRound(all: readonly Running[]): Promise<readonly IdleCost[
   const after = all.map(totalsOf);
   return all.map(({ network }, at) => {
     const growth = (key: 'cpu' | 'statuses') =>
-      median(after[at]?.map((host, index) => host[key] - (before[at]?.[index]?.[key] ?? 0)) ?? []);
+      after[at]?.map((host, index) => host[key] - (before[at]?.[index]?.[key] ?? 0)) ?? [];
     const memory = median(SERVER_HOSTS.map((host) => memoryOf(processesOf(host, network))));
-    return { cpu: growth('cpu'), memory, statuses: growth('statuses') };
+    const clusterCpu = growth('cpu').reduce((sum, time) => sum + time, 0);
+    return { cpu: median(growth('cpu')), clusterCpu, memory, statuses: median(growth('statuses')) };
   });
 }
 
