@@ -17,6 +17,9 @@ const WARM_UP: Duration = 300_000;
 /** The length of one round. */
 const MINUTE: Duration = 60_000;
 
+/** The default of `timing.status`, at which koi-runner reads the services directory. Tests use a shorter time. */
+const STATUS_DEFAULT: Duration = 10_000;
+
 /** The most memory of a host with koi, in MB. */
 export const MEMORY_MAX = 110;
 
@@ -43,7 +46,7 @@ export interface IdleCost {
 /** Starts koi on three hosts, with only the services of `addServices`. Returns a function that ends it. */
 export async function openKoi(options: ClusterOptions): Promise<() => Promise<void>> {
   const cluster = await TestCluster.start({
-    ...{ ...options, web: false, beside: true },
+    ...{ times: { status: STATUS_DEFAULT }, ...options, web: false, beside: true },
     addServices: (host, services, folder) => {
       rmSync(join(services, '10-store'), { recursive: true });
       options.addServices?.(host, services, folder);
