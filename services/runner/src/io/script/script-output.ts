@@ -133,8 +133,8 @@ export class ServiceOutput {
     // Late output does not keep this program running.
     const socket = new Socket({ fd, readable: true, writable: false }).unref();
     this.#sockets.set(path, socket);
-    // While this process is a writer too, the FIFO does not end after each status, and need not be opened again. Its end
-    // only matters for an unfinished line.
+    // While this process is a writer too, the FIFO does not end after each status, and need not be opened again. Its
+    // end only matters for an unfinished line.
     const writers = action === 'status' ? [openSync(path, O_WRONLY | O_NONBLOCK)] : [];
     const allowEnd = () => writers.splice(0).map(closeSync);
     socket.once('close', allowEnd);
