@@ -71,6 +71,20 @@ export function testData(kind: ServerKind): void {
     t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
   });
 
+  test('a standby that does not follow at a switchover fetches the rest from the old primary', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    await trial.settle();
+    trial.sql('b', `stop ${kind.replica} io_thread`);
+    trial.write('a', '1');
+    t.is(trial.run('a', 'demote', { KOI_REASON: 'planned' }).code, 0);
+    trial.mustPromote('b');
+    t.is(trial.rows('b'), '1');
+    // The old primary must not wait for confirmations of the commits that it executes as a standby.
+    await trial.untilConfirmed('a');
+    trial.write('b', '2');
+    await trial.untilHas('a', 'b');
+  });
+
   test('a host is refused if it would lack data as a standby, or lose its own', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     trial.files.wipe('b');

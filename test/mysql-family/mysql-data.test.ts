@@ -58,6 +58,22 @@ test('an old primary is copied only if it has commits that nobody has confirmed'
   t.is(trial.rows('b'), '1 2 3');
 });
 
+test('a commit that the standbys received before they confirmed any does not wait forever', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  await trial.settle();
+  const reconnect = (confirms: number) => {
+    const again = `stop replica; set global rpl_semi_sync_replica_enabled=${confirms}; start replica`;
+    for (const host of ['b', 'c'] as const) trial.sql(host, again);
+  };
+  reconnect(0);
+  const { answer } = await trial.beginAlone("insert into shop.deed values ('1')");
+  for (const host of ['b', 'c'] as const)
+    await trial.untilAnswer(host, 'select text from shop.deed', '1');
+  reconnect(1);
+  await trial.until('it is confirmed', () => trial.rows('a') === '1');
+  t.is(await answer, 0);
+});
+
 test('half a transaction does not delay a failover', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);
   await trial.settle();

@@ -1,6 +1,7 @@
 // Three hosts with koi and MariaDB or MySQL, and a client on each that writes all the time.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { type Confirmation, untilConfirmed } from '../bench/postgresql/host-writer.ts';
@@ -50,6 +51,14 @@ export class SqlCluster {
   /** Waits until a row is confirmed and all hosts can take over. Returns the primary's host. */
   async untilReady(): Promise<string> {
     const primary = await this.#untilInSync();
+    // After a switchover, hosts are in sync before they follow the new primary.
+    const confirmers =
+      "select count(*) from information_schema.processlist where user like 'koi-%' and state like '%has sent all%'";
+    const deadline = performance.now() + patience;
+    while (this.#files.sql(primary, confirmers) !== '2') {
+      if (performance.now() > deadline) throw new Error(`not all standbys follow ${primary}`);
+      await sleep(100);
+    }
     await untilConfirmed(this.confirmed, performance.now(), patience);
     return primary;
   }
