@@ -69,6 +69,10 @@ test('a commit that the standbys received before they confirmed any does not wai
   const { answer } = await trial.beginAlone("insert into shop.deed values ('1')");
   for (const host of ['b', 'c'] as const)
     await trial.untilAnswer(host, 'select text from shop.deed', '1');
+  // koi's attempts to end the wait are not confirmed either, and must not block later ones.
+  const waiting =
+    "select count(*) > 0 from information_schema.processlist where info like 'drop proc%'";
+  await trial.until('koi has tried', () => trial.sql('a', waiting) === '1', ['a']);
   reconnect(1);
   await trial.until('it is confirmed', () => trial.rows('a') === '1');
   t.is(await answer, 0);
