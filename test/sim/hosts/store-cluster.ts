@@ -75,7 +75,7 @@ export class StoreCluster implements Stores {
 
   add(name: string, host: string, random: Random): SimStore {
     const store = new SimStore(this, name, host, random);
-    // A second runner of that name has a disk of its own, with other data.
+    // A second runner of that name has a disk of its own, with other data, and never gets a copy: see `reach`.
     store.isGood = !this.#stores.has(name);
     if (store.isGood) {
       this.#stores.set(name, store);
@@ -155,6 +155,8 @@ export class StoreCluster implements Stores {
   reach(from: SimStore, name: string | undefined): SimStore | undefined {
     const store = this.#find(name);
     if (store === undefined || !store.up || store === from) return undefined;
+    // The protocol assumes that only one host of each name has the data.
+    if (this.#find(from.name) !== from) return undefined;
     const isCut =
       this.#network.stops(from.host, store.host) || this.#network.stops(store.host, from.host);
     return isCut ? undefined : store;
