@@ -56,7 +56,7 @@ test('parts of the same lane run in one call of ava', (t) => {
   t.true(other?.includes('test/hosts') && other.includes('test/e2e'));
   t.deepEqual(more, []);
   t.throws(() => commandsOf(['unti']), {
-    message: /unit, e2e, clients, hosts, postgresql, systemd; not unti$/,
+    message: /unit, e2e, clients, hosts, mysql, postgresql, systemd; not unti$/,
   });
 });
 

@@ -1,4 +1,4 @@
-// Measures MariaDB and MySQL under koi: how long no server accepts writes after a fault, and whether a confirmed row is lost.
+// Measures MariaDB and MySQL under koi: how long nobody can write after a fault, and whether a confirmed row is lost.
 import type { Duration } from '@koi/lib/base/time';
 import { MARIADB, MYSQL, type ServerKind } from '../mysql-family/server-kind.ts';
 import { SqlCluster } from '../mysql-family/sql-cluster.ts';

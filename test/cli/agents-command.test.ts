@@ -7,12 +7,16 @@ import test, { type ExecutionContext } from 'ava';
 import { koiAdmin, writeConfig } from './koi-admin.ts';
 
 const AGENTS = fileURLToPath(new URL('../../agents', import.meta.url));
+/** One directory only has the scripts that two agents share. */
+const NAMES = readdirSync(AGENTS)
+  .filter((name) => name !== 'mysql-family')
+  .toSorted();
 
 test('agents lists all agents with their purpose', async (t) => {
   const { exit, out } = await koiAdmin(['agents']);
   t.is(exit, 0);
   const names = out.split('\n').map((line) => line.split(' ')[0]);
-  t.deepEqual(names.filter(Boolean), readdirSync(AGENTS).toSorted());
+  t.deepEqual(names.filter(Boolean), NAMES);
   t.regex(out, /^systemd-unit {2}an existing systemd unit /m);
 });
 
@@ -43,7 +47,7 @@ test('-o json has the same, with every key of each setting', async (t) => {
     example: null,
   });
   const all = JSON.parse((await koiAdmin(['agents', '-o', 'json'])).out);
-  t.is(all.agents.length, readdirSync(AGENTS).length);
+  t.is(all.agents.length, NAMES.length);
 });
 
 test('the error for an unknown agent lists the known ones', async (t) => {

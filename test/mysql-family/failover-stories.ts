@@ -1,5 +1,5 @@
-// Tests MariaDB or MySQL on three hosts with koi, and clients that write all the time. After each failure of the primary,
-// another host accepts writes, and every confirmed row is there.
+// Tests MariaDB or MySQL on three hosts with koi, and clients that write all the time. After each failure of the
+// primary, another host accepts writes, and every confirmed row is there.
 import anyTest, { type ExecutionContext } from 'ava';
 import { FAULTS, playFault } from '../bench/database-faults.ts';
 import type { ServerKind } from './server-kind.ts';

@@ -1,4 +1,4 @@
-// Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose a commit or to delay a failover.
+// Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose or delay commits.
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -40,9 +40,10 @@ export function createCertificateDates(
         .filter(([, end]) => end - now <= NOTICE)
         .sort(([, one], [, other]) => one - other)
         .map(([name, end]) => {
-          const when = end <= now ? 'has expired' : `expires in ${describeDays(end - now)},`;
+          const fix = `renew it: koi-admin pki renew ${name}`;
           const day = new Date(end).toISOString().slice(0, 10);
-          return `the certificate of ${name} ${when} on ${day}: renew it: koi-admin pki renew ${name}`;
+          if (end <= now) return `the certificate of ${name} has expired on ${day}: ${fix}`;
+          return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${day}: ${fix}`;
         });
       return [...authorities, ...soon];
     },
