@@ -138,7 +138,9 @@ test('another process can find and kill the processes of a service', async (t) =
     return;
   }
   writeFileSync(join(tree.directory, 'cgroup.kill'), '1');
-  await stage.until('its end', () => (isRunning(daemon) ? undefined : true));
+  const isEmpty = () =>
+    readFileSync(join(tree.directory, 'cgroup.events'), 'utf8').includes('populated 0');
+  await stage.until('its end', () => (isEmpty() && !isRunning(daemon)) || undefined);
   // The wrapper that waited for the next script has been killed too, and is replaced.
   t.deepEqual(await stage.ended(stage.run('double-forks', 'stop')), { kind: 'exited', code: 0 });
 });
