@@ -1,8 +1,8 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
-import { readdirSync, statSync, truncateSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
-import { HOSTS } from '../agents/replicated-trial.ts';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlTrial } from './sql-trial.ts';
 
@@ -83,6 +83,18 @@ export function testData(kind: ServerKind): void {
     await trial.untilConfirmed('a');
     trial.write('b', '2');
     await trial.untilHas('a', 'b');
+
+    // Only a standby shuts down cleanly, as an upgrade needs it.
+    const shutdowns = (host: Host) =>
+      readFileSync(trial.files.logOf(host), 'utf8').split(/Shutdown complete\b/).length;
+    for (const [host, more] of [
+      ['a', 1],
+      ['b', 0],
+    ] as const) {
+      const before = shutdowns(host);
+      t.is(trial.run(host, 'stop', { KOI_REASON: 'planned' }).code, 0);
+      t.is(shutdowns(host), before + more, host);
+    }
   });
 
   test('a host is refused if it would lack data as a standby, or lose its own', async (t) => {
