@@ -1,7 +1,7 @@
 // Tests what the agent `mariadb` does with the data of hosts: it keeps those of the cluster and those that are not the
 // cluster's, and copies only what is missing.
 import { spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
@@ -108,4 +108,21 @@ test('commits that the standbys received before they confirmed any do not wait f
   t.teardown(() => writers.map((writer) => writer.kill('SIGKILL')));
   await trial.until('they are confirmed', () => writers.every(({ exitCode }) => exitCode === 0));
   t.is(trial.rows('a'), '1 2 3');
+});
+
+test('a standby that cannot read its relay log starts only while a primary has everything', async (t) => {
+  const trial = await SqlTrial.openFor(t, MARIADB);
+  await trial.settle();
+  trial.sql('b', 'stop slave sql_thread');
+  trial.write('a', '1');
+  trial.kill('b');
+  writeFileSync(join(trial.files.folder, 'b/data/koi-relay.000000'), 'this is not a relay log');
+  const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
+  t.regex(alone.said, /not ready to follow/);
+  trial.kill('b');
+  const { code, said } = trial.run('b', 'start');
+  t.is(code, 0, said);
+  t.regex(said, /cannot execute its relay log, and fetches it from a again/);
+  await trial.untilHas('b', 'a');
+  t.is(trial.rows('b'), '1');
 });

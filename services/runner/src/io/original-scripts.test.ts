@@ -178,7 +178,8 @@ const ending: readonly Row[] = [
         if (event === 'stop') stage.order('stopped');
         else stage.answer('mail', 'status', 'exit 1');
         await stage.line(new RegExp(`web: ${action} is cut short`));
-        await stage.line(/^it hears SIGTERM$/);
+        // A status has only 10 ms before SIGKILL, which may be too short to print anything.
+        if (action !== 'status') await stage.line(/^it hears SIGTERM$/);
         await stage.stateOf('web', 'stopped');
         t.is(stage.scripts.filter((run) => run.startsWith('web')).at(-1), 'web stop');
       },
