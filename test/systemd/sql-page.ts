@@ -16,9 +16,10 @@ async function typeSection(title: string): Promise<void> {
   for (const { host, line } of typedLines(page, title)) await cluster.guest(host).type(line);
 }
 
-/** Waits until a standby has every confirmed commit. Returns the primary's host. */
+/** Waits until both standbys have every confirmed commit. Returns the primary's host. */
 async function untilReady(): Promise<string> {
   const { master } = await cluster.untilSettled();
+  await cluster.until('all hosts are in sync', (now) => now.replicated[0]?.inSync.length === 3);
   await cluster.untilTrue('a failover is possible', async () => {
     const { out } = await cluster.guest(master).attempt('koi-admin get-cluster');
     return out.includes('automatic failover: READY') || undefined;
