@@ -117,6 +117,8 @@ export function testSqlPage(
   here('a host that was switched off comes back as a standby', async (t) => {
     const master = await untilReady();
     const before = await cluster.guest(master).type('stat -c %i /var/lib/mysql/ibdata1');
+    // The socket unit of MariaDB's package would take the port at the next boot.
+    if (agent === 'mariadb') await cluster.guest(master).type('systemctl enable mariadb.socket');
     await cluster.untilHandover(await cluster.cutPower(master));
     await cluster.switchOn(master);
     await cluster.untilSettled();
