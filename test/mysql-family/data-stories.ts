@@ -1,5 +1,5 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
-import { readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
@@ -25,9 +25,8 @@ export function testData(kind: ServerKind): void {
     trial.master = '';
     // A standby confirms rows that are not on its disk yet.
     for (const host of ['b', 'c'] as const) {
-      const data = join(trial.files.folder, host, 'data');
-      const log = readdirSync(data).findLast((name) => /^koi-relay\.0/.test(name)) ?? '';
-      truncateSync(join(data, log), statSync(join(data, log)).size - 100);
+      const log = trial.lastRelayLog(host);
+      truncateSync(log, statSync(log).size - 100);
       trial.run(host, 'start');
     }
     t.regex(trial.promote('b').said, /waits for a/);

@@ -1,7 +1,7 @@
 // Tests what the agent `mariadb` does with the data of hosts: it keeps those of the cluster and those that are not the
 // cluster's, and copies only what is missing.
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
@@ -114,9 +114,12 @@ test('a standby that cannot read its relay log starts only while a primary has e
   const trial = await SqlTrial.openFor(t, MARIADB);
   await trial.settle();
   trial.sql('b', 'stop slave sql_thread');
-  trial.write('a', '1');
+  trial.write('a', 'first');
+  const log = trial.lastRelayLog('b');
+  await trial.until('b has the row', () => readFileSync(log, 'latin1').includes('first'), ['a']);
   trial.kill('b');
-  writeFileSync(join(trial.files.folder, 'b/data/koi-relay.000000'), 'this is not a relay log');
+  // Only the checksum shows this damage.
+  writeFileSync(log, readFileSync(log, 'latin1').replaceAll('first', 'worst'), 'latin1');
   const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
   t.regex(alone.said, /not ready to follow/);
   trial.kill('b');
@@ -124,5 +127,5 @@ test('a standby that cannot read its relay log starts only while a primary has e
   t.is(code, 0, said);
   t.regex(said, /cannot execute its relay log, and fetches it from a again/);
   await trial.untilHas('b', 'a');
-  t.is(trial.rows('b'), '1');
+  t.is(trial.rows('b'), 'first');
 });

@@ -1,5 +1,5 @@
 // Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose or delay commits.
-import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import anyTest from 'ava';
@@ -98,6 +98,28 @@ test('half a transaction does not delay a failover', async (t) => {
   trial.write('b', '1');
   await trial.untilHas('c', 'b');
   t.is(trial.sql('c', 'select count(*) from shop.bulk'), '0');
+});
+
+test('a standby keeps a relay log that it cannot execute, until a primary has everything', async (t) => {
+  const trial = await SqlTrial.openFor(t, MYSQL);
+  await trial.settle();
+  trial.sql('a', 'create table shop.old (number int) engine=MyISAM; insert shop.old set number=1');
+  await trial.untilHas('b', 'a');
+  const unlogged = 'stop replica sql_thread; set global super_read_only=0; set sql_log_bin=0';
+  trial.sql('b', `${unlogged}; insert into shop.deed values ('first')`);
+  for (const row of ['first', 'second']) trial.write('a', row);
+  const log = trial.lastRelayLog('b');
+  const hasRest = () => readFileSync(log, 'latin1').includes('second');
+  await trial.until('b has both rows', hasRest, ['a']);
+  trial.kill('b');
+  const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
+  t.regex(alone.said, /not ready to follow a primary: .*failed executing transaction/);
+  t.true(hasRest());
+  trial.kill('b');
+  t.regex(trial.run('b', 'start').said, /cannot execute its relay log, and fetches it from a/);
+  await trial.untilHas('b', 'a');
+  t.is(trial.rows('b'), 'first second');
+  t.is(trial.sql('b', 'select count(*) from shop.old'), '0', 'a copy has only the rows of InnoDB');
 });
 
 test('replication made by hand continues without a copy, in spite of persisted settings', async (t) => {

@@ -1,6 +1,6 @@
 // Runs the scripts of the agent `mariadb` or `mysql` on three hosts with real servers, as koi would.
 import { spawn } from 'node:child_process';
-import { appendFileSync, statSync } from 'node:fs';
+import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
@@ -60,6 +60,11 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
   filesOf(host: Host): string {
     const { ino, birthtimeMs } = statSync(join(this.files.folder, host, 'data/ibdata1'));
     return `${ino} ${birthtimeMs}`;
+  }
+
+  lastRelayLog(host: Host): string {
+    const data = join(this.files.folder, host, 'data');
+    return join(data, readdirSync(data).findLast((name) => /^koi-relay\.0/.test(name)) ?? '');
   }
 
   /** Starts a statement on a whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
