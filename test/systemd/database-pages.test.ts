@@ -36,6 +36,14 @@ async function typeSection(title: string): Promise<void> {
 
 here('its lines make a primary with two standbys, which clients find wherever it is', async (t) => {
   await typeSection('From nothing');
+  // When Debian's server has ended, its unit runs a stop command. On a busy host that comes late.
+  const late = '/run/systemd/system/postgresql@.service.d';
+  const stop =
+    'ExecStop=sleep 1\\nExecStop=pg_ctlcluster --skip-systemctl-redirect -m fast %%i stop';
+  await cluster.typeEverywhere(
+    () => `mkdir ${late} && printf '[Service]\\nExecStop=\\n${stop}\\n' >${late}/late.conf
+      systemctl daemon-reload`,
+  );
   const [, name = '', settings = ''] =
     /^# \/etc\/koi\/services\/(\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/m.exec(page) ?? [];
   await cluster.addService(name, settings);
@@ -54,7 +62,8 @@ here('its lines make a primary with two standbys, which clients find wherever it
   t.is(await ask('a', 'select count(*) from deed'), '2');
   t.is((await cluster.untilSettled()).master, 'b');
   for (const guest of cluster.others()) {
-    t.is((await guest.type('koi-admin failures')).trim(), 'no failures are on record', guest.name);
+    const failures = await guest.type('koi-admin failures');
+    t.is(failures.trim(), 'no failures are on record', guest.tell());
   }
 });
 
