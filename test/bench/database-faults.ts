@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { TestNetwork } from '../cluster/test-network.ts';
 import type { FaultyServers } from './faulty-servers.ts';
 import { median, type Result, worst } from './figure.ts';
-import { type Confirmation, untilConfirmed } from './postgresql/host-writer.ts';
+import { type Confirmation, untilConfirmed } from './host-writer.ts';
 
 /** The longest time to wait until a server accepts writes. */
 const patience: Duration = 180_000;

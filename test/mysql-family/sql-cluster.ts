@@ -4,24 +4,45 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { type Confirmation, untilConfirmed } from '../bench/postgresql/host-writer.ts';
+import {
+  type Confirmation,
+  HostWriter,
+  untilConfirmed,
+  type WritingClient,
+} from '../bench/host-writer.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlFiles } from './sql-files.ts';
-import { ROWS, SqlWriter } from './sql-writer.ts';
 
 const hosts = ['a', 'b', 'c'] as const;
 export const patience: Duration = 120_000;
+
+/** The table and the user for the clients. */
+const ROWS = `create database shop; create table shop.deed (text varchar(40) primary key);
+  create user app@'%' identified by 'app'; grant select, insert on shop.* to app@'%'`;
+
+function writerOf({ client }: ServerKind): WritingClient {
+  const options =
+    '--no-defaults -uapp -papp --connect-timeout=2 --unbuffered --force --skip-reconnect';
+  return {
+    commandFor: (address) => [client, ...options.split(' '), '-NB', '-h', address, 'shop'],
+    // A refused or interrupted INSERT has no row count.
+    insert: (row) =>
+      `insert into deed values ('${row}'); select '${row}' from dual where row_count() = 1`,
+    // Only a server that refuses writes keeps the connection.
+    fatal: /^ERROR (?!1290 )/,
+  };
+}
 
 export class SqlCluster {
   readonly confirmed: Confirmation[] = [];
   readonly network: TestNetwork;
   readonly koi: TestCluster;
   readonly #files: SqlFiles;
-  #writers: readonly SqlWriter[] = [];
+  #writers: readonly HostWriter[] = [];
 
   private constructor(network: TestNetwork, koi: TestCluster, files: SqlFiles) {
     this.network = network;
@@ -43,7 +64,7 @@ export class SqlCluster {
     const cluster = new SqlCluster(network, koi, files);
     files.sql(await cluster.#untilInSync(), ROWS);
     cluster.#writers = hosts.map(
-      (host) => new SqlWriter(kind.client, network, host, cluster.confirmed),
+      (host) => new HostWriter(writerOf(kind), network, host, cluster.confirmed),
     );
     return cluster;
   }

@@ -5,14 +5,30 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { TestNetwork } from '../../cluster/test-network.ts';
 import { FAULTS, type Fault, playFault, resultsOf, type Scene } from '../database-faults.ts';
 import { type Figure, type Result, worst } from '../figure.ts';
-import { type Confirmation, HostWriter, untilConfirmed } from './host-writer.ts';
+import {
+  type Confirmation,
+  HostWriter,
+  untilConfirmed,
+  type WritingClient,
+} from '../host-writer.ts';
 import { koiPostgres } from './koi-postgres.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { BIN } from './server-hosts.ts';
 
 /** The longest time to wait until a server accepts writes. */
 const patience: Duration = 180_000;
 /** How long a host stays cut off after another one has taken over. */
 const watchedFor: Duration = 10_000;
+
+const PSQL: WritingClient = {
+  // Debian's own `psql` is a script that looks for this program, and takes several times as much CPU.
+  commandFor: (address) => [
+    `${BIN}/psql`,
+    '-XAtqd',
+    `host=${address} user=app dbname=postgres connect_timeout=2`,
+  ],
+  insert: (row) => `insert into row values ('${row}') returning text`,
+};
 
 /** How long two servers confirmed rows at the same time after `since`. */
 function bothSince(confirmed: readonly Confirmation[], since: Instant, primary: string): Duration {
@@ -30,7 +46,9 @@ class Trial {
   private constructor(network: TestNetwork, servers: ManagedPostgres) {
     this.#network = network;
     this.#servers = servers;
-    this.#writers = SERVER_HOSTS.map((host) => new HostWriter(network, host, this.#confirmed));
+    this.#writers = SERVER_HOSTS.map(
+      (host) => new HostWriter(PSQL, network, host, this.#confirmed),
+    );
   }
 
   static async open(manager: PostgresManager): Promise<Trial> {

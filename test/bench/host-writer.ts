@@ -1,12 +1,11 @@
-// A client on each host that writes one row after another to the host's own PostgreSQL server, and records when each
+// A client on each host that writes one row after another to the host's own database server, and records when each
 // was confirmed. This shows exactly when each server accepts writes, without the time that a client needs to find the
 // primary.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from './server-hosts.ts';
+import type { TestNetwork } from '../cluster/test-network.ts';
 
 const writeEvery: Duration = 10;
 /**
@@ -25,7 +24,16 @@ export interface Confirmation {
   readonly at: Instant;
 }
 
+/** The client program of a database. It prints each row that is confirmed. */
+export interface WritingClient {
+  commandFor(address: string): readonly string[];
+  insert(row: string): string;
+  /** The errors after which the connection is of no use, although the client continues. */
+  readonly fatal?: RegExp;
+}
+
 export class HostWriter {
+  readonly #kind: WritingClient;
   readonly #host: string;
   readonly #command: readonly string[];
   readonly #confirmed: Confirmation[];
@@ -35,11 +43,10 @@ export class HostWriter {
   #ended = false;
 
   /** All writers of a cluster add their rows to `confirmed`. */
-  constructor(network: TestNetwork, host: string, confirmed: Confirmation[]) {
-    const connection = `host=${network.addressOf(host)} user=app dbname=postgres connect_timeout=2`;
+  constructor(kind: WritingClient, network: TestNetwork, host: string, confirmed: Confirmation[]) {
+    this.#kind = kind;
     this.#host = host;
-    // Debian's own `psql` is a script that looks for this program, and takes several times as much CPU.
-    this.#command = [...network.enter(host), `${BIN}/psql`, '-XAtqd', connection];
+    this.#command = [...network.enter(host), ...kind.commandFor(network.addressOf(host))];
     this.#confirmed = confirmed;
     this.#connect();
   }
@@ -58,7 +65,7 @@ export class HostWriter {
     client.stdin.on('error', () => {});
     const write = (): void => {
       this.#row += 1;
-      client.stdin.write(`insert into row values ('${this.#host}${this.#row}') returning text;\n`);
+      client.stdin.write(`${this.#kind.insert(`${this.#host}${this.#row}`)};\n`);
     };
     createInterface({ input: client.stdout }).on('line', (row) => {
       this.#confirmed.push({ host: this.#host, connection, row, at: performance.now() });
@@ -66,7 +73,8 @@ export class HostWriter {
     });
     // One line for each refusal, such as that of a standby.
     createInterface({ input: client.stderr }).on('line', (line) => {
-      if (line.startsWith('ERROR')) setTimeout(write, askEvery);
+      if (this.#kind.fatal?.test(line)) client.kill('SIGKILL');
+      else if (line.startsWith('ERROR')) setTimeout(write, askEvery);
     });
     client.once('exit', () => {
       if (!this.#ended) setTimeout(() => this.#connect(), connectEvery);
