@@ -39,7 +39,7 @@ export function hurry(): void {
 }
 
 function listed(name: string, launcher: string): readonly string[] {
-  const words = new RegExp(`^my @${name} *= qw\\((.+)\\);$`, 'm').exec(launcher)?.[1];
+  const words = new RegExp(`^my @${name} *= qw\\(([^)]+)\\);$`, 'm').exec(launcher)?.[1];
   if (words === undefined) throw new Error(`packaging/koi-daemon has no list of ${name}`);
-  return words.split(' ');
+  return words.split(/\s+/);
 }

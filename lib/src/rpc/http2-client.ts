@@ -22,7 +22,7 @@ import {
   describeTimeout,
 } from './dial-error.ts';
 import { KoiError } from './errors.ts';
-import { framed, MessageDecoder, writeMessages } from './message-decoder.ts';
+import { framed, MessageDecoder, readMessages, writeMessages } from './message-decoder.ts';
 import { LostAnswer, outcomeOf, RpcError } from './rpc-error.ts';
 import { Status } from './status-code.ts';
 
@@ -141,9 +141,11 @@ export class Http2Connection {
       (error: Error) => stream.destroy(error),
     );
     try {
-      for await (const bytes of stream) {
-        for (const message of decoder.write(bytes)) yield fromBinary(method.output, message);
-      }
+      yield* readMessages(
+        stream,
+        (chunk) => decoder.write(chunk),
+        (bytes) => fromBinary(method.output, bytes),
+      );
       const error = await outcome;
       if (error !== undefined) throw error;
     } catch (error) {

@@ -1,5 +1,5 @@
 // Writes messages to a gRPC stream, each with its length in front, and splits the bytes of a stream into messages.
-import type { Writable } from 'node:stream';
+import { finished, type Readable, type Writable } from 'node:stream';
 import { MESSAGE_BYTES_MAX } from './limits.ts';
 
 /** The bytes before a message: whether it is compressed, and its length. */
@@ -31,6 +31,52 @@ export async function writeMessages<Message>(
       stream.write(encode(message), () => resolve());
     });
   }
+}
+
+/**
+ * Reads the messages of a stream. While its consumer is busy, the next ones wait at the sender. Node's own iterator
+ * and a generator would do the same, but cost an idle daemon more CPU time.
+ */
+export function readMessages<Message>(
+  stream: Readable,
+  split: (chunk: Buffer) => Buffer[],
+  decode: (bytes: Buffer) => Message | Promise<Message>,
+): AsyncIterableIterator<Message, undefined> {
+  const chunks: Buffer[] = [];
+  let messages: Buffer[] = [];
+  let end: { readonly error: unknown } | undefined;
+  let wake: (() => void) | undefined;
+  stream.on('data', (chunk: Buffer) => {
+    chunks.push(chunk);
+    if (wake === undefined) stream.pause();
+    wake?.();
+    wake = undefined;
+  });
+  finished(stream, { writable: false }, (error) => {
+    end = { error };
+    wake?.();
+  });
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    async next() {
+      for (;;) {
+        const bytes = messages.shift();
+        if (bytes !== undefined) return { value: await decode(bytes) };
+        if (end?.error) throw end.error;
+        const chunk = chunks.shift();
+        if (chunk !== undefined) messages = split(chunk);
+        else if (end !== undefined) return { done: true, value: undefined };
+        else {
+          if (stream.isPaused()) stream.resume();
+          await new Promise<void>((resolve) => {
+            wake = resolve;
+          });
+        }
+      }
+    },
+  };
 }
 
 /** Splits a stream into messages. Throws a sentence if the stream must not be read any further. */

@@ -86,15 +86,20 @@ export class Outbox<Message> implements AsyncIterable<Message> {
   }
 
   /** Iterates over the messages to send. It can have only one consumer. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<Message, void, undefined> {
+  [Symbol.asyncIterator](): AsyncIterator<Message, undefined> {
     if (this.#iterated) throw new Error('an outbox has one consumer');
     this.#iterated = true;
+    // A generator would need more CPU time for each message.
+    return { next: () => this.#next() };
+  }
+
+  async #next(): Promise<IteratorResult<Message, undefined>> {
     for (;;) {
-      const message = this.take();
-      if (message !== undefined) yield message;
-      else if (this.#failure !== undefined) throw this.#failure;
-      else if (this.#ended) return;
-      else await new Promise<void>((resolve) => this.whenReady(resolve));
+      const value = this.take();
+      if (value !== undefined) return { value };
+      if (this.#failure !== undefined) throw this.#failure;
+      if (this.#ended) return { done: true, value: undefined };
+      await new Promise<void>((resolve) => this.whenReady(resolve));
     }
   }
 

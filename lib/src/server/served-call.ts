@@ -6,7 +6,7 @@ import { asError, messageOf } from '../base/caught-error.ts';
 import type { IdentityRole } from '../base/identity.ts';
 import { DETAILS_KEY, encodeDetails, KoiError, koiError } from '../rpc/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../rpc/limits.ts';
-import { framed, MessageDecoder, writeMessages } from '../rpc/message-decoder.ts';
+import { framed, MessageDecoder, readMessages, writeMessages } from '../rpc/message-decoder.ts';
 import { RpcError } from '../rpc/rpc-error.ts';
 import { Status } from '../rpc/status-code.ts';
 import { type CallContext, type Caller, describeCaller } from './caller.ts';
@@ -47,15 +47,14 @@ export async function serveCall(
   const metadata = new Map(Object.entries(headers));
   const context: CallContext = { metadata, caller, signal: gone.signal };
 
-  async function* readRequests(): AsyncGenerator<unknown, void, undefined> {
+  function readRequests() {
     const countMessage = rates.messageCounter(caller, method.path);
     const decoder = new MessageDecoder(inflaterFor(String(headers['grpc-encoding'])));
-    for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-      for (const bytes of split(decoder, chunk)) {
-        await countMessage(bytes.length);
-        yield decode(bytes);
-      }
-    }
+    return readMessages(
+      stream,
+      (chunk) => split(decoder, chunk),
+      (bytes) => countMessage(bytes.length).then(() => decode(bytes)),
+    );
   }
 
   function decode(bytes: Buffer): unknown {
@@ -112,7 +111,7 @@ export function conclude(stream: ServerHttp2Stream, error?: KoiError | RpcError)
     stream.respond({ ...HEADERS, ...trailers }, { endStream: true });
   }
   // Without a reader, the rest of the request would keep the stream open.
-  stream.resume();
+  stream.removeAllListeners('data').resume();
 }
 
 /** The error that the caller gets. The text of unexpected errors is not sent, since it may contain anything. */
@@ -122,7 +121,7 @@ function asAnswer(error: unknown, path: string): KoiError | RpcError {
   return new RpcError(Status.UNKNOWN, 'the server failed: see its log');
 }
 
-function split(decoder: MessageDecoder, chunk: Buffer): readonly Buffer[] {
+function split(decoder: MessageDecoder, chunk: Buffer): Buffer[] {
   try {
     return decoder.write(chunk);
   } catch (error) {

@@ -12,8 +12,15 @@ export const SCRIPT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 /** The first bytes of each script that was checked. They are read again only if the file has changed. */
 const heads = new Map<string, { readonly version: string; readonly head: Buffer }>();
 
-/** A sentence with the file, the cause and the remedy; empty: the script can be run, or does not exist. */
-export async function scriptFlaw(file: string, directory: string): Promise<string> {
+/**
+ * A sentence with the file, the cause and the remedy; empty: the script can be run, or does not exist. `interpreters`
+ * keeps results for as long as the caller trusts them: most scripts have the same interpreter.
+ */
+export async function scriptFlaw(
+  file: string,
+  directory: string,
+  interpreters = new Map<string, Promise<string>>(),
+): Promise<string> {
   const version = await executableVersion(file);
   // Only the file of a flaw is looked at again, because that blocks the loop.
   const why = version === '' ? whyNotExecutable(file) : '';
@@ -26,7 +33,8 @@ export async function scriptFlaw(file: string, directory: string): Promise<strin
   if (first?.kind === 'none') return first.flaw;
   if (first?.kind !== 'script') return '';
   const program = resolve(directory, first.program);
-  const cause = (await executableVersion(program)) === '' ? whyNotExecutable(program) : '';
+  if (!interpreters.has(program)) interpreters.set(program, executableVersion(program));
+  const cause = (await interpreters.get(program)) === '' ? whyNotExecutable(program) : '';
   if (cause !== '') return `${program}, the interpreter of ${file}, ${cause}`;
   const sought = soughtByEnv(first.program, first.argument);
   if (sought === undefined || (await isInPath(sought, directory))) return '';

@@ -33,6 +33,7 @@ export interface FolderReading {
   readonly settings: KnownSettings;
   readonly seen: SeenPaths;
   readonly agents: Map<string, Promise<AgentFiles>>;
+  readonly interpreters: Map<string, Promise<string>>;
   /** The scripts that are not in the listing of their directory. Most services lack some, and errors are costly. */
   readonly absent: Set<string>;
   readonly problems: string[];
@@ -87,14 +88,14 @@ export async function readEntry(
 /** Looks for scripts that could not be run. If others could change a service, its scripts are not run anyway. */
 export async function withScriptFlaws(
   entry: FolderEntry,
-  { absent, problems }: FolderReading,
+  { absent, interpreters, problems }: FolderReading,
 ): Promise<FolderEntry> {
   const { objection, place, noWayDown: mistake } = entry;
   if (objection !== undefined) return entry;
   const directory = place.kind === 'executable' ? dirname(place.file) : place.directory;
   const actions = actionsOf(place).filter((action) => !absent.has(scriptFile(place, action)));
   const flaws = await Promise.all(
-    actions.map((action) => scriptFlaw(scriptFile(place, action), directory)),
+    actions.map((action) => scriptFlaw(scriptFile(place, action), directory, interpreters)),
   );
   const down = flaws.find(
     (flaw, index) => flaw !== '' && WAY_DOWN.includes(actions[index] ?? 'start'),

@@ -71,8 +71,8 @@ export function createFolderReader(
       return { kind: 'folder-failed', reason: messageOf(error) };
     }
     const problems: string[] = [];
-    const shared = { seen: new Map(), agents: new Map(), absent: new Set<string>() };
-    const reading: FolderReading = { directory, settings, problems, ...shared };
+    const shared = { seen: new Map(), agents: new Map(), interpreters: new Map() };
+    const reading: FolderReading = { directory, settings, problems, absent: new Set(), ...shared };
     const entries = await Promise.all(names.map((name) => readEntry(name, reading)));
     const found = withoutDuplicates(
       entries.filter((entry) => entry !== undefined),
