@@ -40,6 +40,17 @@ export function testData(kind: ServerKind): void {
     t.is(trial.rows('b'), '0 1');
   });
 
+  test('an anonymous account does not lock the other hosts out', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    const end = await trial.startByHand('a');
+    const address = trial.network.addressOf('a');
+    trial.sql('a', `create user ''@'${address}'; create user ''@'%'`);
+    await end();
+    await trial.settle();
+    t.true(trial.said('a').includes(`removes the anonymous account for ${address}`));
+    t.is(trial.sql('b', "select host from mysql.user where user = '' and host <> ''"), '%');
+  });
+
   test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     await trial.settle();
