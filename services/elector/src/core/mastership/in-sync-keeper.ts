@@ -30,11 +30,6 @@ export class InSyncKeeper {
     this.parts = parts;
   }
 
-  /** When members will have been away for too long. */
-  deadlines(): readonly Instant[] {
-    return [...this.away.values()].map((since) => since + GONE_AFTER);
-  }
-
   review(now: Instant): void {
     const { replication, roster, timeline } = this.parts;
     const { draft, committed } = replication;
@@ -52,7 +47,7 @@ export class InSyncKeeper {
       const index = inSync.findIndex(({ service }) => service === name);
       // The master itself has every commit that it confirmed before there was a set.
       const set = inSync[index] ?? emptySet(name, [holder.name]);
-      const next = this.nextOf(set, told, draft, now);
+      const next = this.nextOf(set, told, draft, holder.heardAt);
       inSync.splice(index < 0 ? inSync.length : index, 1, next);
       if (next !== set) this.note(set, next, draft, now);
     }
@@ -67,7 +62,7 @@ export class InSyncKeeper {
     set: InSyncSet,
     told: ReplicationReport,
     charter: Charter,
-    now: Instant,
+    toldAt: Instant,
   ): InSyncSet {
     const { commits = set.commits, inForce } = told;
     const { master = '' } = charter;
@@ -79,7 +74,7 @@ export class InSyncKeeper {
     if (set.commits === 'off' && commits !== 'off') return change({ members: [master] });
     if (set.commits !== commits || set.number === 0) return change({});
     if (set.next.length > 0 && inForce === set.number) return change({ members: set.next });
-    const aim = this.aimOf(set, told, charter, now);
+    const aim = this.aimOf(set, told, charter, toldAt);
     if (deepEqual(aim, set.next.length > 0 ? set.next : set.members)) return set;
     if (deepEqual(aim, set.members)) return change({});
     // The master alone needs no proof: it has everything, and its commits wait for itself.
@@ -95,12 +90,12 @@ export class InSyncKeeper {
     { service, members, next }: InSyncSet,
     { commits, replicas }: ReplicationReport,
     { master = '', runners }: Charter,
-    now: Instant,
+    toldAt: Instant,
   ): readonly string[] {
     const present = replicas.filter(
       (name) => runners.includes(name) && name !== master && this.canSeal(service, name),
     );
-    const isIn = (name: string) => name === master || this.staysIn(service, name, present, now);
+    const isIn = (name: string) => name === master || this.staysIn(service, name, present, toldAt);
     const left = members.filter(isIn);
     // With `strict` no commit exists on one host alone.
     if (left.length < members.length && (commits !== 'strict' || left.length > 1)) return left;
@@ -115,15 +110,19 @@ export class InSyncKeeper {
     return services.some(({ name, replication }) => name === service && replication !== undefined);
   }
 
-  private staysIn(service: string, host: string, present: readonly string[], now: Instant) {
+  /**
+   * Counts by the times of the master's reports. If the master is silent, it may be dead, and then only a member can
+   * replace it.
+   */
+  private staysIn(service: string, host: string, present: readonly string[], toldAt: Instant) {
     const key = `${service} ${host}`;
     if (present.includes(host)) {
       this.away.delete(key);
       return true;
     }
-    const since = this.away.get(key) ?? now;
+    const since = this.away.get(key) ?? toldAt;
     this.away.set(key, since);
-    return now < since + GONE_AFTER;
+    return toldAt < since + GONE_AFTER;
   }
 
   /** The timeline says which hosts join and leave. */

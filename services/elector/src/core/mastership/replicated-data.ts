@@ -44,6 +44,6 @@ export class ReplicatedData {
   deadlines(): readonly Instant[] {
     if (!this.isReplicating) return [];
     const silentAt = this.parts.assumedLease.countedOutAt - SEALED_WITHIN;
-    return [silentAt, this.seal.patientUntil, ...this.keeper.deadlines()];
+    return [silentAt, this.seal.patientUntil];
   }
 }
