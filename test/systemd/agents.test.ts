@@ -15,7 +15,7 @@ import { guestBase, withoutSystemd } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
 import { makeCommonLayer, writeHostNames } from './guest-layer.ts';
 import { trialPackage } from './trial-package.ts';
-import { addUnits } from './trial-units.ts';
+import { addUnits, killDaemon, untilDaemonRuns } from './trial-units.ts';
 
 const here = withoutSystemd ? test.serial.skip : test.serial;
 let folder: GuestFolder | undefined;
@@ -159,15 +159,16 @@ here('a unit of an init script has ended when its processes have', async (t) => 
   const run = unitService('daemon.service');
   const ended = 'daemon.service has ended: journalctl --unit=daemon.service says why';
   // systemd still considers it active, as after an upgrade from a koi without this agent.
-  await guest.type('systemctl start daemon; pkill -KILL -f "^/bin/bash /root/daemon"; sleep 0.5');
+  await guest.type('systemctl start daemon');
+  await killDaemon(guest);
   t.is(await stateOf('daemon.service'), 'active');
   t.deepEqual(await run('status', ON_MASTER), { code: 1, said: ended });
   t.deepEqual(await run('promote', ON_MASTER), { code: 0, said: '' });
   t.is((await run('status', ON_MASTER)).code, 90);
-  await guest.type('pkill -KILL -f "^/bin/bash /root/daemon"; sleep 0.5');
+  await killDaemon(guest);
   t.deepEqual(await run('status', ON_MASTER), { code: 1, said: ended });
   t.is((await run('promote', ON_MASTER)).code, 0);
-  await guest.type('sleep 0.5');
+  await untilDaemonRuns(guest);
   t.is((await run('demote', { ...ON_MASTER, KOI_REASON: 'planned' })).code, 0);
   t.is(await guest.type('cat /root/saved'), 'saved\n', 'it had its time to end');
   t.is((await run('stop')).code, 0);

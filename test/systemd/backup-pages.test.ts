@@ -125,9 +125,12 @@ async function followPage(t: ExecutionContext, page: string, host: string): Prom
 async function promote(host: string): Promise<void> {
   const inSync = new RegExp(`^postgresql: .*\\b${host}\\b.* in sync with`, 'm');
   await cluster.untilTrue(`${host} is in sync`, async () => {
+    // An old primary stays in sync, and counts as a standby until koi has found its server stopped.
+    if ((await ask(host, 'select status from pg_stat_wal_receiver')) !== 'streaming') return;
     const { out } = await cluster.guest(host).attempt('koi-admin why');
     return inSync.test(out) || undefined;
   });
+  await cluster.untilSettled();
   await cluster.guest(host).type(`koi-admin promote ${host} --force --wait`);
   await untilReady();
 }

@@ -33,13 +33,14 @@ const INIT_SCRIPT = `#!/bin/sh
 ### END INIT INFO
 case $1 in
   start) START ;;
-  stop) pkill -f '^/bin/bash /root/daemon' ;;
+  stop) [ NAME != daemon ] || kill $(cat /run/daemon.pid) ;;
 esac
 exit 0
 `;
 
 const DAEMON = `#!/bin/bash
 trap 'sleep 1; echo saved >>/root/saved; exit' TERM
+echo $$ >/run/daemon.pid
 while :; do sleep 0.1; done
 `;
 
@@ -60,7 +61,23 @@ export async function addUnits(guest: Guest): Promise<void> {
   }
   await write('/root/daemon', DAEMON);
   for (const [name, start] of Object.entries(INIT_SCRIPTS)) {
-    await write(`/etc/init.d/${name}`, INIT_SCRIPT.replace('NAME', name).replace('START', start));
+    const script = INIT_SCRIPT.replaceAll('NAME', name).replace('START', start);
+    await write(`/etc/init.d/${name}`, script);
   }
   await guest.type('chmod +x /root/daemon /etc/init.d/*; systemctl daemon-reload');
+}
+
+async function untilTrue(guest: Guest, command: string): Promise<void> {
+  await guest.type(`timeout 20 sh -c 'until ${command}; do sleep 0.05; done'`);
+}
+
+/** The init script ends before its daemon has started. */
+export async function untilDaemonRuns(guest: Guest): Promise<void> {
+  await untilTrue(guest, '[ -s /run/daemon.pid ]');
+}
+
+export async function killDaemon(guest: Guest): Promise<void> {
+  await untilDaemonRuns(guest);
+  await guest.type('kill -KILL $(cat /run/daemon.pid) && rm /run/daemon.pid');
+  await untilTrue(guest, 'systemctl show -P SubState daemon | grep -qxE "exited|dead"');
 }
