@@ -6,7 +6,7 @@ import type { Duration } from '../base/time.ts';
 /** The uptime counts in steps of this length, and is rounded down. */
 export const UPTIME_STEP: Duration = 10;
 
-/** It stays open, because a daemon reads it whenever it wakes up. */
+/** /proc/uptime stays open, because a daemon reads it each time it wakes up. */
 let file: number | undefined;
 const text = Buffer.alloc(32);
 
