@@ -14,3 +14,8 @@ test('a result above its bound is marked', (t) => {
   t.false(keeps({ ...result, value: 30.1 }));
   t.true(describeResult({ ...result, value: 31, remark: 'x' }).startsWith('TOO MUCH'));
 });
+
+test('a result without a bound says so', (t) => {
+  const result = { what: 'gap', value: 30, bound: Number.POSITIVE_INFINITY, remark: '' };
+  t.regex(describeResult(result), /^ok +30 ms {2}no bound +gap$/);
+});

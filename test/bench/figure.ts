@@ -48,7 +48,7 @@ export function describeResult(result: Result): string {
   const verdict = keeps(result) ? 'ok      ' : 'TOO MUCH';
   const { unit = 'ms' } = result;
   const value = `${Number(result.value.toFixed(1))} ${unit}`.padStart(10);
-  const bound = `${result.bound} ${unit}`.padEnd(9);
+  const bound = Number.isFinite(result.bound) ? `bound ${result.bound} ${unit}` : 'no bound';
   const remark = result.remark === '' ? '' : `  (${result.remark})`;
-  return `${verdict} ${value}  bound ${bound}  ${result.what}${remark}`;
+  return `${verdict} ${value}  ${bound.padEnd(15)}  ${result.what}${remark}`;
 }
