@@ -1,4 +1,4 @@
-// Mutants of the rules for services that replicate their data: each loses a confirmed commit. The duties of such a
+// Mutants of the rules for services that replicate their data: nearly all lose a confirmed commit. The duties of such a
 // service are broken in the simulated one.
 import { editorOf, type Mutant } from './mutant.ts';
 
@@ -54,8 +54,15 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'the proposed hosts become members without the proof that commits wait for them',
     rule: 'D2',
     edits: [keeper('set.next.length > 0 && inForce === set.number', 'set.next.length > 0')],
-    trap: storms(7, 1),
+    trap: storms(58, 1),
     promise,
+  },
+  {
+    name: 'a standby leaves the set while the master is silent',
+    rule: 'D2',
+    edits: [keeper('told, draft, holder.heardAt);', 'told, draft, now);')],
+    trap: { scenario: 'the-master-dies-while-a-standby-lags' },
+    promise: { mustHold: 'r-a is master at the end' },
   },
   {
     name: 'a service reports what it has replayed, not what is on its disk',
@@ -109,7 +116,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'return { ...set, ...NOTHING, end: set.end, number: nextNumber(given.charter), members, needed };',
       ),
     ],
-    trap: storms(15, 1),
+    trap: storms(81, 1),
     promise,
   },
   {
@@ -128,7 +135,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'a member without data counts as sealed',
     rule: 'D8',
     edits: [sealed("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
-    trap: storms(4, 1),
+    trap: storms(323, 1),
     promise,
   },
 ];
