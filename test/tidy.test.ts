@@ -131,6 +131,7 @@ test('there are no notes to oneself', (t) => {
 
 test('escapes from the type checker are found unless explained', (t) => {
   const ignore = `${'biome'}-ignore lint/suspicious/noExplicitAny:`;
+  // These strings are the input of the check, not code.
   const text = [
     'const a = b as any;',
     'function c(d: any) {}',

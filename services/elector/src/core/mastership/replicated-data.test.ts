@@ -102,6 +102,25 @@ test('D2: a standby that reconnects while it joins is not replaced by another on
   t.deepEqual(report(1_650, 3_500, ['t']), ['r', 't'], 'it is gone');
 });
 
+/** The members after 1.8 s, if the master reports for this long that s does not keep up, and is silent afterwards. */
+function membersAfterReports(lasts: number) {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r', 's'] }] });
+  attachAll(driver, NAMES);
+  const from = LED_AT + 50;
+  const s = having('4.1');
+  reporting(driver, from, from + lasts, { r: having('4.1', { commits: 'available' }, HOLDING), s });
+  reporting(driver, from + lasts + 50, from + 1_800, { s });
+  return setOf(driver)?.members;
+}
+
+test('D2: a standby leaves if the master still reports it as away after 1.5 s', (t) => {
+  t.deepEqual(membersAfterReports(1_500), ['r']);
+});
+
+test('D2: a standby stays if the master has fallen silent before that', (t) => {
+  t.deepEqual(membersAfterReports(1_400), ['r', 's']);
+});
+
 test('D4: enough members have to seal, and the next master needs what they have', (t) => {
   const driver = led({ runners: NAMES, inSync: [SET] });
   attachAll(driver, NAMES);
