@@ -1,6 +1,6 @@
 // Runs parts of the test suite, and at the end runs the failed files again, alone. Most tests here depend on time,
 // and a machine that hangs for a second takes the lease from any master. A failure with two masters gets no second
-// try. Usage: node test/second-try.ts PART... (defined in parts.ts)
+// try. Usage: node test/run-parts.ts PART... (defined in parts.ts)
 import { resolve } from 'node:path';
 import { type Ended, runBeside } from './beside.ts';
 import { filesIn, mayTryAgain } from './failed-files.ts';
