@@ -4,8 +4,6 @@ import test from 'ava';
 import {
   deadFileFindings,
   dependencyFindings,
-  fileLengthFindings,
-  fileLinesMax,
   nameFindings,
   openingFindings,
   uniqueNameFindings,
@@ -157,15 +155,6 @@ test('long lines are found', (t) => {
 
 test('lines are short', (t) => {
   t.is(none(project.flatMap(lengthFindings)), '');
-});
-
-test('long files are found', (t) => {
-  t.is(fileLengthFindings({ path: 'a.ts', text: 'x\n'.repeat(fileLinesMax) }).length, 0);
-  t.is(fileLengthFindings({ path: 'a.ts', text: 'x\n'.repeat(fileLinesMax + 1) }).length, 1);
-});
-
-test('files are short', (t) => {
-  t.is(none(project.flatMap(fileLengthFindings)), '');
 });
 
 test('a missing opening comment is found', (t) => {

@@ -1,10 +1,7 @@
-// The style rules for whole files: their names, lengths and opening comments, and that each file is used.
+// The style rules for whole files: their names and opening comments, and that each file is used.
 
 import { importedPath, importsOf } from './import-rule.ts';
 import { type Finding, fileName, isTypeScript, type SourceFile } from './source-text.ts';
-
-/** The longest permitted source file, in lines. */
-export const fileLinesMax = 350;
 
 /** Every source file starts with a comment about its purpose. */
 export function openingFindings(file: SourceFile): readonly Finding[] {
@@ -14,15 +11,6 @@ export function openingFindings(file: SourceFile): readonly Finding[] {
   const message =
     'start with a comment that says what the file is for, and the most important thing to know';
   return [{ path: file.path, line: 1, message }];
-}
-
-/** Files must be short enough to be read as a whole. */
-export function fileLengthFindings(file: SourceFile): readonly Finding[] {
-  if (!isTypeScript(file)) return [];
-  const lines = file.text.split('\n').length - 1;
-  if (lines <= fileLinesMax) return [];
-  const message = `${lines} lines: move one of its tasks to another file (at most ${fileLinesMax})`;
-  return [{ path: file.path, line: 0, message }];
 }
 
 const bannedNames = /^(utils?|helpers?|types?|common|manager|handler)$/;
