@@ -19,7 +19,7 @@ import {
 } from '../../services/elector/src/core/facts/charter.ts';
 import { InSyncKeeper } from '../../services/elector/src/core/mastership/in-sync-keeper.ts';
 import { Replicas } from '../../services/runner/src/core/service/replicas.ts';
-import { replicationIn } from '../../services/runner/src/io/script/script-words.ts';
+import { replicationIn } from '../../services/runner/src/io/script/script-report-files.ts';
 
 const SERVICE = 'trial';
 

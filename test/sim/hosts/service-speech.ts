@@ -1,7 +1,7 @@
 // Simulates what services report in addition to their exit codes, such as how much data they have, and keeps the
 // cluster's value that each of them received. A storm draws the reports at random, and a story sets them.
 import type { ScriptEnvironment } from '../../../services/runner/src/core/facts/effect.ts';
-import type { ScriptWords } from '../../../services/runner/src/core/facts/input.ts';
+import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
 import type { Talks } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Truth } from './service-truth.ts';
@@ -27,7 +27,7 @@ export class ServiceSpeech {
    * What a status reports in addition to its exit code: an amount of data close to the master's, and on the master
    * also a value for the cluster to keep.
    */
-  inStatus({ promoted, promotions }: Truth, now: number): ScriptWords {
+  inStatus({ promoted, promotions }: Truth, now: number): ScriptReport {
     if (this.#talks === undefined) return { data: this.data, value: this.value };
     const behind = promoted ? 0 : this.#random.between(0, 5);
     const data = `1.${Math.max(0, Math.floor(now / 100 - behind))}`;

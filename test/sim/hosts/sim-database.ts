@@ -1,6 +1,6 @@
 // The scripts of the service that replicates its data, in the plans that have one.
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
-import type { ScriptWords } from '../../../services/runner/src/core/facts/input.ts';
+import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
 import type { ScriptOrder } from './script-order.ts';
 import type { SimStore } from './sim-store.ts';
 
@@ -23,7 +23,7 @@ export class SimDatabase {
   }
 
   /** Undefined: it is another service, which replicates nothing. */
-  status(service: string, environment: Environment): ScriptWords | undefined {
+  status(service: string, environment: Environment): ScriptReport | undefined {
     return service === DATABASE ? this.store.status(environment, this.#commits) : undefined;
   }
 
@@ -33,7 +33,7 @@ export class SimDatabase {
   }
 
   /** Simulates the success of another script, and returns its report. */
-  ends({ service, action, environment }: ScriptOrder): ScriptWords {
+  ends({ service, action, environment }: ScriptOrder): ScriptReport {
     if (service !== DATABASE) return {};
     if (action === 'start') this.store.start();
     if (action === 'stop') this.store.stop();

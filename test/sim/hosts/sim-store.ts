@@ -3,7 +3,7 @@
 // D8.
 import type { CommitPolicy, InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { ScriptEnvironment } from '../../../services/runner/src/core/facts/effect.ts';
-import type { ScriptWords } from '../../../services/runner/src/core/facts/input.ts';
+import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
 import type { Random } from '../simulation/random.ts';
 import type { RecordTree } from './record-tree.ts';
 
@@ -137,12 +137,12 @@ export class SimStore {
   }
 
   /** What its status reports, and does. */
-  status(environment: ScriptEnvironment, commits: CommitPolicy): ScriptWords {
+  status(environment: ScriptEnvironment, commits: CommitPolicy): ScriptReport {
     if (!this.up) return {};
     const { tree } = this.#cluster;
     if (this.epoch !== 0) {
       this.#adopt(environment.inSync);
-      return this.#words({ commits, replicas: this.#replicas(), inForce: this.#proved });
+      return this.#report({ commits, replicas: this.#replicas(), inForce: this.#proved });
     }
     if (!this.isGood) {
       this.#copy(environment);
@@ -153,13 +153,13 @@ export class SimStore {
     if (environment.seal === true) {
       this.follows = undefined;
       this.sync();
-      return this.#words({ position: tree.positionOf(this.disk) });
+      return this.#report({ position: tree.positionOf(this.disk) });
     }
     this.follow(environment.master);
-    return this.#words({});
+    return this.#report({});
   }
 
-  #words(replication: NonNullable<ScriptWords['replication']>): ScriptWords {
+  #report(replication: NonNullable<ScriptReport['replication']>): ScriptReport {
     return { data: this.#cluster.tree.positionOf(this.disk), replication };
   }
 
@@ -267,7 +267,7 @@ export class SimStore {
   }
 
   /** Ends as primary. In order: its replicas first get all records, and it reports the position of the last one. */
-  demote(isInOrder: boolean): ScriptWords {
+  demote(isInOrder: boolean): ScriptReport {
     const wasPrimary = this.epoch !== 0;
     if (isInOrder && wasPrimary) {
       this.sync();

@@ -4,7 +4,7 @@
 import type {
   Input,
   ScriptEnd,
-  ScriptWords,
+  ScriptReport,
 } from '../../../services/runner/src/core/facts/input.ts';
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
 import type { ScriptManners } from '../plan/plan.ts';
@@ -287,13 +287,13 @@ export class SimulatedScripts {
     this.#events.promotionChanged();
   }
 
-  #finish(running: Running, end: ScriptEnd, words: ScriptWords = {}): void {
+  #finish(running: Running, end: ScriptEnd, reported: ScriptReport = {}): void {
     const { order, reason } = running;
     if (!this.#running.delete(order.run)) return;
     running.callOff();
     const told = reason ?? end;
     this.#events.ended(order, told.kind === 'exited' && told.code === 0);
-    const news = { kind: 'script-ended', run: order.run, end: told, words } as const;
+    const news = { kind: 'script-ended', run: order.run, end: told, reported } as const;
     if (order.onEnd === undefined) this.#tellIn(this.#random.between(0.1, 2), news);
     else order.onEnd(told);
     if (this.#runsFor(order.service)) return;

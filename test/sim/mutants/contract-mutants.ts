@@ -27,7 +27,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
   {
     name: 'a promote that declines counts as failed',
     rule: 'M10',
-    edits: [scriptOutcome("  if (hasDeclined(action, end, words)) return 'declined';\n", '')],
+    edits: [scriptOutcome("  if (hasDeclined(action, end, reported)) return 'declined';\n", '')],
     trap: { scenario: 'a-promote-that-declines' },
     promise: { mustHold: 'nobody ever fails' },
   },

@@ -70,7 +70,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       service(
         'if (this.#cluster.now < this.#replayedAt) return {};',
-        'if (this.#cluster.now < this.#replayedAt) return this.#words({ position: "0.0" });',
+        'if (this.#cluster.now < this.#replayedAt) return this.#report({ position: "0.0" });',
       ),
     ],
     trap: storms(0, 1),

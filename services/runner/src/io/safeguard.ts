@@ -105,7 +105,7 @@ export class Safeguard {
       log.error(`${name}: its scripts are unknown, so koi-deadman cannot demote it`);
       return [];
     }
-    const [tree, named] = [state.trees.treeOf(name), state.mailbox.cgroupsOf(name)];
+    const [tree, named] = [state.trees.treeOf(name), state.reportFiles.cgroupsOf(name)];
     return [{ name, priority, demote, stop, tree, named }];
   }
 

@@ -31,7 +31,7 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
   if (unsafe !== undefined) {
     throw new TrialRefusal(`${file} is not run, because others could change it: ${unsafe}`);
   }
-  const places = { output: { fifoOf: () => '' }, mailbox: { directoryOf: () => directory } };
+  const places = { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => directory } };
   const plans = new ScriptPlans({ ...config, ...config.runner, node: config.name, group }, places);
   plans.place([entry]);
   const plan = plans.planOf(name, 'status', await environmentOf(setting));

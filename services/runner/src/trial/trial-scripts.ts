@@ -9,7 +9,7 @@ import { ladderTimes } from '@koi/lib/config/ladder-times';
 import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import type { DescentReason } from '../core/facts/effect.ts';
-import type { ScriptEnd, ScriptWords } from '../core/facts/input.ts';
+import type { ScriptEnd, ScriptReport } from '../core/facts/input.ts';
 import { isTimeoutSet, timeoutOf } from '../core/facts/options.ts';
 import type { Action } from '../core/facts/service-definition.ts';
 import { allProcesses, killLiving, readProcess } from '../io/process/living-process.ts';
@@ -38,7 +38,7 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
   const home = standing && stateDirectory;
   const epoch = Number(standing?.epoch ?? 1);
   let runs = 0;
-  let onEnded = (_end: ScriptEnd, _words: ScriptWords): void => {};
+  let onEnded = (_end: ScriptEnd, _reported: ScriptReport): void => {};
   let onKilled = (): void => {};
   let value: string | undefined;
   let lastLine = '';
@@ -53,13 +53,13 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       error: () => onKilled(),
     },
     tell: (news) => {
-      if (news.kind === 'script-ended') onEnded(news.end, news.words ?? {});
+      if (news.kind === 'script-ended') onEnded(news.end, news.reported ?? {});
       if (news.kind === 'killed') onKilled();
     },
   });
   runner.place([entry]);
   /** The directory in which scripts leave messages for koi. */
-  const mailbox = runner.state.mailbox.directoryOf(entry.name);
+  const reportDirectory = runner.state.reportFiles.directoryOf(entry.name);
   // M4: just before a promote script starts, its wrapper checks the lease in this directory.
   const deadman = join(directory, 'deadman');
   if (home === undefined) {
@@ -72,7 +72,7 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
   /** The running processes of the service. Their environment identifies them, even if they have detached. */
   const processIds = () =>
     allProcesses().filter((id) =>
-      readText(`/proc/${id}/environ`).split('\0').includes(`KOI_TELL=${mailbox}`),
+      readText(`/proc/${id}/environ`).split('\0').includes(`KOI_TELL=${reportDirectory}`),
     );
 
   return {
@@ -83,10 +83,10 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       const begun = performance.now();
       lastLine = '';
       runs += 1;
-      return new Promise<{ end: ScriptEnd; words: ScriptWords; took: Duration }>((resolve) => {
-        onEnded = (end, words) => {
-          value = words.value ?? value;
-          resolve({ end, words, took: performance.now() - begun });
+      return new Promise<{ end: ScriptEnd; reported: ScriptReport; took: Duration }>((resolve) => {
+        onEnded = (end, reported) => {
+          value = reported.value ?? value;
+          resolve({ end, reported, took: performance.now() - begun });
         };
         const environment = {
           ...{ promoted, reason, epoch, time: Math.min(timeout, longest), value: value ?? '' },
@@ -130,9 +130,9 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       if (home === undefined) return await runner.close();
       runner.detach();
       const own = { mode: STATE_FILE_MODE };
-      if (value !== undefined) writeFileSync(join(mailbox, 'value'), value, own);
+      if (value !== undefined) writeFileSync(join(reportDirectory, 'value'), value, own);
       // Asks koi-runner to check the service as soon as it can.
-      writeFileSync(join(dirname(mailbox), 'ask', fileNameOf(entry.name)), '', own);
+      writeFileSync(join(dirname(reportDirectory), 'ask', fileNameOf(entry.name)), '', own);
     },
   };
 }

@@ -210,12 +210,12 @@ export async function runTrial(
     if (action === 'start') level = 'started';
     if (action === 'promote') level = 'promoted';
     const promoted = level === 'promoted' || action === 'demote';
-    const { end, words, took } = await scripts.run(action, promoted, reason);
-    const said = outcomeOf(action, end, words);
+    const { end, reported, took } = await scripts.run(action, promoted, reason);
+    const said = outcomeOf(action, end, reported);
     if (said === 'declined' || (said === 'succeeded' && action === 'demote')) level = 'started';
     if (said === 'succeeded' && action === 'stop') level = 'stopped';
     const last = scripts.lastLine() === '' ? '' : `: ${scripts.lastLine()}`;
-    const how = escapeControlCharacters(words.declined ?? `${describeEnd(action, end)}${last}`);
+    const how = escapeControlCharacters(reported.declined ?? `${describeEnd(action, end)}${last}`);
     const result = action === 'status' ? (MEANING[said] ?? how) : said === 'succeeded' ? said : how;
     say(`${result}, ${describeDuration(took)}\n`);
     steps.push({ action, result, ms: Math.round(took) });

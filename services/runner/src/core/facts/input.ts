@@ -20,7 +20,7 @@ export type ScriptEnd =
   | { readonly kind: 'unknown'; readonly reason: string };
 
 /** What a script has reported about the replication of its service's data (rules D1 to D5). */
-export interface ReplicationWords {
+export interface ScriptReplicationReport {
   /** The last record on disk. It is final: the service follows no master any more, or was master and has shut down. */
   readonly position?: string;
   /** On a master: whether commits wait for replicas, which hosts keep up, and the number of the set in force. */
@@ -31,14 +31,14 @@ export interface ReplicationWords {
 }
 
 /** What a script has reported besides its exit code, through the functions of koi-service.sh. */
-export interface ScriptWords {
+export interface ScriptReport {
   /** How much data this host has: whole numbers with dots between them. */
   readonly data?: string | undefined;
   /** Why the promote script wants another host to be master. */
   readonly declined?: string | undefined;
   /** The value that the master's service wants to store in the cluster. */
   readonly value?: string | undefined;
-  readonly replication?: ReplicationWords | undefined;
+  readonly replication?: ScriptReplicationReport | undefined;
   /** What takes effect only after a restart of the service. */
   readonly pendingRestart?: string | undefined;
   /** For how long the service needs no status, because it asks for one when something changes. */
@@ -67,7 +67,7 @@ export type Input =
       readonly kind: 'script-ended';
       readonly run: number;
       readonly end: ScriptEnd;
-      readonly words?: ScriptWords | undefined;
+      readonly reported?: ScriptReport | undefined;
     }
   /** A service asks koi-runner to run its status script now. */
   | { readonly kind: 'status-wanted'; readonly service: string }

@@ -8,11 +8,11 @@ const DATABASE = { name: 'database', data: '4.9' };
 function runs(
   replicas: Replicas,
   action: 'status' | 'demote',
-  words: Parameters<Replicas['ended']>[1],
+  reported: Parameters<Replicas['ended']>[1],
 ): void {
   const orders = { inSync: [], environment: { epoch: 4 } };
   replicas.begins({ name: 'database', promoted: false }, action, orders);
-  replicas.ended('database', words);
+  replicas.ended('database', reported);
 }
 
 test('a loss is accepted only as long as the status says so', (t) => {

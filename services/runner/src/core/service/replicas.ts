@@ -1,7 +1,7 @@
 // Stores the last report of each service that replicates its data, and passes the leader's requests to its scripts
 // (rules D1 to D5). A report holds until the next one.
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
-import type { ReplicationWords } from '../facts/input.ts';
+import type { ScriptReplicationReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
@@ -90,7 +90,7 @@ export class Replicas {
   }
 
   /** A status replaces the report even if it says nothing: what an earlier one accepted no longer holds. */
-  ended(service: string, words: ReplicationWords | undefined): void {
+  ended(service: string, reported: ScriptReplicationReport | undefined): void {
     const occasion = this.#occasions.get(service);
     if (occasion === undefined) return;
     const { action, seal, epoch } = occasion;
@@ -98,8 +98,14 @@ export class Replicas {
     const sealed = seal === this.#seal ? seal : 0;
     if (action === 'status') this.#answered.set(service, sealed);
     const isReplaced = action === 'status' && this.#reports.has(service);
-    if (words === undefined && !isReplaced) return;
-    const { position = '', inForce = 0, replicas = [], commits, acceptsLoss = false } = words ?? {};
+    if (reported === undefined && !isReplaced) return;
+    const {
+      position = '',
+      inForce = 0,
+      replicas = [],
+      commits,
+      acceptsLoss = false,
+    } = reported ?? {};
     const told = { ...NOTHING, commits, replicas, acceptsLoss };
     const before = this.#reports.get(service) ?? NOTHING;
     if (action === 'demote' && position !== '') {

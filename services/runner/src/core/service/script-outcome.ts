@@ -1,7 +1,7 @@
 // Interprets the end of a service's script. The exit codes are those of the koi of 2012: 0 is success, 90 to 93 from
 // `status` report the state of the service, and all others are failures.
 import { describeDuration, type Instant } from '@koi/lib/base/time';
-import type { ScriptEnd, ScriptWords } from '../facts/input.ts';
+import type { ScriptEnd, ScriptReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
 
 /** A running script. Each service has one at most. */
@@ -53,16 +53,16 @@ const STATUS_CODES: ReadonlyMap<number, Outcome> = new Map([
 const DECLINED_CODE = 94;
 
 /** Both the exit code and the reason are needed: a script that reports a reason and continues may have promoted. */
-export function hasDeclined(action: Action, end: ScriptEnd, words: ScriptWords = {}): boolean {
+export function hasDeclined(action: Action, end: ScriptEnd, reported: ScriptReport = {}): boolean {
   const isCode = end.kind === 'exited' && end.code === DECLINED_CODE;
-  return action === 'promote' && isCode && words.declined !== undefined;
+  return action === 'promote' && isCode && reported.declined !== undefined;
 }
 
 /** Translates the end of a script into its meaning for the service. */
-export function outcomeOf(action: Action, end: ScriptEnd, words: ScriptWords = {}): Outcome {
+export function outcomeOf(action: Action, end: ScriptEnd, reported: ScriptReport = {}): Outcome {
   // Nothing depends on how these scripts end.
   if (action === 'failed' || action === 'before-demote') return 'told';
-  if (hasDeclined(action, end, words)) return 'declined';
+  if (hasDeclined(action, end, reported)) return 'declined';
   if (end.kind === 'cut-short' || end.kind === 'unknown') return end.kind;
   // The status script did not run. The next look at the services directory shows whether it still has to.
   if (end.kind === 'gone' && action === 'status') return 'cut-short';

@@ -17,7 +17,7 @@ function changed(change: Partial<ServiceDefinition>): ServiceDefinition {
 function decline(trial: Trial, service: string, declined: string) {
   const { run } = trial.script(service);
   const end = { kind: 'exited', code: 94 } as const;
-  return trial.feed({ kind: 'script-ended', run, end, words: { declined } });
+  return trial.feed({ kind: 'script-ended', run, end, reported: { declined } });
 }
 
 test('after a promote script has declined, the service is a backup, and this runner wants another master', (t) => {
@@ -62,7 +62,7 @@ test('a promote script that gives a reason but ends with another exit code has n
     trial.promote(1);
     const { run } = trial.script('web');
     const end = { kind: 'exited', code } as const;
-    trial.feed({ kind: 'script-ended', run, end, words: { declined: 'not me' } });
+    trial.feed({ kind: 'script-ended', run, end, reported: { declined: 'not me' } });
     t.true(trial.runner.promoted, `exit code ${code}`);
     t.is(trial.report?.declined, undefined);
   }
@@ -81,7 +81,7 @@ test('a runner that has declined can be chosen again even if its lease ran out',
 function rest(trial: Trial, code: number, length: number) {
   const { run } = trial.script('web');
   const end = { kind: 'exited', code } as const;
-  return trial.feed({ kind: 'script-ended', run, end, words: { rest: length } });
+  return trial.feed({ kind: 'script-ended', run, end, reported: { rest: length } });
 }
 
 test('a service that watches itself needs no status for the time that it names, unless it asks for one', (t) => {
@@ -244,7 +244,7 @@ test("the amount of a service's data is reported, and updated when the leader as
   const trial = Trial.standby(WEB);
   const tell = (data: string) => {
     const { run } = trial.script('web');
-    trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 0 }, words: { data } });
+    trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 0 }, reported: { data } });
   };
   trial.feed({ kind: 'status-wanted', service: 'web' });
   tell('3.100');
@@ -265,7 +265,7 @@ test('what needs a restart is reported until a status no longer says so', (t) =>
     trial.feed({ kind: 'status-wanted', service: 'web' });
     const { run } = trial.script('web');
     const end = { kind: 'exited', code: 0 } as const;
-    trial.feed({ kind: 'script-ended', run, end, words: { pendingRestart } });
+    trial.feed({ kind: 'script-ended', run, end, reported: { pendingRestart } });
     return trial.report?.services[0]?.pendingRestart;
   };
   t.is(tell('max_connections'), 'max_connections');
@@ -279,7 +279,7 @@ test('a value that a demote script stores is sent once, with the release of the 
   const { run, action } = trial.script('web');
   t.is(action, 'demote');
   const end = { kind: 'exited', code: 0 } as const;
-  const effects = trial.feed({ kind: 'script-ended', run, end, words: { value: 'ended' } });
+  const effects = trial.feed({ kind: 'script-ended', run, end, reported: { value: 'ended' } });
   const [report] = reports(effects);
   t.like(report, { promoted: false, released: 1, values: [{ service: 'web', text: 'ended' }] });
   trial.pass(400);
@@ -290,8 +290,8 @@ test('other values that the cluster does not have yet are not sent with the rele
   const trial = Trial.master(WEB);
   trial.feed({ kind: 'status-wanted', service: 'web' });
   const { run } = trial.script('web');
-  const words = { value: 'on its own' };
-  trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 90 }, words });
+  const reported = { value: 'on its own' };
+  trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 90 }, reported });
   trial.assign({ release: 1, master: 'a', reason: 'an administrator wants b as master' });
   t.deepEqual(reports(trial.end('web'))[0]?.values, []);
 });
@@ -301,7 +301,7 @@ test("a value of the master's service is sent until the leader's bulletin contai
   trial.feed({ kind: 'status-wanted', service: 'web' });
   const { run } = trial.script('web');
   const end = { kind: 'exited', code: 90 } as const;
-  const effects = trial.feed({ kind: 'script-ended', run, end, words: { value: 'a b' } });
+  const effects = trial.feed({ kind: 'script-ended', run, end, reported: { value: 'a b' } });
   const values = [{ service: 'web', text: 'a b' }];
   t.deepEqual(reports(effects)[0]?.values, values, 'at once');
   trial.feed({ kind: 'status-wanted', service: 'web' });

@@ -2,7 +2,7 @@
 // in transition.ts define how the state changes. Priorities, leases and other services are not considered here.
 import type { Instant } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { ScriptEnd, ScriptWords, TakenDown } from '../facts/input.ts';
+import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import type { Doubt, Level, ServiceRecord } from '../facts/record.ts';
 import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
 import { describeEnd, outcomeOf, type RunningScript, type ScriptResult } from './script-outcome.ts';
@@ -193,10 +193,10 @@ export class Service {
   }
 
   /** Takes in the end of its script. In maintenance, start, promote and status cannot fail (M8). */
-  end(end: ScriptEnd, maintenance: boolean, words: ScriptWords = {}): ScriptResult {
+  end(end: ScriptEnd, maintenance: boolean, reported: ScriptReport = {}): ScriptResult {
     const action = this.running?.action ?? 'status';
     const { state: before, promotable: wasPromotable, proven: wasProven } = this;
-    let outcome = outcomeOf(action, end, words);
+    let outcome = outcomeOf(action, end, reported);
     this.running = undefined;
     const text = describeEnd(action, end);
     const telling = !PROVES_NOTHING.has(action) && outcome !== 'cut-short' && outcome !== 'unknown';
@@ -210,8 +210,8 @@ export class Service {
     const nothing = { text, reason: '', moved: false, failed: false, kill: false };
     if (action === 'before-demote') return nothing;
     if (action === 'master-changed' && outcome !== 'failed') return nothing;
-    this.data = words.data ?? this.data;
-    if (action === 'status') this.pendingRestart = words.pendingRestart ?? '';
+    this.data = reported.data ?? this.data;
+    if (action === 'status') this.pendingRestart = reported.pendingRestart ?? '';
     const asked = action === 'status' || action === 'master-changed';
     const isBad = asked && outcome === 'failed' && RUNS.has(before);
     if (isBad && !this.status.bad(this.definition.status)) {

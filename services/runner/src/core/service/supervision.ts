@@ -3,7 +3,7 @@
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { FailureReport, ServiceReport } from '@koi/lib/protocol/report';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { ScriptEnd, ScriptWords, TakenDown } from '../facts/input.ts';
+import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
@@ -139,7 +139,7 @@ export class Supervision {
   /** Takes in the end of a script. Returns the failure, if the service has failed. */
   onEnded(
     run: number,
-    { end, words }: { readonly end: ScriptEnd; readonly words?: ScriptWords | undefined },
+    { end, reported }: { readonly end: ScriptEnd; readonly reported?: ScriptReport | undefined },
     maintenance: boolean,
     now: Instant,
   ): ServiceFailure | undefined {
@@ -151,9 +151,9 @@ export class Supervision {
     if (action === 'demote') judgeDemote(this.#say, service, took, this.#options.demoteGrace);
     // If the service's directory was removed just before the script started, the service has not failed.
     if (end.kind === 'gone') this.#list.lose(service);
-    const result = service.end(end, maintenance, words);
-    this.replicas.ended(name, words?.replication);
-    service.status.rest(service.mayRise ? words?.rest : 0, service.definition.status, now);
+    const result = service.end(end, maintenance, reported);
+    this.replicas.ended(name, reported?.replication);
+    service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     sayResult(this.#say, service, result, describeDuration(took));

@@ -10,7 +10,7 @@ test('scripts receive the electors, with IP addresses in the form that `ip` prin
   ];
   const plans = new ScriptPlans(
     { cluster: 'shop', node: 'a', workingDirectory: '/', electors },
-    { output: { fifoOf: () => '' }, mailbox: { directoryOf: () => '' } },
+    { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } },
   );
   const place = { kind: 'executable', file: '/web' } as const;
   plans.place([{ name: 'web', priority: 1, disabled: false, fingerprint: '', place }]);

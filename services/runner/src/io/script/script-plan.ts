@@ -14,7 +14,7 @@ import {
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
 import type { ServiceOutput } from './script-output.ts';
-import type { ScriptMailbox } from './script-words.ts';
+import type { ScriptReportFiles } from './script-report-files.ts';
 import type { ScriptPlan } from './script-wrapper.ts';
 
 /** The scripts that take a service down. Without them, the service might stay active as a second master. */
@@ -35,7 +35,7 @@ export interface ScriptPlanOptions {
 /** The places to which scripts write their output, and their reports to koi besides exit codes. */
 export interface ScriptPlaces {
   readonly output: Pick<ServiceOutput, 'fifoOf'>;
-  readonly mailbox: Pick<ScriptMailbox, 'directoryOf'>;
+  readonly reportFiles: Pick<ScriptReportFiles, 'directoryOf'>;
 }
 
 export class ScriptPlans {
@@ -98,7 +98,7 @@ export class ScriptPlans {
         ...this.#environment,
         KOI_SERVICE: service,
         KOI_ACTION: action,
-        KOI_TELL: this.#own.mailbox.directoryOf(service),
+        KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...wordsFor(environment),
         // From the service's koi-service.yaml.
         KOI_AGENT: settings?.agent ?? '',

@@ -27,7 +27,7 @@ const UNSEEN_END: ScriptEnd = { kind: 'unknown', reason: 'its wrapper was killed
 
 export interface ScriptRunOptions {
   readonly directory: RunDirectory;
-  readonly state: Pick<ScriptState, 'mailbox' | 'trees' | 'wrappers'>;
+  readonly state: Pick<ScriptState, 'reportFiles' | 'trees' | 'wrappers'>;
   /** Called when the process exists, and when it has ended, but never before the causing call has returned. */
   readonly onStarted: (processId: number) => void;
   /** `end`: undefined if the wrapper has recorded how the script ended, and nothing else has ended it. */
@@ -134,7 +134,7 @@ export class ScriptRun {
     const { state } = this.#options;
     const look = (): void => {
       const { service, timeout, deadline } = this.order;
-      const wanted = Math.min(state.mailbox.untilOf(service), uptime() + MORE_MAX);
+      const wanted = Math.min(state.reportFiles.untilOf(service), uptime() + MORE_MAX);
       if (wanted > over) this.#waitUntil(wanted);
       // While this process was paused, the script may have ended in time.
       else if (this.directory.exit === undefined) {

@@ -13,7 +13,7 @@ import { GroupTrees, type ProcessTrees } from '../process/process-tree.ts';
 import { readText, writeText } from '../process/text-file.ts';
 import { RunDirectories } from './run-directory.ts';
 import { ServiceOutput } from './script-output.ts';
-import { ScriptMailbox } from './script-words.ts';
+import { ScriptReportFiles } from './script-report-files.ts';
 import { installWrapper } from './script-wrapper.ts';
 import { WrapperPool } from './wrapper-pool.ts';
 
@@ -43,7 +43,7 @@ export function openScriptState(options: ScriptStateOptions) {
   const runs = new RunDirectories(path('runs'), randomUUID());
   const trees = openTrees(options, join(home, 'groups'));
   const wrappers = new WrapperPool(installWrapper(stateDirectory), trees);
-  return { output, runs, trees, wrappers, mailbox: new ScriptMailbox(home) };
+  return { output, runs, trees, wrappers, reportFiles: new ScriptReportFiles(home) };
 }
 
 /** Removes the files of an earlier boot, because none of their processes still runs. */

@@ -43,7 +43,7 @@ export class ScriptRunner {
     this.#options = options;
     this.state = openScriptState(options);
     this.plans = new ScriptPlans(options, this.state);
-    this.state.mailbox.listen((service) => {
+    this.state.reportFiles.listen((service) => {
       if (this.#closed) return;
       // `koi-admin try` may have started the service. From now on its output is read here.
       this.state.output.add([service]);
@@ -95,11 +95,11 @@ export class ScriptRunner {
 
   /** Kills all processes of a service: its scripts, and those that they have left running. */
   kill(service: string, reason: string): void {
-    const { mailbox, trees, wrappers } = this.state;
+    const { reportFiles, trees, wrappers } = this.state;
     const scripts = [...this.#scripts].filter(({ order }) => order.service === service);
     for (const script of scripts) script.kill();
     wrappers.dismiss(service);
-    const isNamedGone = killNamed(mailbox.cgroupsOf(service));
+    const isNamedGone = killNamed(reportFiles.cgroupsOf(service));
     const isTreeGone = trees.kill(service);
     const isGone = () => scripts.every((one) => one.isGone) && isNamedGone() && isTreeGone();
     const fields = { service };
@@ -142,7 +142,7 @@ export class ScriptRunner {
     for (const script of this.#scripts) script.leave();
     for (const cancel of this.#kills.values()) cancel();
     this.state.output.close();
-    this.state.mailbox.close();
+    this.state.reportFiles.close();
     this.state.wrappers.leave();
   }
 
@@ -186,10 +186,10 @@ export class ScriptRunner {
     if (exit === 'no-lease') {
       this.#options.log.warn('it did not start: its lease was already over', { service, action });
     }
-    const words = this.state.mailbox.take(service);
+    const reported = this.state.reportFiles.take(service);
     const isDown = action === 'stop' && how.kind === 'exited' && how.code === 0;
-    if (isDown) rmSync(this.state.mailbox.cgroupsOf(service), { force: true });
-    if (isKnown) this.#options.tell({ kind: 'script-ended', run, end: how, words });
+    if (isDown) rmSync(this.state.reportFiles.cgroupsOf(service), { force: true });
+    if (isKnown) this.#options.tell({ kind: 'script-ended', run, end: how, reported });
     directory.remove();
   }
 

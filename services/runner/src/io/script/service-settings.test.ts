@@ -171,7 +171,7 @@ test('earlier valid settings are also used by the next koi-runner and by koi-dea
   t.is(next?.objection, undefined);
   const plans = new ScriptPlans(
     { cluster: 'shop', node: 'a', workingDirectory: '/' },
-    { output: { fifoOf: () => '' }, mailbox: { directoryOf: () => '' } },
+    { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } },
   );
   plans.place(next === undefined ? [] : [next]);
   const asked = { promoted: true, state: 'standby', epoch: 7, master: undefined } as const;

@@ -21,7 +21,7 @@ import { RunnerStage } from '../runner-stage.fixture.ts';
 import { ScriptPlans } from './script-plan.ts';
 import { isRunning } from './script-stage.fixture.ts';
 
-const OWN = { output: { fifoOf: () => '' }, mailbox: { directoryOf: () => '' } };
+const OWN = { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } };
 
 const STRANGER = 54_321;
 

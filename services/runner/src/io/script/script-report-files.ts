@@ -9,7 +9,7 @@ import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
-import type { ReplicationWords, ScriptWords } from '../../core/facts/input.ts';
+import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
 import { fileNameOf, readText, writeText } from '../process/text-file.ts';
 
 /** The most characters that are kept of a text for people. */
@@ -18,7 +18,7 @@ const REASON_MAX = 400;
 /** In this directory, a service creates a file with its name to ask for its status script. koi-runner removes it. */
 const ASK = 'ask';
 
-export class ScriptMailbox {
+export class ScriptReportFiles {
   readonly #directory: string;
   readonly #names = new Map<string, string>();
   #watcher: FSWatcher | undefined;
@@ -50,7 +50,7 @@ export class ScriptMailbox {
   }
 
   /** Returns the reports of the service's last script, and removes them. Only the amount of data stays. */
-  take(service: string): ScriptWords {
+  take(service: string): ScriptReport {
     const directory = this.directoryOf(service);
     const names = namesIn(directory);
     const read = (name: string, isKept = false): string | undefined => {
@@ -112,22 +112,22 @@ function isPolicy(word: string): word is CommitPolicy {
 }
 
 /** Reads the reports of a service that replicates its data, one in each line. Invalid lines are ignored. */
-export function replicationIn(text: string): ReplicationWords {
-  let words: ReplicationWords = {};
+export function replicationIn(text: string): ScriptReplicationReport {
+  let reported: ScriptReplicationReport = {};
   for (const line of text.split('\n')) {
     const [kind, first = '', ...rest] = line.split(' ').filter((word) => word !== '');
-    if (kind === 'position' && isServiceData(first)) words = { ...words, position: first };
+    if (kind === 'position' && isServiceData(first)) reported = { ...reported, position: first };
     if (kind === 'in-force' && /^\d{1,15}$/.test(first))
-      words = { ...words, inForce: Number(first) };
-    if (kind === 'accept-loss') words = { ...words, acceptsLoss: true };
+      reported = { ...reported, inForce: Number(first) };
+    if (kind === 'accept-loss') reported = { ...reported, acceptsLoss: true };
     if (kind !== 'replicas' || !isPolicy(first)) continue;
-    words = {
-      ...words,
+    reported = {
+      ...reported,
       commits: first,
       replicas: [...new Set(rest)].filter((name) => NAME_PATTERN.test(name)),
     };
   }
-  return words;
+  return reported;
 }
 
 /** The names in a directory. None if it does not exist. */

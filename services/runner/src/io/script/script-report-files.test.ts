@@ -3,39 +3,39 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { ScriptMailbox } from './script-words.ts';
+import { ScriptReportFiles } from './script-report-files.ts';
 
 test('a value that cannot be read is ignored, so that it does not replace the value in the cluster', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'koi-words-'));
+  const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
-  const mailbox = new ScriptMailbox(directory);
-  const file = join(mailbox.directoryOf('web'), 'value');
+  const reportFiles = new ScriptReportFiles(directory);
+  const file = join(reportFiles.directoryOf('web'), 'value');
   writeFileSync(file, 'all');
-  t.deepEqual(mailbox.take('web'), { value: 'all' });
+  t.deepEqual(reportFiles.take('web'), { value: 'all' });
   t.false(existsSync(file));
   // Even root cannot read a directory as a file.
   mkdirSync(file);
-  t.deepEqual(mailbox.take('web'), {});
+  t.deepEqual(reportFiles.take('web'), {});
 });
 
 test('what needs a restart is read once', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'koi-words-'));
+  const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
-  const mailbox = new ScriptMailbox(directory);
-  const file = join(mailbox.directoryOf('web'), 'pending');
+  const reportFiles = new ScriptReportFiles(directory);
+  const file = join(reportFiles.directoryOf('web'), 'pending');
   writeFileSync(file, 'max_connections');
-  t.deepEqual(mailbox.take('web'), { pendingRestart: 'max_connections' });
+  t.deepEqual(reportFiles.take('web'), { pendingRestart: 'max_connections' });
   t.true(existsSync(file));
-  t.deepEqual(mailbox.take('web'), {});
+  t.deepEqual(reportFiles.take('web'), {});
 });
 
 test('the time until the next status is a number of milliseconds', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'koi-words-'));
+  const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
-  const mailbox = new ScriptMailbox(directory);
-  const file = join(mailbox.directoryOf('web'), 'rest');
+  const reportFiles = new ScriptReportFiles(directory);
+  const file = join(reportFiles.directoryOf('web'), 'rest');
   writeFileSync(file, '10000');
-  t.deepEqual(mailbox.take('web'), { rest: 10_000 });
+  t.deepEqual(reportFiles.take('web'), { rest: 10_000 });
   writeFileSync(file, 'soon');
-  t.deepEqual(mailbox.take('web'), {});
+  t.deepEqual(reportFiles.take('web'), {});
 });
