@@ -15,7 +15,7 @@ import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import type { CallContext } from '@koi/lib/server/caller';
 import type { Input } from '../../services/elector/src/core/facts/input.ts';
 import type { Message } from '../../services/elector/src/core/facts/message.ts';
-import { Credibility } from '../../services/elector/src/io/peers/credibility.ts';
+import { PeerInputCheck } from '../../services/elector/src/io/peers/peer-input-check.ts';
 import {
   createPeerService,
   type PeerService,
@@ -80,9 +80,9 @@ export class ElectorEndpoint {
     const { clock } = process;
     const self = { cluster: CLUSTER, name: elector.name };
     const { silenceMax } = reconnectPolicyOf(elector.options.times.heartbeat);
-    const credibility = new Credibility(clock, () => elector.core?.known ?? NOTHING_KNOWN);
+    const inputCheck = new PeerInputCheck(clock, () => elector.core?.known ?? NOTHING_KNOWN);
     const feed = (input: Input) => {
-      const credible = credibility.believe(input);
+      const credible = inputCheck.check(input);
       process.deliver(() => options.tell(credible));
     };
     const refusals = { note: (_peer: string, reason: string) => options.tally.say(reason) };

@@ -14,7 +14,7 @@ import {
 } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import fc, { type Arbitrary } from 'fast-check';
-import { Credibility } from '../../services/elector/src/io/peers/credibility.ts';
+import { PeerInputCheck } from '../../services/elector/src/io/peers/peer-input-check.ts';
 import { responseFromWire } from '../../services/elector/src/io/wire/wire.ts';
 import { inputOf } from '../../services/runner/src/io/elector-link.ts';
 import { bend, bendArbitrary } from './bent-bytes.ts';
@@ -102,7 +102,7 @@ export function fateOfAnswer(bytes: Uint8Array): LiveMessage['fate'] {
   );
 }
 
-const credibility = new Credibility({ now: () => 0 }, () => {
+const inputCheck = new PeerInputCheck({ now: () => 0 }, () => {
   return { term: 1, epoch: 0, maintenanceChange: 0, masters: [] };
 });
 
@@ -111,7 +111,7 @@ export function fateOfReply(bytes: Uint8Array): LiveMessage['fate'] {
   return fateOf(
     () => electionDefinition.converse.responseDeserialize(bytes),
     (message) =>
-      credibility.believe({ kind: 'message', from: ROGUE, message: responseFromWire(message) }),
+      inputCheck.check({ kind: 'message', from: ROGUE, message: responseFromWire(message) }),
   );
 }
 

@@ -5,7 +5,10 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import anyTest from 'ava';
-import { DeadmanStage, until } from '../../services/runner/src/io/deadman/deadman-stage.fixture.ts';
+import {
+  DeadmanStage,
+  until,
+} from '../../services/runner/src/io/lost-lease/deadman-stage.fixture.ts';
 import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
 
 // The test also needs root, to mount a file system that can be filled.

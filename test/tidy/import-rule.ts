@@ -76,7 +76,7 @@ const coreMayImport: ReadonlySet<string> = new Set(
     'base/group-name',
     'base/heartbeat-moments',
     'base/service-action',
-    'config/ladder-times',
+    'config/lost-lease-times',
     'protocol/report',
     'services/service-description',
     'protocol/bulletin',

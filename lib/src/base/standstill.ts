@@ -6,7 +6,7 @@ import { type Duration, type Instant, LONG_AGO } from './time.ts';
 export const STANDSTILL_REMEMBERED: Duration = 600_000;
 
 /** The longest recent standstill, as it is reported. */
-export interface StandstillNews {
+export interface StandstillReport {
   readonly longest: Duration;
   /** How long ago it ended. */
   readonly since: Duration;
@@ -35,7 +35,7 @@ export class Standstill {
   }
 
   /** The standstill to report; undefined: there was none recently. */
-  told(now: Instant): StandstillNews | undefined {
+  told(now: Instant): StandstillReport | undefined {
     const since = now - this.#endedAt;
     return since < STANDSTILL_REMEMBERED ? { longest: this.#longest, since } : undefined;
   }

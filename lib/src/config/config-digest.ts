@@ -2,7 +2,7 @@
 // vote for each other, so the digests contain each field explicitly, in a fixed order.
 import { createHash } from 'node:crypto';
 import type { ElectorEntry } from './config.ts';
-import type { ProtocolTimes } from './ladder-times.ts';
+import type { ProtocolTimes } from './lost-lease-times.ts';
 
 /** The digest of the elector list, in any order, and of the protocol times. */
 export function clusterDigest(electors: readonly ElectorEntry[], times: ProtocolTimes): string {

@@ -2,7 +2,7 @@
 // safety margin that follow from them. These are pure calculations: no file or clock is read.
 import type { Duration } from '../base/time.ts';
 import { writeDuration } from './config-duration.ts';
-import { KILL_SHARE, type ProtocolTimes } from './ladder-times.ts';
+import { KILL_SHARE, type ProtocolTimes } from './lost-lease-times.ts';
 
 /** The sets of times that a configuration can choose by name. */
 export const PRESETS: Readonly<Record<'default' | 'fast', ProtocolTimes>> = {

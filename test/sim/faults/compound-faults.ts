@@ -38,7 +38,7 @@ export function loseMaster(storm: Storm): void {
   if (random.chance(0.4)) storm.later(random.between(0, 2) * delay, () => moveRole(storm, master));
 }
 
-/** Makes the leader lose its office in one of several ways, and sometimes the next leader too. */
+/** Makes the leader lose its leadership in one of several ways, and sometimes the next leader too. */
 function replaceLeader(storm: Storm, spared: Machine, times: number): void {
   const { cluster, random } = storm;
   const { leaderLease } = cluster.plan.times;

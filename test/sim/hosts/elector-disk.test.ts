@@ -30,35 +30,35 @@ function makeDisk(keepsBytes: boolean) {
     keepsBytes,
     onDurable: ({ grantedTerm }) => kept.push(grantedTerm),
   });
-  const news: string[] = [];
+  const input: string[] = [];
   const write = (number: number, record: ElectorRecord) => {
     disk.persist(number, record, process, {
-      persisted: (done) => news.push(`persisted ${done}`),
-      failed: (failed, reason) => news.push(`failed ${failed}: ${reason}`),
+      persisted: (done) => input.push(`persisted ${done}`),
+      failed: (failed, reason) => input.push(`failed ${failed}: ${reason}`),
     });
     sim.run(sim.now + 100);
   };
-  return { sim, disk, write, news, kept };
+  return { sim, disk, write, input, kept };
 }
 
 test('a written record can be read again from the bytes of the production file', (t) => {
-  const { disk, write, news } = makeDisk(true);
+  const { disk, write, input } = makeDisk(true);
   write(1, RECORD);
-  t.deepEqual(news, ['persisted 1']);
+  t.deepEqual(input, ['persisted 1']);
   t.deepEqual(disk.read(), RECORD);
   t.not(disk.read(), RECORD);
 });
 
 test('a full disk accepts no record, a failing one may', (t) => {
-  const { disk, write, news, kept } = makeDisk(false);
+  const { disk, write, input, kept } = makeDisk(false);
   disk.health = { slow: 1, fails: false, full: true };
   for (let number = 1; number <= 20; number += 1) write(number, { ...RECORD, grantedTerm: number });
   t.deepEqual(kept, []);
-  t.is(news.at(-1), 'failed 20: no space left on device');
+  t.is(input.at(-1), 'failed 20: no space left on device');
   disk.health = { slow: 1, fails: true };
   for (let number = 21; number <= 60; number += 1)
     write(number, { ...RECORD, grantedTerm: number });
-  t.is(news.at(-1), 'failed 60: i/o error');
+  t.is(input.at(-1), 'failed 60: i/o error');
   t.true(kept.length > 0 && kept.length < 40);
 });
 

@@ -12,7 +12,7 @@ import {
 import type { Elector } from '../../../services/elector/src/core/elector.ts';
 import type { Input } from '../../../services/elector/src/core/facts/input.ts';
 import type { Message, OfGroup } from '../../../services/elector/src/core/facts/message.ts';
-import { Credibility } from '../../../services/elector/src/io/peers/credibility.ts';
+import { PeerInputCheck } from '../../../services/elector/src/io/peers/peer-input-check.ts';
 import { sayableByUnlisted } from '../../../services/elector/src/io/peers/peer-service.ts';
 import type { HeardReport } from '../../../services/elector/src/io/peers/runner-service.ts';
 import type { Connection, End, Station } from '../network/connection.ts';
@@ -86,8 +86,8 @@ export class ElectorServer {
 
   constructor(options: ElectorServerOptions) {
     const { process, station, known } = options;
-    const credibility = new Credibility(process.clock, known);
-    const feed = (input: Input) => options.feed(credibility.believe(input));
+    const inputCheck = new PeerInputCheck(process.clock, known);
+    const feed = (input: Input) => options.feed(inputCheck.check(input));
     this.#options = { ...options, feed };
     this.peers = { process, station, accept: (connection) => this.#acceptPeer(connection) };
     this.runners = { process, station, accept: (connection) => this.#acceptRunner(connection) };

@@ -50,11 +50,11 @@ export function definitionsOf(
   }));
 }
 
-/** `tell` passes news of the scripts to the runner's present process, and returns false if there is none. */
+/** `tell` passes events of the scripts to the runner's present process, and returns false if there is none. */
 export function scriptsOf<Runner extends DatabaseHost>(
   runner: Runner,
   kit: RunnerKit<Runner>,
-  tell: (news: Input) => boolean,
+  tell: (input: Input) => boolean,
 ): SimulatedScripts {
   const { name } = runner;
   const { sim, observer, plan } = kit;

@@ -21,6 +21,8 @@ export interface ScriptEvents {
   /** The daemon has interrupted or killed something. The deadman's kills are not reported here. */
   disturbed(service: string, how: 'cut short' | 'killed'): void;
   promotionChanged(): void;
-  /** Passes news to the daemon. Returns false if no daemon runs; the next one then finds the results of the scripts. */
-  tell(news: Input): boolean;
+  /**
+   * Passes an input to the daemon. Returns false if no daemon runs; the next one then finds the results of the scripts.
+   */
+  tell(input: Input): boolean;
 }

@@ -1,8 +1,8 @@
 // Simulates the deadman, the second process on a runner's host (M4). If koi-runner does not demote after the end of
 // its lease, the deadman does, by the host's clock, and leaves the result in a file. The lock and the files belong to
 // the host and survive both processes. In production the deadman is a shell script.
-import { type DeadmanTimes, deadmanTimes } from '@koi/lib/config/ladder-times';
-import type { LeaseNews } from '../../../services/runner/src/core/facts/effect.ts';
+import { type DeadmanTimes, deadmanTimes } from '@koi/lib/config/lost-lease-times';
+import type { LeaseUpdate } from '../../../services/runner/src/core/facts/effect.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimProcess } from '../simulation/sim-process.ts';
 import type { Simulation } from '../simulation/simulation.ts';
@@ -46,7 +46,7 @@ interface Lock {
 export class SimDeadman {
   readonly #options: SimDeadmanOptions;
   #process: SimProcess | undefined;
-  #lease: LeaseNews = { epoch: 0, end: 0, maintenance: false, demoteGrace: 0 };
+  #lease: LeaseUpdate = { epoch: 0, end: 0, maintenance: false, demoteGrace: 0 };
   #watched: readonly Watched[] = [];
   #lock: Lock | undefined;
   #result: DeadmanResult | undefined;
@@ -72,7 +72,7 @@ export class SimDeadman {
   }
 
   /** The last lease that the runner passed on. */
-  get leased(): LeaseNews {
+  get leased(): LeaseUpdate {
     return this.#lease;
   }
 
@@ -128,10 +128,10 @@ export class SimDeadman {
   }
 
   /** Receives a new lease. Returns false if the deadman has already started to act on the end of the earlier one. */
-  lease(news: LeaseNews): boolean {
-    this.#lease = news;
+  lease(update: LeaseUpdate): boolean {
+    this.#lease = update;
     this.#watch();
-    return !this.#has(news.epoch);
+    return !this.#has(update.epoch);
   }
 
   /**

@@ -6,8 +6,8 @@ import type { Times } from '../../../services/elector/src/core/facts/options.ts'
 import type { Effect } from '../../../services/runner/src/core/facts/effect.ts';
 import type { Input } from '../../../services/runner/src/core/facts/input.ts';
 import {
+  type LeaseRecord,
   LOST_RECORD,
-  type MandateRecord,
   type RunnerRecord,
   withLease,
 } from '../../../services/runner/src/core/facts/record.ts';
@@ -88,9 +88,9 @@ export class SimRunner {
     this.#priority = plan.priority;
     this.#random = kit.draw(`runner ${this.name}`);
     this.services = definitionsOf(plan, kit, group);
-    this.scripts = scriptsOf(this, kit, (news) => {
+    this.scripts = scriptsOf(this, kit, (input) => {
       const daemon = this.#daemon;
-      daemon?.process.deliver(() => daemon.loop.feed(news));
+      daemon?.process.deliver(() => daemon.loop.feed(input));
       return daemon !== undefined;
     });
     this.deadman = new SimDeadman({
@@ -129,8 +129,8 @@ export class SimRunner {
   }
 
   /** The recorded lease, as the next process would find it. */
-  get ownLease(): MandateRecord | undefined {
-    return this.#record?.mandate;
+  get ownLease(): LeaseRecord | undefined {
+    return this.#record?.lease;
   }
 
   /** The session of the present process. */
@@ -158,7 +158,7 @@ export class SimRunner {
 
   #keep(record: RunnerRecord, feed: (input: Input) => void): void {
     this.#record = record;
-    const { epoch, released } = record.mandate;
+    const { epoch, released } = record.lease;
     const watched = record.services
       .filter(({ promoted }) => promoted && epoch > released)
       .map(({ definition }) => definition)
@@ -250,9 +250,9 @@ export class SimRunner {
         },
         reconfigure: () => {},
         record: (effect) => does('record', () => this.#keep(effect.record, feed)),
-        lease: (news) =>
+        lease: (update) =>
           does('lease', () => {
-            if (!this.deadman.lease(news)) this.#leaveDemotion(news.epoch, feed);
+            if (!this.deadman.lease(update)) this.#leaveDemotion(update.epoch, feed);
           }),
         'claim-demotion': ({ epoch, force }) =>
           does('claim', () => {
@@ -276,7 +276,7 @@ export class SimRunner {
     this.#watched = '';
     this.deadman.replace();
     this.kit.observer.runnerStarted(this, feed);
-    const result = this.deadman.resultOf(record?.mandate.epoch ?? 0);
+    const result = this.deadman.resultOf(record?.lease.epoch ?? 0);
     if (result !== undefined) this.#reportResult(result);
     this.scripts.adopt(record?.services.flatMap(({ running }) => running ?? []) ?? []);
     loop.start();

@@ -196,7 +196,7 @@ export class SimStore {
     return store === undefined || store.epoch === 0 ? undefined : store;
   }
 
-  /** D8: from the primary in office, and complete before it counts. */
+  /** D8: from the current primary, and complete before it counts. */
   #copy({ master, seal }: ScriptEnvironment): void {
     const { now, scale } = this.#cluster;
     const primary = seal === true ? undefined : this.#primary(master);

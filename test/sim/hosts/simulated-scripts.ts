@@ -132,11 +132,11 @@ export class SimulatedScripts {
     this.#events.promotionChanged();
   }
 
-  #tellIn(delay: number, news: Input): void {
+  #tellIn(delay: number, input: Input): void {
     const life = this.#life;
     this.#sim.after(delay, () => {
-      if (life !== this.#life || this.#events.tell(news)) return;
-      if (news.kind === 'script-ended') this.#unseen.set(news.run, news.end);
+      if (life !== this.#life || this.#events.tell(input)) return;
+      if (input.kind === 'script-ended') this.#unseen.set(input.run, input.end);
     });
   }
 
@@ -293,8 +293,8 @@ export class SimulatedScripts {
     running.callOff();
     const told = reason ?? end;
     this.#events.ended(order, told.kind === 'exited' && told.code === 0);
-    const news = { kind: 'script-ended', run: order.run, end: told, reported } as const;
-    if (order.onEnd === undefined) this.#tellIn(this.#random.between(0.1, 2), news);
+    const input = { kind: 'script-ended', run: order.run, end: told, reported } as const;
+    if (order.onEnd === undefined) this.#tellIn(this.#random.between(0.1, 2), input);
     else order.onEnd(told);
     if (this.#runsFor(order.service)) return;
     const waiting = this.#idle.get(order.service) ?? [];

@@ -22,7 +22,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     edits: [
       ownLease(
         '{ ...found, demoteGrace:',
-        '{ ...found, leaseEnd: LOST_RECORD.mandate.leaseEnd, demoteGrace:',
+        '{ ...found, leaseEnd: LOST_RECORD.lease.leaseEnd, demoteGrace:',
       ),
     ],
     trap: { scenario: 'adopted-within-its-lease' },
@@ -33,7 +33,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     rule: 'M6',
     edits: [
       record(
-        'if (lease.epoch !== mandate.epoch) return record;',
+        'if (renewal.epoch !== lease.epoch) return record;',
         'if (lease.epoch > 0) return record;',
       ),
     ],
@@ -45,8 +45,8 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     rule: 'M6',
     edits: [
       record(
-        'Math.max(lease.end, mandate.leaseEnd)',
-        'Math.max(lease.end, mandate.leaseEnd) + 1_600',
+        'Math.max(renewal.end, lease.leaseEnd)',
+        'Math.max(renewal.end, lease.leaseEnd) + 1_600',
       ),
     ],
     trap: { scenario: 'adopted-and-cut-off' },
@@ -65,7 +65,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     edits: [
       ownLease(
         '{ ...found, demoteGrace:',
-        '{ ...found, maintenance: LOST_RECORD.mandate.maintenance, demoteGrace:',
+        '{ ...found, maintenance: LOST_RECORD.lease.maintenance, demoteGrace:',
       ),
     ],
     trap: { scenario: 'the-deadman-rests-in-maintenance' },
@@ -205,8 +205,8 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     rule: 'M6',
     edits: [
       runner(
-        'if (!deepEqual(lease, this.#keptLease)',
-        "if (!deepEqual(lease, this.#keptLease, new Set(['end']))",
+        'if (!deepEqual(update, this.#keptLease)',
+        "if (!deepEqual(update, this.#keptLease, new Set(['end']))",
       ),
     ],
     trap: { scenario: 'adopted-within-its-lease' },
@@ -250,8 +250,8 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'that is missing from the record of that step.',
       edits: [
         runnerOrders(
-          "if (detached || ladder.barred) return 'none';",
-          "if (ladder.barred) return 'none';",
+          "if (detached || lostLease.yieldsToDeadman) return 'none';",
+          "if (lostLease.yieldsToDeadman) return 'none';",
         ),
       ],
     },

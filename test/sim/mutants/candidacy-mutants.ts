@@ -9,8 +9,8 @@ const candidacy = editorOf(`${CORE}/leadership/candidacy.ts`);
 
 /** P4 without its last condition: an elector that hears a majority stands even if it has no stream to ask anybody. */
 const HEARD_IS_ENOUGH = candidacy(
-  'this.parts.peers.reachesMajority(now) &&',
-  'this.parts.peers.hearsMajority(now) &&',
+  'this.dependencies.peers.reachesMajority(now) &&',
+  'this.dependencies.peers.hearsMajority(now) &&',
 );
 
 export const CANDIDACY_MUTANTS: readonly Mutant[] = [
@@ -34,7 +34,10 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     name: 'an elector stands although its disk hangs',
     rule: 'P4',
     edits: [
-      candidacy('this.parts.voter.disk.sound(now)', 'this.parts.voter.disk.problem.length >= 0'),
+      candidacy(
+        'this.dependencies.voter.disk.sound(now)',
+        'this.dependencies.voter.disk.problem.length >= 0',
+      ),
     ],
     trap: { scenario: 'a-returning-elector-with-a-bad-disk' },
     promise: { mustHold: 'nobody leads for at most 150 ms' },
@@ -59,8 +62,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'return claim.startedAt + CLAIM_HEARTBEATS * this.parts.options.times.heartbeat;',
-        'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.parts.options.times.heartbeat;',
+        'return claim.startedAt + CLAIM_HEARTBEATS * this.dependencies.options.times.heartbeat;',
+        'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.dependencies.options.times.heartbeat;',
       ),
     ],
     trap: { scenario: 'a-claim-has-an-end' },
@@ -71,8 +74,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'const term = this.parts.voter.highestTerm + 1;',
-        'const term = Math.max(1, this.parts.voter.highestTerm);',
+        'const term = this.dependencies.voter.highestTerm + 1;',
+        'const term = Math.max(1, this.dependencies.voter.highestTerm);',
       ),
     ],
     trap: { seeds: { from: 1, count: 20 } },
@@ -83,8 +86,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'if (claim.grants.size + 1 < majority(this.parts.options) || now >= claim.lease.end) return;',
-        'if (claim.grants.size + 2 < majority(this.parts.options)) return;',
+        'if (claim.grants.size + 1 < majority(options) || now >= claim.lease.end) return;',
+        'if (claim.grants.size + 2 < majority(options)) return;',
       ),
     ],
     trap: { seeds: { from: 1, count: 20 } },

@@ -39,7 +39,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     edits: [
       replication(
-        'return indexes[majority(this.parts.options) - 1] ?? 0;',
+        'return indexes[majority(this.dependencies.options) - 1] ?? 0;',
         'return indexes[0] ?? 0;',
       ),
     ],
@@ -81,8 +81,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/mastership/commands.ts`,
-        text: 'if (held && office.replication.draft === office.replication.committed) {',
-        instead: 'if (held && office.replication.committed !== undefined) {',
+        text: 'if (held && leaderState.replication.draft === leaderState.replication.committed) {',
+        instead: 'if (held && leaderState.replication.committed !== undefined) {',
       },
     ],
     trap: { scenario: 'nothing-is-told-before-its-commit' },
@@ -94,8 +94,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/leadership/leadership.ts`,
-        text: 'charter: newestOf([...granted.map((grant) => grant.charter), this.parts.voter.charter]),',
-        instead: 'charter: this.parts.voter.charter,',
+        text: 'charter: newestOf([...granted.map((grant) => grant.charter), voter.charter]),',
+        instead: 'charter: voter.charter,',
       },
     ],
     trap: { scenario: 'succession-by-grants' },
@@ -107,9 +107,9 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/leadership/leadership.ts`,
-        text: 'charter: newestOf([...granted.map((grant) => grant.charter), this.parts.voter.charter]),',
+        text: 'charter: newestOf([...granted.map((grant) => grant.charter), voter.charter]),',
         instead:
-          'charter: newestOf([...this.parts.peers.listed().map((p) => p.told?.charter), this.parts.voter.charter]),',
+          'charter: newestOf([...this.dependencies.peers.listed().map((p) => p.told?.charter), voter.charter]),',
       },
     ],
     trap: { scenario: 'succession-by-grants' },

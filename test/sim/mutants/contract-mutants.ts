@@ -18,10 +18,10 @@ const obstacle = editorOf(`${ELECTOR}/choice/obstacle.ts`);
 const dataQuestion = editorOf(`${ELECTOR}/choice/data-question.ts`);
 const assignments = editorOf(`${ELECTOR}/mastership/assignments.ts`);
 const mastership = editorOf(`${ELECTOR}/mastership/mastership.ts`);
-const serviceNews = editorOf(`${ELECTOR}/mastership/service-news.ts`);
+const publisher = editorOf(`${ELECTOR}/mastership/bulletin-publisher.ts`);
 
 /** A former master continues to report the value that it asked the cluster to keep. */
-const HANDS_NOTHING_OVER = runner('if (!this.promoted) this.#news.handOver();', '');
+const HANDS_NOTHING_OVER = runner('if (!this.promoted) this.#subscriber.handOver();', '');
 
 const DECLINING_MUTANTS: readonly Mutant[] = [
   {
@@ -77,8 +77,8 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [
       declining(
-        'lease.held.epoch === this.#epoch && lease.holding(now)',
-        'lease.held.epoch === this.#epoch',
+        'lease.record.epoch === this.#epoch && lease.holding(now)',
+        'lease.record.epoch === this.#epoch',
       ),
     ],
     trap: { scenario: 'a-decliner-loses-its-lease' },
@@ -121,7 +121,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     name: 'runners do not receive the value that a master has kept',
     rule: 'M10',
     edits: [
-      serviceNews(
+      publisher(
         'return report.bulletin === bulletin.number ? undefined : bulletin;',
         'return undefined;',
       ),
@@ -132,13 +132,18 @@ const VALUE_MUTANTS: readonly Mutant[] = [
   {
     name: "a backup's value is kept",
     rule: 'M10',
-    edits: [mastership('if (holds) this.news.take(entry, now);', 'this.news.take(entry, now);')],
+    edits: [
+      mastership('if (holds) this.publisher.take(entry, now);', 'this.publisher.take(entry, now);'),
+    ],
     trap: { scenario: 'only-the-master-keeps-a-value' },
     promise: { mustHold: 'the cluster keeps from-b of s1 at the end' },
     cover: {
       argument:
         'A backup does not report a value. Kept because the leader knows better which host is master now.',
-      edits: [HANDS_NOTHING_OVER, runner('else if (this.promoted) this.#news', 'else this.#news')],
+      edits: [
+        HANDS_NOTHING_OVER,
+        runner('else if (this.promoted) this.#subscriber', 'else this.#subscriber'),
+      ],
     },
   },
   {

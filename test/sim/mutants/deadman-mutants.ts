@@ -7,11 +7,11 @@ const CORE = 'services/runner/src/core';
 const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
 const runner = editorOf(`${CORE}/runner.ts`);
 const supervision = editorOf(`${CORE}/service/supervision.ts`);
-const ladder = editorOf(`${CORE}/lease/ladder.ts`);
+const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
 
 /** The runner demotes without asking for the lock. */
-const UNCLAIMED = ladder(
-  'this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.held.epoch)',
+const UNCLAIMED = lostLease(
+  'this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch)',
   'false',
 );
 
@@ -21,8 +21,8 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       UNCLAIMED,
-      ladder(
-        'this.#losing && this.#supervision.promoted && this.#lockedEpoch !== held.epoch',
+      lostLease(
+        'this.#losing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch',
         'false',
       ),
     ],
@@ -32,14 +32,14 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner runs scripts although the deadman has the lock',
     rule: 'M4',
-    edits: [ladder("    if (this.#owner === 'deadman') return true;\n", ''), UNCLAIMED],
+    edits: [lostLease("    if (this.#owner === 'deadman') return true;\n", ''), UNCLAIMED],
     trap: { scenario: 'the-deadman-is-quicker' },
     promise: 'one script at a time',
   },
   {
     name: 'a runner kills services although the deadman has the lock',
     rule: 'M4',
-    edits: [ladder('    if (this.barred) return [];\n', '')],
+    edits: [lostLease('    if (this.yieldsToDeadman) return [];\n', '')],
     trap: { scenario: 'the-deadman-kills-what-hangs' },
     promise: 'nothing runs beside a deadman that acts',
   },
@@ -48,8 +48,8 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       ownLease(
-        'this.#held.killAt = this.demoteAt + KILL_SHARE * this.#held.demoteGrace;',
-        'this.#held.killAt = this.demoteAt + 1.1 * this.#held.demoteGrace;',
+        'this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;',
+        'this.#record.killAt = this.demoteAt + 1.1 * this.#record.demoteGrace;',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -58,14 +58,16 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'the hook is not called',
     rule: 'M4',
-    edits: [ladder('if (now >= held.fenceAt) this.#fence(now);', '')],
+    edits: [lostLease('if (now >= lease.fenceAt) this.#fence(now);', '')],
     trap: { scenario: 'what-does-not-go-is-fenced' },
     promise: { mustHold: 'the hook of r-e is called' },
   },
   {
     name: 'the hook is called before a late kill has had its time',
     rule: 'M4',
-    edits: [ownLease('    if (now < this.#held.fenceAt) return;\n', '    if (now >= 0) return;\n')],
+    edits: [
+      ownLease('    if (now < this.#record.fenceAt) return;\n', '    if (now >= 0) return;\n'),
+    ],
     trap: { scenario: 'found-long-past-its-lease' },
     promise: { mustHold: 'the hook of r-d is never called' },
   },
@@ -92,7 +94,10 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     name: 'a runner that is told twice to stop kills services while the deadman acts',
     rule: 'M4',
     edits: [
-      runner('const spared = maintenance || this.#ladder.barred;', 'const spared = maintenance;'),
+      runner(
+        'const keepsServices = maintenance || this.#lostLease.yieldsToDeadman;',
+        'const keepsServices = maintenance;',
+      ),
     ],
     trap: { scenario: 'the-end-leaves-the-deadman-alone' },
     promise: 'nothing runs beside a deadman that acts',
@@ -100,7 +105,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner that is told twice to stop ends the deadman too',
     rule: 'M4',
-    edits: [runner('detached: frozen || this.#ladder.barred', 'detached: frozen')],
+    edits: [runner('detached: frozen || this.#lostLease.yieldsToDeadman', 'detached: frozen')],
     trap: { scenario: 'the-end-leaves-the-deadman-alone' },
     promise: 'at most one promoted runner',
   },

@@ -141,7 +141,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'no earlier than the bindings of others to it. Kept so that the rule is the same for all grants.',
       edits: [
         leadership(
-          'residue: Math.max(this.parts.voter.residue(claim.term, now), ...residues),',
+          'residue: Math.max(voter.residue(claim.term, now), ...residues),',
           'residue: Math.max(0, ...residues),',
         ),
       ],
@@ -284,7 +284,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/conversation.ts`,
-        text: 'const fewer = office() === undefined && peers.isLed(now) && !isAsked;',
+        text: 'const fewer = leaderState() === undefined && peers.isLed(now) && !isAsked;',
         instead: 'const fewer = false;',
       },
     ],
@@ -297,7 +297,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'services/runner/src/core/report/reporting.ts',
-        text: 'this.#except = isForAll ? [] : this.#electors.spared;',
+        text: 'this.#except = isForAll ? [] : this.#electors.wantingFewer;',
         instead: 'this.#except = [];',
       },
     ],

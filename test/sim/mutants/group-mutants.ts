@@ -4,7 +4,7 @@ import { editorOf, type Mutant } from './mutant.ts';
 const CORE = 'services/elector/src/core';
 
 const charter = editorOf(`${CORE}/choice/group-charter.ts`);
-const office = editorOf(`${CORE}/mastership/office.ts`);
+const leaderState = editorOf(`${CORE}/mastership/leader-state.ts`);
 
 /** Storms in which every host has a second service group. */
 const storms = (from: number, count: number) =>
@@ -15,7 +15,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     name: 'a new leader counts out the earlier master of a group without the residue',
     rule: 'M2',
     edits: [
-      office(
+      leaderState(
         'assumedLease: new AssumedLease(options.times, residue, startedAt),',
         'assumedLease: new AssumedLease(options.times, isMain ? residue : -3_000, startedAt),',
       ),

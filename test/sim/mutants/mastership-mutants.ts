@@ -144,7 +144,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/leadership/leadership.ts`,
-        text: 'residue: Math.max(this.parts.voter.residue(claim.term, now), ...residues),',
+        text: 'residue: Math.max(voter.residue(claim.term, now), ...residues),',
         instead: 'residue: Math.max(0, ...residues),',
       },
     ],
@@ -250,9 +250,9 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M8',
     edits: [
       orders(
-        'const news = { on: charter.maintenance, change: charter.maintenanceChange };',
-        `const { maintenance: on, maintenanceChange: change } = this.parts.replication.draft;
-    const news = { on, change };`,
+        'const maintenance = { on: charter.maintenance, change: charter.maintenanceChange };',
+        `const { maintenance: on, maintenanceChange: change } = this.dependencies.replication.draft;
+    const maintenance = { on, change };`,
       ),
     ],
     trap: { scenario: 'nothing-is-told-before-its-commit' },
@@ -296,7 +296,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/conversation.ts`,
-        text: 'if (!report.leaderUnheard || office() !== undefined) return;',
+        text: 'if (!report.leaderUnheard || leaderState() !== undefined) return;',
         instead: 'if (report.number > 0) return;',
       },
     ],

@@ -32,12 +32,12 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       ownLease(
-        "if (epoch <= this.#held.released) return 'this runner has released that epoch';",
+        "if (epoch <= this.#record.released) return 'this runner has released that epoch';",
         '',
       ),
       ownLease(
-        'if (!this.unreleased || this.#held.ended) return false;',
-        'if (this.#held.epoch === 0 || this.#held.ended) return false;',
+        'if (!this.unreleased || this.#record.ended) return false;',
+        'if (this.#record.epoch === 0 || this.#record.ended) return false;',
       ),
     ],
     trap: { scenario: 'an-order-in-flight-after-a-release' },
@@ -57,14 +57,14 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       ownLease(
-        "if (epoch === this.#held.epoch && this.#held.ended) return 'its lease has ended here';",
+        "if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has ended here';",
         '',
       ),
       ownLease(
-        'if (end <= this.#held.leaseEnd) return;',
-        `this.#held.ended = end <= now;
-      if (!this.#held.ended) this.#held.killAt = NEVER;
-      if (end <= this.#held.leaseEnd) return;`,
+        'if (end <= this.#record.leaseEnd) return;',
+        `this.#record.ended = end <= now;
+      if (!this.#record.ended) this.#record.killAt = NEVER;
+      if (end <= this.#record.leaseEnd) return;`,
       ),
     ],
     trap: { scenario: 'a-lease-that-ended-is-over' },
@@ -75,10 +75,13 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       ownLease(
-        'if (!this.#leaseMatters || now < this.#held.leaseEnd) return;',
+        'if (!this.#leaseMatters || now < this.#record.leaseEnd) return;',
         'if (now >= 0) return;',
       ),
-      ownLease('return now < this.#held.leaseEnd || this.#held.maintenance.on;', 'return true;'),
+      ownLease(
+        'return now < this.#record.leaseEnd || this.#record.maintenance.on;',
+        'return true;',
+      ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
     promise: 'a lost lease is down within demoteGrace',
@@ -100,8 +103,8 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       ownLease(
-        'this.#held.killAt = this.demoteAt + KILL_SHARE * this.#held.demoteGrace;',
-        'this.#held.killAt = NEVER;',
+        'this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;',
+        'this.#record.killAt = NEVER;',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -132,7 +135,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/orders.ts`,
-        text: "if (ownLease.held.maintenance.on) return 'demotions';",
+        text: "if (ownLease.record.maintenance.on) return 'demotions';",
         instead: '',
       },
     ],

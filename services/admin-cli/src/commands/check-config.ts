@@ -18,7 +18,7 @@ import {
 import { loadConfig, readConfigText } from '@koi/lib/config/config-file';
 import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
 import { ConfigSource } from '@koi/lib/config/config-source';
-import { ladderTimes } from '@koi/lib/config/ladder-times';
+import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { failover, majorityOf, percent, tolerated } from '@koi/lib/config/timing-rules';
 import { findOwnAddress } from '@koi/lib/daemon/own-address';
 import type { FolderEntry } from '@koi/lib/services/service-place';
@@ -90,7 +90,7 @@ type Facts = ReturnType<typeof configFacts>;
 /** The facts that follow from a configuration, for the JSON output. Durations are in milliseconds. */
 function configFacts({ cluster, name, electors, timing: times, runner }: Config) {
   const { masterDies, leaderDiesToo, margin, killMargin } = failover(times, electors.length);
-  const ladder = ladderTimes(times);
+  const steps = lostLeaseTimes(times);
   return {
     cluster,
     name,
@@ -101,14 +101,14 @@ function configFacts({ cluster, name, electors, timing: times, runner }: Config)
     marginMs: downwards(margin),
     killMarginMs: downwards(killMargin),
     lostLease: {
-      deadmanMs: upwards(ladder.deadman),
-      demoteMs: upwards(ladder.demote),
-      killMs: upwards(ladder.kill),
-      takeoverMs: upwards(ladder.takeover),
-      fenceMs: upwards(ladder.fence),
+      deadmanMs: upwards(steps.deadman),
+      demoteMs: upwards(steps.demote),
+      killMs: upwards(steps.kill),
+      takeoverMs: upwards(steps.takeover),
+      fenceMs: upwards(steps.fence),
       fence: runner.fence ?? null,
-      promotionMs: downwards(ladder.promotion),
-      promotionAtDriftMs: downwards(ladder.promotionAtDrift),
+      promotionMs: downwards(steps.promotion),
+      promotionAtDriftMs: downwards(steps.promotionAtDrift),
     },
   };
 }

@@ -1,8 +1,8 @@
 // `koi-admin failures`: lists the last failures of services.
 import type { Failure } from '@koi/gen/koi/cluster/v1/event_pb';
 import { showAnswer } from '../electors/ask-elector.ts';
+import { writeSecond } from '../render/format.ts';
 import { type Row, span, table } from '../render/page.ts';
-import { writeSecond } from '../render/state-words.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 /** Lists the failures on one runner, or on all. */

@@ -11,9 +11,9 @@ import {
 } from '@koi/gen/koi/local/v1/local_service_pb';
 import { askDaemons } from '../electors/ask-elector.ts';
 import { serviceRow } from '../render/cluster-page.ts';
+import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/format.ts';
 import { line, type Page, type Row, section, span } from '../render/page.ts';
 import { isWide, print } from '../render/print.ts';
-import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/state-words.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 export const run: Run = async (session) => {

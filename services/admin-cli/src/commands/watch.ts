@@ -7,9 +7,9 @@ import {
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { clusterBlocks, groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/format.ts';
 import { cutLine, type Line, layOut, line, type Page, span, writeLine } from '../render/page.ts';
 import { print, printNotice, printPage } from '../render/print.ts';
-import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/state-words.ts';
 import type { CommandRun, Run, Screen } from '../terminal/terminal.ts';
 
 /** Runs until `q`, Ctrl-C or SIGTERM. */
@@ -23,7 +23,7 @@ export const run: Run = async (session) => {
       print(session, WatchClusterResponseSchema, state, [], 0);
     }
   } else if (terminal.screen !== undefined) await watchScreen(session, terminal.screen, stop);
-  else await followCluster(session, stop.signal, ({ news }) => printPage(session, news));
+  else await followCluster(session, stop.signal, ({ history }) => printPage(session, history));
 };
 
 interface WatchView {
@@ -32,7 +32,7 @@ interface WatchView {
   /** A problem with the connection to the electors; empty: none. */
   readonly trouble: string;
   /** A line for each change, oldest first. */
-  readonly news: Page;
+  readonly history: Page;
 }
 
 /** Calls `show` at each update, with the changes since the last one. */
@@ -45,7 +45,7 @@ async function followCluster(
   let before: Cluster | undefined;
   const update = (trouble: string, changes = [trouble]) => {
     const time = span(new Date(session.terminal.wall()).toISOString().slice(11, 19), 'quiet');
-    show({ state, trouble, news: changes.map((text) => line(time, ` ${text}`)) });
+    show({ state, trouble, history: changes.map((text) => line(time, ` ${text}`)) });
   };
   for await (state of watchReconnecting(session, clusterStream, signal, update)) {
     update('', differences(before, state.cluster));
@@ -104,14 +104,14 @@ const OPEN = '\u001b[?1049h\u001b[?25l\u001b[?7l\u001b[2J';
 const CLOSE = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 
 /** How many changes are kept for the lower part of the window. */
-const NEWS_MAX = 100;
+const HISTORY_MAX = 100;
 
 const [CTRL_C, CTRL_L] = ['\u0003', '\u000c'];
 
 /** Shows the updates on the whole screen until they end. `q` and Ctrl-C stop them. Only changed lines are written. */
 async function watchScreen(session: CommandRun, screen: Screen, stop: AbortController) {
   const { colour } = session.terminal;
-  let view: WatchView = { state: undefined, trouble: 'asking', news: [] };
+  let view: WatchView = { state: undefined, trouble: 'asking', history: [] };
   let shown: readonly string[] = [];
   /** Writes the lines that have changed. */
   function draw(): void {
@@ -141,7 +141,7 @@ async function watchScreen(session: CommandRun, screen: Screen, stop: AbortContr
   try {
     draw();
     await followCluster(session, stop.signal, (next) => {
-      view = { ...next, news: [...view.news, ...next.news].slice(-NEWS_MAX) };
+      view = { ...next, history: [...view.history, ...next.history].slice(-HISTORY_MAX) };
       draw();
     });
   } finally {
@@ -151,10 +151,10 @@ async function watchScreen(session: CommandRun, screen: Screen, stop: AbortContr
 }
 
 /** The minimum number of lines for the latest changes, if there are any. */
-const NEWS_ROWS_MIN = 3;
+const HISTORY_ROWS_MIN = 3;
 
 /** The lines for a window of that size: a title, the cluster, and the latest changes in the remaining space. */
-function watchLines({ state, trouble, news }: WatchView, screen: Screen): readonly Line[] {
+function watchLines({ state, trouble, history }: WatchView, screen: Screen): readonly Line[] {
   const { columns, rows } = screen.size();
   const cluster = state?.cluster;
   const name = span(cluster === undefined ? 'koi' : `cluster ${cluster.name}`, 'heading');
@@ -163,12 +163,12 @@ function watchLines({ state, trouble, news }: WatchView, screen: Screen): readon
       ? line(name, `, as ${state?.elector} sees it`, span(' (q quits)', 'quiet'))
       : line(name, ': ', span(trouble, 'warning'));
   const body = cluster === undefined ? [] : layOut(clusterBlocks(cluster, false, true), columns);
-  const reserved = news.length > 0 ? Math.min(news.length, NEWS_ROWS_MIN) + 1 : 0;
+  const reserved = history.length > 0 ? Math.min(history.length, HISTORY_ROWS_MIN) + 1 : 0;
   const room = Math.max(0, rows - 1 - reserved);
   const more = span(`… ${body.length - room + 1} more lines: enlarge the window`, 'warning');
   const shown = body.length <= room ? body : [...body.slice(0, Math.max(0, room - 1)), [more]];
   const left = rows - shown.length - 2;
-  const latest = left > 0 ? news.slice(-left) : [];
+  const latest = left > 0 ? history.slice(-left) : [];
   const heading = span('latest changes (UTC)', 'heading');
   const below = latest.length > 0 ? layOut([heading, ...latest]) : [];
   return [...layOut([title]), ...shown, ...below]

@@ -3,8 +3,8 @@ import type { Candidate, ExplainResponse, Forecast } from '@koi/gen/koi/admin/v1
 import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { readinessLine, replicatedLines } from '../render/cluster-page.ts';
+import { writeSecond } from '../render/format.ts';
 import { type Page, type Row, section, span } from '../render/page.ts';
-import { writeSecond } from '../render/state-words.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */

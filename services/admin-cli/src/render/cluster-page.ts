@@ -4,8 +4,6 @@ import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { asClause } from '../terminal/command-failure.ts';
-import type { Line, Span } from './page.ts';
-import { line, type Page, type Row, span, tree } from './page.ts';
 import {
   roleSpan,
   runnerStateSpan,
@@ -14,7 +12,9 @@ import {
   writeAge,
   writeMode,
   writeSecond,
-} from './state-words.ts';
+} from './format.ts';
+import type { Line, Span } from './page.ts';
+import { line, type Page, type Row, span, tree } from './page.ts';
 
 /** The whole cluster, as the given elector sees it. */
 export function clusterPage(cluster: Cluster, elector: string, wide: boolean): Page {

@@ -36,9 +36,12 @@ export class Shutdown {
     this.#say('info', `told to end: ${why}`);
   }
 
-  /** Ends the daemon at once. Kills running services unless `spared`: in maintenance, or if the deadman is active. */
-  hurry(why: string, supervision: Pick<Supervision, 'killAll'>, spared: boolean): void {
-    if (!spared) supervision.killAll(why);
+  /**
+   * Ends the daemon at once. Kills running services unless `keepsServices`: in maintenance, or if the deadman is
+   * active.
+   */
+  hurry(why: string, supervision: Pick<Supervision, 'killAll'>, keepsServices: boolean): void {
+    if (!keepsServices) supervision.killAll(why);
     this.#hurried = true;
     this.#timeLimit = NEVER;
   }
@@ -46,7 +49,7 @@ export class Shutdown {
   /** Kills the services that are not down when their time is over. Returns those that have failed because of that. */
   expire(
     supervision: Pick<Supervision, 'promoted' | 'killPromoted' | 'killAll'>,
-    spared: boolean,
+    keepsServices: boolean,
     now: Instant,
   ): readonly ServiceFailure[] {
     const late = now >= this.#timeLimit;
@@ -54,12 +57,12 @@ export class Shutdown {
     const what = this.#demoting ? 'demoted' : 'stopped';
     const why = `the daemon ends, and not all services were ${what} within ${describeDuration(DESCENT_MAX)}`;
     if (!this.#demoting) {
-      this.hurry(why, supervision, spared);
+      this.hurry(why, supervision, keepsServices);
       return [];
     }
     this.#demoting = false;
     this.#timeLimit = now + DESCENT_MAX;
-    return late && !spared ? supervision.killPromoted(why) : [];
+    return late && !keepsServices ? supervision.killPromoted(why) : [];
   }
 
   /**

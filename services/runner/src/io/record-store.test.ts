@@ -38,10 +38,10 @@ test('a record is translated to the clock of the next process', async (t) => {
   const after = { now: () => 20, uptime: () => 1_000_500, boot: 'b' };
   const found = new RecordStore(directory, after).read();
   t.is(found.objection, '');
-  const left = record.mandate.leaseEnd - 3_000;
-  t.is(found.record?.mandate.leaseEnd, 20 + left - 500 - 10);
-  t.is(found.record?.mandate.killAt, NEVER);
-  t.is(found.record?.mandate.told?.target, 'master');
+  const left = record.lease.leaseEnd - 3_000;
+  t.is(found.record?.lease.leaseEnd, 20 + left - 500 - 10);
+  t.is(found.record?.lease.killAt, NEVER);
+  t.is(found.record?.lease.told?.target, 'master');
   t.deepEqual(
     found.record?.services.map(({ state }) => state),
     ['promoted', 'promoting'],
@@ -137,10 +137,18 @@ test('a damaged record of an earlier boot does not matter', async (t) => {
   t.is(new RecordStore(directory, { ...clocks, boot: 'c' }).read().record, undefined);
 });
 
+test('the file has the lease under the key that every release reads and writes', async (t) => {
+  const directory = await directoryOf(t);
+  new RecordStore(directory, { now: () => 0, uptime: () => 0, boot: 'b' }).keep(someRecord());
+  const { record } = JSON.parse(await readFile(join(directory, 'record.json'), 'utf8'));
+  t.deepEqual(Object.keys(record), ['mandate', 'recovery', 'goingDown', 'run', 'services']);
+  t.is(record.mandate.epoch, 1);
+});
+
 test('M4: a record of the first version has no demoteGrace, and gets the lowest one', async (t) => {
   const directory = await directoryOf(t);
   const clocks = { now: () => 0, uptime: () => 0, boot: 'b' };
-  const graceFound = () => new RecordStore(directory, clocks).read().record?.mandate.demoteGrace;
+  const graceFound = () => new RecordStore(directory, clocks).read().record?.lease.demoteGrace;
   new RecordStore(directory, clocks).keep(someRecord());
   t.is(graceFound(), 1_000);
   const path = join(directory, 'record.json');

@@ -10,13 +10,13 @@ import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { UPTIME_STEP } from '@koi/lib/loop/uptime';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import {
+  type LeaseRecord,
   LOST_RECORD,
-  type MandateRecord,
   type RunnerRecord,
   shiftRecord,
   withLease,
 } from '../core/facts/record.ts';
-import { readLease } from './deadman/deadman-watch.ts';
+import { readLease } from './lost-lease/deadman-watch.ts';
 import { readText, writeText } from './process/text-file.ts';
 
 const FILE = 'record.json';
@@ -27,7 +27,8 @@ const FORMAT = 1;
 interface StoredRecord {
   readonly format: number;
   readonly boot: string;
-  readonly record: RunnerRecord;
+  /** In this format, the lease has the key `mandate`. */
+  readonly record: Omit<RunnerRecord, 'lease'> & { readonly mandate: LeaseRecord };
 }
 
 /** The clocks for translating times in a record. */
@@ -74,7 +75,8 @@ export class RecordStore {
       if (found.boot !== this.#clocks.boot) {
         return none(`${path} is from an earlier boot, so nothing in it still runs`, false);
       }
-      return { ...this.#translate(found.record), objection: '' };
+      const { mandate: lease, ...rest } = found.record;
+      return { ...this.#translate({ lease, ...rest }), objection: '' };
     } catch (error) {
       if (hasCode(error, 'ENOENT')) return none('', this.#wasHere ?? !this.#mayWitness);
       return none(`${path} is damaged: ${messageOf(error)}`, this.#wasHere ?? true);
@@ -85,11 +87,8 @@ export class RecordStore {
   keep(record: RunnerRecord): void {
     this.#leaveWitness();
     const { boot, now, uptime } = this.#clocks;
-    const stored: StoredRecord = {
-      format: FORMAT,
-      boot,
-      record: shiftRecord(record, uptime() - now()),
-    };
+    const { lease, ...rest } = shiftRecord(record, uptime() - now());
+    const stored: StoredRecord = { format: FORMAT, boot, record: { mandate: lease, ...rest } };
     writeText(join(this.#directory, FILE), JSON.stringify(stored, encode));
   }
 
@@ -97,8 +96,8 @@ export class RecordStore {
     const { now, uptime } = this.#clocks;
     const renewed = withLease(found, readLease(this.#directory));
     // The first version did not store it. No other host can have waited for less.
-    const { demoteGrace = DEMOTE_GRACE_MIN } = renewed.mandate;
-    const timed = { ...renewed, mandate: { ...renewed.mandate, demoteGrace } };
+    const { demoteGrace = DEMOTE_GRACE_MIN } = renewed.lease;
+    const timed = { ...renewed, lease: { ...renewed.lease, demoteGrace } };
     const definitions: readonly Partial<FolderEntry>[] = found.services.map(
       ({ definition }) => definition,
     );
@@ -172,7 +171,7 @@ export function describeFound(
   if (record !== undefined && record.lost === undefined) {
     const services = record.services.map(({ definition, state }) => `${definition.name} ${state}`);
     const they = services.join(', ') || 'no services';
-    const lease = describeLease(record.mandate, now);
+    const lease = describeLease(record.lease, now);
     return { level: 'info', text: `continues where an earlier process ended: ${they}; ${lease}` };
   }
   const none = objection || `there is no record of an earlier process in ${directory}`;
@@ -185,7 +184,7 @@ export function describeFound(
   return { level: isExpected ? 'info' : 'warn', text: `${none}${then}` };
 }
 
-function describeLease({ epoch, released, leaseEnd }: MandateRecord, now: Instant): string {
+function describeLease({ epoch, released, leaseEnd }: LeaseRecord, now: Instant): string {
   if (epoch === 0) return 'it never held a lease';
   if (epoch <= released) return `epoch ${epoch} was released`;
   const left = leaseEnd - now;

@@ -22,10 +22,10 @@ import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
 import type { RunnerRecord } from '../core/facts/record.ts';
 import { Runner } from '../core/runner.ts';
-import { stateDiskObjection } from './deadman/deadman.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
+import { stateDiskObjection } from './lost-lease/deadman.ts';
+import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { describeFound, RecordStore } from './record-store.ts';
-import { Safeguard } from './safeguard.ts';
 import { FolderLock } from './script/folder-lock.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
 import { placesOf } from './service-places.ts';
@@ -82,9 +82,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   });
   scripts.place(places);
   const hookEnvironment = { PATH: SCRIPT_PATH, KOI_CLUSTER: cluster, KOI_NODE: name };
-  const safeguard = new Safeguard({
+  const deadmanLink = new DeadmanLink({
     stateDirectory,
-    demoteGrace: record?.mandate.demoteGrace ?? demoteGrace,
+    demoteGrace: record?.lease.demoteGrace ?? demoteGrace,
     heartbeat,
     fence: fence === undefined ? undefined : { file: fence, environment: hookEnvironment },
     clock,
@@ -123,10 +123,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     kill: ({ service, reason }) => scripts.kill(service, reason),
     'read-folder': () => void readFolder().catch(onFault),
     reconfigure: () => void reload.reload('told by the leader').catch(unlessConfigError(onFault)),
-    record: (effect) => safeguard.keep(effect.record),
-    lease: (news) => safeguard.lease(news),
-    'claim-demotion': ({ epoch, force }) => safeguard.claim(epoch, force),
-    fence: ({ epoch, reason }) => safeguard.fence(epoch, reason),
+    record: (effect) => deadmanLink.keep(effect.record),
+    lease: (update) => deadmanLink.lease(update),
+    'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
+    fence: ({ epoch, reason }) => deadmanLink.fence(epoch, reason),
     exit: ({ detached }) => void end(detached).catch(onFault),
     log: ({ level, text }) => alarms[level](text),
   };
@@ -137,17 +137,17 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const own = { name, session, heartbeat, demoteGrace, processors, ...changeable };
   const core = new Runner(own, clock.now(), record);
   const loop = createLoop<Input, Effect>({ core, clock, world, onFault, onLag: options.onLag });
-  await safeguard.deadman.open();
+  await deadmanLink.deadman.open();
   scripts.adopt(runsOf(record));
 
   async function end(detached: boolean): Promise<void> {
     await Promise.all(links.map((link) => link.stop(LAST_WORDS_MAX)));
     loop.stop();
     if (detached) {
-      safeguard.deadman.detach();
+      deadmanLink.deadman.detach();
       scripts.detach();
     } else {
-      await safeguard.deadman.end();
+      await deadmanLink.deadman.end();
       await scripts.close();
     }
     await lock.release();

@@ -1,7 +1,7 @@
 // Tests the warning about a state directory that is on a disk.
 import { existsSync } from 'node:fs';
 import test from 'ava';
-import { stateDiskObjection } from './deadman/deadman.ts';
+import { stateDiskObjection } from './lost-lease/deadman.ts';
 
 test('a directory in memory causes no warning', (t) => {
   t.is(existsSync('/dev/shm') ? stateDiskObjection('/dev/shm') : '', '');

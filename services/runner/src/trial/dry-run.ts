@@ -47,15 +47,15 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
 async function environmentOf({ config, entry, group }: TrialSetting): Promise<ScriptEnvironment> {
   const connection = await dialRunner(config);
   const runner = connection && (await standingAt(connection, group));
-  const news = optional(runner?.bulletin, bulletinFromWire);
+  const bulletin = optional(runner?.bulletin, bulletinFromWire);
   const hosts = electorHosts(config.electors).map(({ name, host }) => ({ name, address: host }));
-  const value = news?.values.find(({ service }) => service === entry.name)?.text;
+  const value = bulletin?.values.find(({ service }) => service === entry.name)?.text;
   const state = runner ? runnerState.fromWire(runner.state, 'state') : 'disconnected';
   return {
     ...{ state, promoted: state === 'master', epoch: Number(runner?.epoch ?? 0) },
-    ...{ master: runner?.master || undefined, members: news?.members ?? hosts },
+    ...{ master: runner?.master || undefined, members: bulletin?.members ?? hosts },
     time: timeoutOf('status', entry, scriptTimeouts(config)),
     ...{ value: value ?? '', kept: value !== undefined },
-    inSync: news?.inSync.find(({ service }) => service === entry.name),
+    inSync: bulletin?.inSync.find(({ service }) => service === entry.name),
   };
 }

@@ -2,7 +2,7 @@
 
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
-import { KILL_SHARE, ladderTimes } from '@koi/lib/config/ladder-times';
+import { KILL_SHARE, lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import type { Outcome } from '../core/service/script-outcome.ts';
 
 /** The correct answers of a status script after each step. It may fail for a stopped service. */
@@ -53,7 +53,7 @@ export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly stri
  * between the kill and the fence hook.
  */
 export function judgeTime(action: 'demote' | 'stop', took: Duration, { timing }: Config): string[] {
-  const { kill, fence } = ladderTimes(timing);
+  const { kill, fence } = lostLeaseTimes(timing);
   const isDemote = action === 'demote';
   const left = isDemote ? kill : fence - kill;
   if (took <= left) return [];

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { type Config, scriptTimeouts } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
-import { ladderTimes } from '@koi/lib/config/ladder-times';
+import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import type { FolderEntry } from '@koi/lib/services/service-place';
-import type { DescentReason } from '../core/facts/effect.ts';
+import type { TakedownReason } from '../core/facts/effect.ts';
 import type { ScriptEnd, ScriptReport } from '../core/facts/input.ts';
 import { isTimeoutSet, timeoutOf } from '../core/facts/options.ts';
 import type { Action } from '../core/facts/service-definition.ts';
@@ -52,9 +52,9 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       // Processes have survived SIGKILL; the trial does not wait any longer.
       error: () => onKilled(),
     },
-    tell: (news) => {
-      if (news.kind === 'script-ended') onEnded(news.end, news.reported ?? {});
-      if (news.kind === 'killed') onKilled();
+    tell: (event) => {
+      if (event.kind === 'script-ended') onEnded(event.end, event.reported ?? {});
+      if (event.kind === 'killed') onKilled();
     },
   });
   runner.place([entry]);
@@ -77,9 +77,9 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
 
   return {
     /** Runs a script to its end. */
-    run(action: Action, promoted: boolean, reason?: DescentReason) {
+    run(action: Action, promoted: boolean, reason?: TakedownReason) {
       const timeout = timeoutOf(action, entry, scriptTimeouts(config));
-      const longest = reason === 'lost-lease' ? ladderTimes(config.timing).kill : timeout;
+      const longest = reason === 'lost-lease' ? lostLeaseTimes(config.timing).kill : timeout;
       const begun = performance.now();
       lastLine = '';
       runs += 1;

@@ -5,7 +5,7 @@ import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { scriptTimeouts } from '@koi/lib/config/config';
-import type { DescentReason } from '../core/facts/effect.ts';
+import type { TakedownReason } from '../core/facts/effect.ts';
 import { timeoutOf } from '../core/facts/options.ts';
 import type { Level } from '../core/facts/record.ts';
 import type { Action } from '../core/facts/service-definition.ts';
@@ -151,14 +151,14 @@ export async function runTrial(
   }
 
   /** Runs a script twice. Returns how long the first run took, or undefined if it failed. */
-  async function twice(action: Action, reason?: DescentReason): Promise<Duration | undefined> {
+  async function twice(action: Action, reason?: TakedownReason): Promise<Duration | undefined> {
     const took = await succeed(action, reason);
     if (took !== undefined) await succeed(action, reason, true);
     return took;
   }
 
   /** Runs a script that has to succeed. Returns how long it took, or undefined if it failed. */
-  async function succeed(action: Action, reason?: DescentReason, isAgain = false) {
+  async function succeed(action: Action, reason?: TakedownReason, isAgain = false) {
     const { said, how, took } = await step(action, reason);
     if (said === 'succeeded') return took;
     if (said === 'declined') untried = `it has declined to be promoted: ${how}`;
@@ -198,14 +198,14 @@ export async function runTrial(
   }
 
   /** Runs a script, unless the trial has to end. */
-  async function step(action: Action, reason?: DescentReason) {
+  async function step(action: Action, reason?: TakedownReason) {
     if (over !== '') throw new Interruption();
     const result = await begin(action, reason);
     if (over !== '') throw new Interruption();
     return result;
   }
 
-  async function begin(action: Action, reason?: DescentReason) {
+  async function begin(action: Action, reason?: TakedownReason) {
     say(`  ${action.padEnd(8)} `);
     if (action === 'start') level = 'started';
     if (action === 'promote') level = 'promoted';

@@ -67,8 +67,8 @@ export class PublicRoles {
 
   /** P11: whether the master was asked for all reports a moment ago, so that it may soon be called master. */
   awaitsReports(now: Instant): boolean {
-    const { sparedUntil = LONG_AGO } = this.reported(now) ?? {};
-    const soon = sparedUntil + RENEWED_HEARTBEATS * this.times.heartbeat;
+    const { fewerReportsUntil = LONG_AGO } = this.reported(now) ?? {};
+    const soon = fewerReportsUntil + RENEWED_HEARTBEATS * this.times.heartbeat;
     return now < soon && this.master(now) === undefined;
   }
 

@@ -3,7 +3,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Charter, Version } from '../facts/charter.ts';
 import { majority, type Peer } from '../leadership/peers.ts';
-import type { ElectorParts } from '../leadership/voter.ts';
+import type { ElectorDependencies } from '../leadership/voter.ts';
 
 /** The number of versions that may wait for their commit. Further orders are refused until some are committed. */
 export const PROPOSALS_MAX = 64;
@@ -25,7 +25,7 @@ export interface CharterBook {
   /** The whole timeline of the draft. The events of all groups share one count. */
   readonly events: Charter['decisions'];
   /**
-   * Writes the next version. `onCommit` runs when a majority has it on disk, or never if the leader's office ends
+   * Writes the next version. `onCommit` runs when a majority has it on disk, or never if the leadership ends
    * first.
    */
   propose(
@@ -38,7 +38,7 @@ export interface CharterBook {
 /** The charter of one leader during one term. */
 export class Replication implements CharterBook {
   readonly term: number;
-  private readonly parts: ElectorParts;
+  private readonly dependencies: ElectorDependencies;
   private readonly acknowledged = new Map<string, number>();
   private proposals: Proposal[] = [];
   private closed = false;
@@ -47,9 +47,9 @@ export class Replication implements CharterBook {
   /** The newest committed version; undefined until C2's commit. */
   committed: Charter | undefined;
 
-  constructor(term: number, inherited: Charter, parts: ElectorParts) {
+  constructor(term: number, inherited: Charter, dependencies: ElectorDependencies) {
     this.term = term;
-    this.parts = parts;
+    this.dependencies = dependencies;
     this.draft = { ...inherited, version: { term, index: 0 } };
   }
 
@@ -61,7 +61,7 @@ export class Replication implements CharterBook {
     return this.proposals.length >= PROPOSALS_MAX;
   }
 
-  /** The office is over. Orders that still wait for their commit are answered elsewhere, or not at all. */
+  /** The leadership is over. Orders that still wait for their commit are answered elsewhere, or not at all. */
   close(): void {
     this.closed = true;
     this.proposals = [];
@@ -77,31 +77,34 @@ export class Replication implements CharterBook {
       ...change,
       version: { term: this.term, index: this.draft.version.index + 1 },
       revision: this.draft.revision + 1,
-      electors: this.parts.options.electors.map((elector) => elector.name),
+      electors: this.dependencies.options.electors.map((elector) => elector.name),
     };
     this.draft = charter;
     this.proposals.push({ charter, onCommit });
-    for (const peer of this.parts.peers.values()) {
-      if (this.reaches(peer, now)) this.parts.outputs.send(peer.name, { kind: 'store', charter });
+    for (const peer of this.dependencies.peers.values()) {
+      if (this.reaches(peer, now))
+        this.dependencies.outputs.send(peer.name, { kind: 'store', charter });
     }
-    this.parts.voter.store(charter, this.parts.options.name, now, (then) => {
-      this.acknowledge(this.parts.options.name, charter.version, then);
+    this.dependencies.voter.store(charter, this.dependencies.options.name, now, (then) => {
+      this.acknowledge(this.dependencies.options.name, charter.version, then);
     });
   }
 
   /** With each heartbeat, sends the newest version to the electors that have not acknowledged it. */
   repeat(now: Instant): void {
-    for (const peer of this.parts.peers.values()) {
+    for (const peer of this.dependencies.peers.values()) {
       if (!this.reaches(peer, now)) continue;
       if ((this.acknowledged.get(peer.name) ?? 0) < this.draft.version.index) {
-        this.parts.outputs.send(peer.name, { kind: 'store', charter: this.draft });
+        this.dependencies.outputs.send(peer.name, { kind: 'store', charter: this.draft });
       }
     }
   }
 
   /** P1: an elector that is not in our list can be reached only over the stream that it opened. */
   private reaches(peer: Peer, now: Instant): boolean {
-    return peer.connected || (peer.listed === undefined && this.parts.peers.heard(peer, now));
+    return (
+      peer.connected || (peer.listed === undefined && this.dependencies.peers.heard(peer, now))
+    );
   }
 
   /** C1: only acknowledgements of this leader's term count. A later index acknowledges the earlier ones. */
@@ -133,9 +136,9 @@ export class Replication implements CharterBook {
 
   /** The newest index that a majority of the configured electors has on disk. */
   private majorityIndex(): number {
-    const indexes = this.parts.options.electors
+    const indexes = this.dependencies.options.electors
       .map((elector) => this.acknowledged.get(elector.name) ?? 0)
       .sort((a, b) => b - a);
-    return indexes[majority(this.parts.options) - 1] ?? 0;
+    return indexes[majority(this.dependencies.options) - 1] ?? 0;
   }
 }

@@ -101,7 +101,7 @@ test('C1!: runners receive only committed changes', (t) => {
   t.true(driver.assigned('r')?.maintenance?.on);
 });
 
-test('C1: if the leader loses its office, an order is answered with an unknown outcome', (t) => {
+test('C1: if the leader loses its leadership, an order is answered with an unknown outcome', (t) => {
   const driver = lead();
   driver.order({ kind: 'maintenance', on: true }, LED_AT + 10);
   driver.until(LED_AT + TIMES.leaderLease);
@@ -109,7 +109,7 @@ test('C1: if the leader loses its office, an order is answered with an unknown o
   t.is(answer?.kind === 'refuse' ? answer.reason : '', 'OUTCOME_UNKNOWN');
 });
 
-test('C1: an order is answered only once, even if its write ends after the office', (t) => {
+test('C1: an order is answered only once, even if its write ends after the leadership', (t) => {
   const driver = lead();
   driver.holdDisk = true;
   driver.order({ kind: 'maintenance', on: true }, LED_AT + 10);

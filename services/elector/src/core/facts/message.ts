@@ -1,6 +1,6 @@
 // The messages that electors send each other, as the core sees them. `io/wire.ts` translates them to and from
 // protobuf.
-import type { StandstillNews } from '@koi/lib/base/standstill';
+import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment, Report } from '@koi/lib/protocol/report';
 import type { Charter, Version } from './charter.ts';
@@ -65,7 +65,7 @@ export type RequestBody =
       readonly term: number;
       readonly round: number;
       /** The longest recent pause of the sender's loop. */
-      readonly standstill?: StandstillNews | undefined;
+      readonly standstill?: StandstillReport | undefined;
     }
   | { readonly kind: 'election'; readonly probe: number }
   | { readonly kind: 'coordinator'; readonly term: number; readonly round: number }

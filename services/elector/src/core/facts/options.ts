@@ -1,7 +1,7 @@
 // The options of an elector core: its part of the configuration. If the elector list or the protocol times change,
 // the elector must be restarted (P1). Some other options may change while it runs.
 import type { Duration } from '@koi/lib/base/time';
-import type { ProtocolTimes } from '@koi/lib/config/ladder-times';
+import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 
 export type Times = ProtocolTimes;
 

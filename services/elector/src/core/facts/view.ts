@@ -1,6 +1,6 @@
 // The views: what an elector shows about the cluster. They are made from the core's state on demand, and never
 // stored.
-import type { StandstillNews } from '@koi/lib/base/standstill';
+import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import type { FailureReport, Report, RunnerState, ScriptTimes } from '@koi/lib/protocol/report';
 import type { Charter, Decision, Rejection, Version } from './charter.ts';
@@ -15,7 +15,7 @@ export interface ElectorView extends ListedElector {
   /** A sentence that says what prevents it from taking part. Empty if nothing does. */
   readonly problem: string;
   /** The longest recent pause of its loop. */
-  readonly standstill: StandstillNews | undefined;
+  readonly standstill: StandstillReport | undefined;
 }
 
 export interface OwnView {

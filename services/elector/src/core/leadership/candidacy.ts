@@ -3,7 +3,7 @@
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Prospect } from '../facts/message.ts';
 import { majority, type Peer, rankOf } from './peers.ts';
-import type { ElectorParts } from './voter.ts';
+import type { ElectorDependencies } from './voter.ts';
 
 /** P4: an elector with rank r waits for r times this many heartbeats after it is free to stand. */
 export const STAGGER_HEARTBEATS = 0.15;
@@ -23,7 +23,7 @@ interface Probe {
 }
 
 export class Candidacy {
-  private readonly parts: ElectorParts;
+  private readonly dependencies: ElectorDependencies;
   /** Called when a majority would grant a claim. Its term must be above all terms that were reported. */
   private readonly onWon: (now: Instant) => void;
   private readonly stagger: number;
@@ -44,9 +44,9 @@ export class Candidacy {
   private passedOver = new Set<string>();
   private stopping = false;
 
-  constructor(parts: ElectorParts, onWon: (now: Instant) => void) {
-    const { options } = parts;
-    this.parts = parts;
+  constructor(dependencies: ElectorDependencies, onWon: (now: Instant) => void) {
+    const { options } = dependencies;
+    this.dependencies = dependencies;
     this.onWon = onWon;
     this.stagger = rankOf(options, options.name) * STAGGER_HEARTBEATS * options.times.heartbeat;
   }
@@ -60,11 +60,11 @@ export class Candidacy {
     return (
       !this.stopping &&
       now >= this.pausedUntil &&
-      this.parts.voter.objection(this.parts.options.name, now) === undefined &&
-      this.parts.voter.binding.to(now) === undefined &&
-      this.parts.peers.leader(now) === undefined &&
-      this.parts.peers.reachesMajority(now) &&
-      this.parts.voter.disk.sound(now)
+      this.dependencies.voter.objection(this.dependencies.options.name, now) === undefined &&
+      this.dependencies.voter.binding.to(now) === undefined &&
+      this.dependencies.peers.leader(now) === undefined &&
+      this.dependencies.peers.reachesMajority(now) &&
+      this.dependencies.voter.disk.sound(now)
     );
   }
 
@@ -116,7 +116,7 @@ export class Candidacy {
   /** P5: the next round does not defer to electors that answered and did not claim. */
   private passOver(now: Instant): void {
     const names = [...this.deferredTo].join(', ');
-    this.parts.outputs.log(
+    this.dependencies.outputs.log(
       'warn',
       `${names} ranks higher and answered, but did not claim: asking again without waiting for it`,
     );
@@ -127,20 +127,20 @@ export class Candidacy {
   }
 
   private start(now: Instant): void {
-    this.number = this.parts.peers.nextProbe();
-    const asked = this.parts.peers.reached(now);
+    this.number = this.dependencies.peers.nextProbe();
+    const asked = this.dependencies.peers.reached(now);
     const probe: Probe = {
       number: this.number,
-      endsAt: now + PROBE_HEARTBEATS * this.parts.options.times.heartbeat,
+      endsAt: now + PROBE_HEARTBEATS * this.dependencies.options.times.heartbeat,
       asked: new Set(asked.map(({ name }) => name)),
       // P8: the reply of an elector that has resigned counts, but the probe does not wait for it.
       awaited: asked.filter((peer) => now >= peer.resignedUntil).map(({ name }) => name),
       replies: new Map(),
     };
     this.probe = probe;
-    this.parts.outputs.markChanged();
+    this.dependencies.outputs.markChanged();
     for (const { name } of asked) {
-      this.parts.outputs.send(name, { kind: 'election', probe: this.number });
+      this.dependencies.outputs.send(name, { kind: 'election', probe: this.number });
     }
     if (asked.length === 0) this.evaluate(probe, now);
   }
@@ -149,27 +149,30 @@ export class Candidacy {
   onElection(from: Peer, number: number, now: Instant): void {
     const prospect = this.prospectFor(from, number, now);
     // P4: a higher-ranked elector with the same digest answers if it could stand, and stands at once.
-    const answers = this.parts.peers.outranks(from) === true && this.canStand(now);
-    this.parts.outputs.send(from.name, { kind: answers ? 'answer' : 'prospect', ...prospect });
+    const answers = this.dependencies.peers.outranks(from) === true && this.canStand(now);
+    this.dependencies.outputs.send(from.name, {
+      kind: answers ? 'answer' : 'prospect',
+      ...prospect,
+    });
     if (!answers) return;
     this.freeSince ??= now;
     if (this.probe === undefined && this.deferUntil === undefined) this.start(now);
   }
 
   private prospectFor(from: Peer, probe: number, now: Instant): Prospect {
-    const reason = this.parts.voter.objection(from.name, now);
+    const reason = this.dependencies.voter.objection(from.name, now);
     return {
       probe,
       wouldGrant: reason === undefined,
       reason,
-      boundTo: this.parts.voter.binding.to(now),
-      boundFor: this.parts.voter.occupiedFor(from.name, now),
-      highestTerm: this.parts.voter.highestTerm,
+      boundTo: this.dependencies.voter.binding.to(now),
+      boundFor: this.dependencies.voter.occupiedFor(from.name, now),
+      highestTerm: this.dependencies.voter.highestTerm,
     };
   }
 
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
-    this.parts.voter.tell(prospect.highestTerm);
+    this.dependencies.voter.tell(prospect.highestTerm);
     const { probe } = this;
     if (probe === undefined || prospect.probe !== probe.number || !probe.asked.has(from.name))
       return;
@@ -187,19 +190,19 @@ export class Candidacy {
       this.onProspect(from, prospect, now);
       return;
     }
-    this.parts.voter.tell(prospect.highestTerm);
+    this.dependencies.voter.tell(prospect.highestTerm);
     if (this.probe === undefined && this.deferUntil === undefined) return;
     this.probe = undefined;
     this.deferredTo.add(from.name);
-    this.deferUntil ??= now + DEFER_HEARTBEATS * this.parts.options.times.heartbeat;
-    this.parts.outputs.markChanged();
+    this.deferUntil ??= now + DEFER_HEARTBEATS * this.dependencies.options.times.heartbeat;
+    this.dependencies.outputs.markChanged();
   }
 
   /** P6: no elector to which this one defers has answered. It claims if a majority would grant. */
   private evaluate(probe: Probe, now: Instant): void {
     this.probe = undefined;
     this.passedOver = new Set();
-    this.parts.outputs.markChanged();
+    this.dependencies.outputs.markChanged();
     if (!this.canStand(now)) return;
     const missing = this.missing(probe);
     if (missing <= 0) {
@@ -213,14 +216,14 @@ export class Candidacy {
   /** How many more electors would have to grant. */
   private missing(probe: Probe): number {
     const willing = [...probe.replies.values()].filter((reply) => reply.wouldGrant).length;
-    return majority(this.parts.options) - 1 - willing;
+    return majority(this.dependencies.options) - 1 - willing;
   }
 
   /** P5: when enough of the refusing electors will be free, as they reported, but within a heartbeat. */
   private retryTime(probe: Probe, missing: number, now: Instant): Instant {
     const freeAt = [...probe.replies.values()].map((reply) => reply.freeAt).sort((a, b) => a - b);
     const enough = freeAt[missing - 1] ?? NEVER;
-    return Math.min(enough, now + RETRY_HEARTBEATS * this.parts.options.times.heartbeat);
+    return Math.min(enough, now + RETRY_HEARTBEATS * this.dependencies.options.times.heartbeat);
   }
 
   deadlines(): readonly Instant[] {

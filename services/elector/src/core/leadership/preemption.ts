@@ -4,7 +4,7 @@ import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time
 import type { Prospect } from '../facts/message.ts';
 import { PROBE_HEARTBEATS } from './candidacy.ts';
 import { majority, type Peer } from './peers.ts';
-import type { ElectorParts } from './voter.ts';
+import type { ElectorDependencies } from './voter.ts';
 
 /** P9: how long a majority must be heard without a break first, and the shortest time between two handovers. */
 export const PREEMPT_INTERVAL: Duration = 60_000;
@@ -18,20 +18,20 @@ interface Probe {
 }
 
 export class Preemption {
-  private readonly parts: ElectorParts;
+  private readonly dependencies: ElectorDependencies;
   private heardSince: Instant | undefined;
   private askedAt: Instant = LONG_AGO;
   private probe: Probe | undefined;
 
-  constructor(parts: ElectorParts) {
-    this.parts = parts;
+  constructor(dependencies: ElectorDependencies) {
+    this.dependencies = dependencies;
   }
 
   /** Handles what time alone changes while this elector neither claims nor leads. */
   expire(now: Instant): void {
-    if (!this.parts.options.preempt) return;
+    if (!this.dependencies.options.preempt) return;
     const leader = this.unseatable(now);
-    if (!this.parts.peers.hearsMajority(now)) this.heardSince = undefined;
+    if (!this.dependencies.peers.hearsMajority(now)) this.heardSince = undefined;
     else this.heardSince ??= now;
     if (leader === undefined || this.heardSince === undefined) this.probe = undefined;
     else if (this.probe !== undefined && now >= this.probe.endsAt) this.evaluate(this.probe, now);
@@ -51,7 +51,7 @@ export class Preemption {
 
   /** The current leader, if this elector ranks above it and could lead instead. */
   private unseatable(now: Instant): Peer | undefined {
-    const { options, peers, voter } = this.parts;
+    const { options, peers, voter } = this.dependencies;
     const leader = peers.leader(now);
     if (leader === undefined || peers.outranks(leader) !== true) return undefined;
     const objection = voter.objection(options.name, now);
@@ -61,11 +61,12 @@ export class Preemption {
 
   private start(leader: Peer, now: Instant): void {
     this.askedAt = now;
-    const asked = this.parts.peers.reached(now).map(({ name }) => name);
-    const number = this.parts.peers.nextProbe();
-    const endsAt = now + PROBE_HEARTBEATS * this.parts.options.times.heartbeat;
+    const asked = this.dependencies.peers.reached(now).map(({ name }) => name);
+    const number = this.dependencies.peers.nextProbe();
+    const endsAt = now + PROBE_HEARTBEATS * this.dependencies.options.times.heartbeat;
     this.probe = { number, endsAt, leader, asked: new Set(asked), willing: new Map() };
-    for (const name of asked) this.parts.outputs.send(name, { kind: 'election', probe: number });
+    for (const name of asked)
+      this.dependencies.outputs.send(name, { kind: 'election', probe: number });
   }
 
   /** An elector counts as willing if it would grant us, or is bound only to the leader that would free it. */
@@ -81,16 +82,17 @@ export class Preemption {
   private evaluate(probe: Probe, now: Instant): void {
     this.probe = undefined;
     const willing = [...probe.willing.values()].filter(Boolean).length;
-    if (willing + 1 < majority(this.parts.options) || this.unseatable(now) !== probe.leader) return;
+    if (willing + 1 < majority(this.dependencies.options) || this.unseatable(now) !== probe.leader)
+      return;
     const { name, ledTerm } = probe.leader;
-    this.parts.outputs.log(
+    this.dependencies.outputs.log(
       'info',
       `asking ${name} to hand over: this elector ranks higher (preempt)`,
     );
-    this.parts.outputs.send(name, { kind: 'handover', term: ledTerm });
+    this.dependencies.outputs.send(name, { kind: 'handover', term: ledTerm });
   }
 
   deadlines(): readonly Instant[] {
-    return this.parts.options.preempt ? [this.probe?.endsAt ?? this.dueAt] : [];
+    return this.dependencies.options.preempt ? [this.probe?.endsAt ?? this.dueAt] : [];
   }
 }

@@ -21,7 +21,7 @@ import type { Peer, Peers } from './peers.ts';
 export const LIST_DIFFERENCE_MAX = 1;
 
 /** What the parts of an elector share. */
-export interface ElectorParts {
+export interface ElectorDependencies {
   readonly options: ElectorOptions;
   readonly peers: Peers;
   readonly voter: Voter;

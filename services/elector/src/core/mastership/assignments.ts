@@ -8,8 +8,8 @@ import type { SealRequest } from '../choice/seal-request.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
 import { LED_HEARTBEATS } from '../leadership/peers.ts';
-import type { OfficeParts } from '../timeline/timeline-writer.ts';
-import type { ServiceNews } from './service-news.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
+import type { BulletinPublisher } from './bulletin-publisher.ts';
 
 /** A master in one of these states must step down. */
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
@@ -30,21 +30,25 @@ type StandingOrders = Omit<
 > & { readonly maintenanceChange: number };
 
 export class Assignments {
-  private readonly parts: OfficeParts;
-  private readonly news: ServiceNews;
+  private readonly dependencies: MastershipDependencies;
+  private readonly publisher: BulletinPublisher;
   private readonly seal: SealRequest;
   private sequence = 0;
   private readonly told = new Map<string, Told>();
 
-  constructor(parts: OfficeParts, news: ServiceNews, seal: SealRequest) {
-    this.parts = parts;
-    this.news = news;
+  constructor(
+    dependencies: MastershipDependencies,
+    publisher: BulletinPublisher,
+    seal: SealRequest,
+  ) {
+    this.dependencies = dependencies;
+    this.publisher = publisher;
     this.seal = seal;
   }
 
   /** Sends a runner its assignment. It contains a lease if the runner's last report is recent enough. */
   assign(entry: RosterEntry, now: Instant): void {
-    const { replication, roster, assumedLease, outputs, group } = this.parts;
+    const { replication, roster, assumedLease, outputs, group } = this.dependencies;
     const charter = replication.committed;
     if (charter === undefined || !roster.reaches(entry)) return;
     // M6: a new session of the master's name may have adopted the epoch. Its first report will show that.
@@ -65,7 +69,7 @@ export class Assignments {
       session: entry.session,
       number: entry.report?.number ?? 0,
       lease,
-      bulletin: this.news.bulletinFor(entry, charter),
+      bulletin: this.publisher.bulletinFor(entry, charter),
       maintenance: this.maintenanceNews(entry, charter, orders.release, lease),
       fewer,
     };
@@ -77,15 +81,16 @@ export class Assignments {
 
   /** Sends an assignment at once if the orders have changed. Without a lease it needs no report. */
   assignIfChanged(entry: RosterEntry, now: Instant): void {
-    const charter = this.parts.replication.committed;
-    if (charter === undefined || !this.parts.roster.reaches(entry)) return;
+    const charter = this.dependencies.replication.committed;
+    if (charter === undefined || !this.dependencies.roster.reaches(entry)) return;
     const told = this.told.get(entry.name);
     // P11: a standby whose reports matter again learns that at once.
     const same = told?.session === entry.session && (!told.fewer || this.isCalm(now));
     // This runs in every step. Except for the master, the orders follow from the charter alone, so they need no
     // comparison.
     const asked =
-      told?.orders.dataRound !== this.news.question.number || told.orders.seal !== this.seal.number;
+      told?.orders.dataRound !== this.publisher.question.number ||
+      told.orders.seal !== this.seal.number;
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
     if (same && deepEqual(told.orders, this.ordersFor(entry, charter))) return;
     this.assign(entry, now);
@@ -93,7 +98,7 @@ export class Assignments {
 
   /** P11: whether the standbys' reports decide nothing at present, because there is a healthy master. */
   private isCalm(now: Instant): boolean {
-    const { roster, replication, options } = this.parts;
+    const { roster, replication, options } = this.dependencies;
     const master = roster.get(replication.committed?.master);
     if (master?.report?.state !== 'master') return false;
     const isHeard = now < master.heardAt + LED_HEARTBEATS * options.times.heartbeat;
@@ -114,7 +119,7 @@ export class Assignments {
       recovery: countOf(charter.recovery, entry.name),
       reconfigure: countOf(charter.reconfigure, entry.name),
       maintenanceChange: charter.maintenanceChange,
-      dataRound: this.news.question.number,
+      dataRound: this.publisher.question.number,
       seal: this.seal.number,
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
@@ -122,7 +127,7 @@ export class Assignments {
 
   /** Why the master must step down. Undefined if it stays. */
   reasonToGo(entry: RosterEntry | undefined): string | undefined {
-    const { draft, committed } = this.parts.replication;
+    const { draft, committed } = this.dependencies.replication;
     const holder = committed?.master;
     if (committed === undefined || holder === undefined) return undefined;
     if (draft.master !== holder || draft.epoch !== committed.epoch) return 'its epoch is over';
@@ -139,15 +144,15 @@ export class Assignments {
 
   /** Whether this runner's last report would earn a lease now. */
   renewable(entry: RosterEntry | undefined, now: Instant): boolean {
-    const charter = this.parts.replication.committed;
+    const charter = this.dependencies.replication.committed;
     if (entry === undefined || charter === undefined) return false;
     return this.lease(entry, charter, now) !== undefined;
   }
 
   /** M1, M2, M7: the lease that this runner gets now. */
   private lease(entry: RosterEntry, charter: Charter, now: Instant): Lease | undefined {
-    const { options, roster, leaseEnd } = this.parts;
-    const { draft } = this.parts.replication;
+    const { options, roster, leaseEnd } = this.dependencies;
+    const { draft } = this.dependencies.replication;
     const { report } = entry;
     if (report === undefined || entry.name !== charter.master) return undefined;
     if (!roster.reaches(entry)) return undefined;
@@ -171,11 +176,11 @@ export class Assignments {
     release: number,
     lease: Lease | undefined,
   ): Assignment['maintenance'] {
-    const news = { on: charter.maintenance, change: charter.maintenanceChange };
+    const maintenance = { on: charter.maintenance, change: charter.maintenanceChange };
     const owes = charter.maintenanceAcknowledged < charter.maintenanceChange;
     const holds = entry.name === charter.master && mayHold(entry, charter);
-    if (charter.maintenance || !owes || !holds) return news;
-    return lease !== undefined || release >= charter.epoch ? news : undefined;
+    if (charter.maintenance || !owes || !holds) return maintenance;
+    return lease !== undefined || release >= charter.epoch ? maintenance : undefined;
   }
 }
 

@@ -1,6 +1,6 @@
-// Turns administrators' orders into changes of the charter. Promoting and demoting is left to the leader's office,
-// which follows the charter. Each order gets one answer: when it is committed, when it is refused, or when the office
-// ends first (C1).
+// Turns administrators' orders into changes of the charter. Promoting and demoting is left to `Mastership`,
+// which follows the charter. Each order gets one answer: when it is committed, when it is refused, or when the
+// leadership ends first (C1).
 import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown, signed } from '../choice/choice-text.ts';
@@ -11,8 +11,8 @@ import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
 import { mayHold } from './assignments.ts';
+import type { LeaderState } from './leader-state.ts';
 import type { Mastership } from './mastership.ts';
-import type { Office } from './office.ts';
 
 /** The number of orders that may wait for a new leader's first commit. Further ones are refused. */
 export const ORDERS_MAX = 64;
@@ -36,11 +36,11 @@ export class PendingOrders {
     this.outputs = outputs;
   }
 
-  take(order: Order, office: Office | undefined, now: Instant): void {
-    if (office === undefined) {
+  take(order: Order, leaderState: LeaderState | undefined, now: Instant): void {
+    if (leaderState === undefined) {
       this.refuse(order.id, 'NO_LEADER', 'this elector does not lead');
-    } else if (office.ready) {
-      this.carryOut(order, office, now);
+    } else if (leaderState.ready) {
+      this.carryOut(order, leaderState, now);
     } else if (this.waiting.length < ORDERS_MAX) {
       this.waiting.push(order);
     } else {
@@ -49,11 +49,11 @@ export class PendingOrders {
   }
 
   /** The leader's first commit is done. */
-  open(office: Office, now: Instant): void {
-    for (const order of this.waiting.splice(0)) this.carryOut(order, office, now);
+  open(leaderState: LeaderState, now: Instant): void {
+    for (const order of this.waiting.splice(0)) this.carryOut(order, leaderState, now);
   }
 
-  /** The office is over. */
+  /** The leadership is over. */
   close(reason: string): void {
     const lost = `the leader lost its office before the order was committed: ${reason}; it may still take effect, once`;
     for (const id of this.uncommitted) this.refuse(id, 'OUTCOME_UNKNOWN', lost);
@@ -63,20 +63,21 @@ export class PendingOrders {
     }
   }
 
-  private carryOut(order: Order, office: Office, now: Instant): void {
+  private carryOut(order: Order, leaderState: LeaderState, now: Instant): void {
     const { id, command, group } = order;
-    const named = group === undefined ? office.main : office.of(group);
+    const named = group === undefined ? leaderState.main : leaderState.of(group);
     if (named === undefined) {
-      const known = office.all.flatMap((one) => one.group ?? []).join(', ') || 'there are none';
+      const known =
+        leaderState.all.flatMap((one) => one.group ?? []).join(', ') || 'there are none';
       this.refuse(id, 'GROUP_UNKNOWN', `there is no group named ${group}; known groups: ${known}`);
       return;
     }
-    if (office.replication.full) {
+    if (leaderState.replication.full) {
       this.refuse(id, 'NO_QUORUM', 'too many orders wait for a majority of the electors');
       return;
     }
     const isForAll = group === undefined && OF_HOSTS.has(command.kind);
-    const judged = (isForAll ? office.all : [named]).map((mastership) => {
+    const judged = (isForAll ? leaderState.all : [named]).map((mastership) => {
       return { mastership, verdict: judgeCommand(command, mastership.situation(now)) };
     });
     const accepted = judged.filter(({ verdict }) => verdict.kind !== 'refused');
@@ -91,8 +92,8 @@ export class PendingOrders {
       this.uncommitted.delete(id);
       this.outputs.add({ kind: 'answer', id, revision: charter.revision, held });
     };
-    if (held && office.replication.draft === office.replication.committed) {
-      answer(office.replication.draft);
+    if (held && leaderState.replication.draft === leaderState.replication.committed) {
+      answer(leaderState.replication.draft);
       return;
     }
     this.uncommitted.add(id);

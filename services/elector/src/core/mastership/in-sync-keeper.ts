@@ -8,30 +8,30 @@ import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set
 import { emptySet, nextNumber } from '../choice/sealed-data.ts';
 import { CHANGE } from '../facts/change-kinds.ts';
 import type { Charter } from '../facts/charter.ts';
-import type { OfficeParts } from '../timeline/timeline-writer.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { mayHold } from './assignments.ts';
 
 /** How long a member may be away before commits stop waiting for it: most interruptions are shorter. */
 export const GONE_AFTER: Duration = 1_500;
 
-interface KeeperParts {
-  readonly roster: Pick<OfficeParts['roster'], 'get' | 'heard'>;
-  readonly replication: Pick<OfficeParts['replication'], 'draft' | 'committed'>;
-  readonly timeline: Pick<OfficeParts['timeline'], 'propose' | 'note'>;
+interface KeeperDependencies {
+  readonly roster: Pick<MastershipDependencies['roster'], 'get' | 'heard'>;
+  readonly replication: Pick<MastershipDependencies['replication'], 'draft' | 'committed'>;
+  readonly timeline: Pick<MastershipDependencies['timeline'], 'propose' | 'note'>;
 }
 
 export class InSyncKeeper {
-  private readonly parts: KeeperParts;
+  private readonly dependencies: KeeperDependencies;
   /** Since when members are away, by service and host. */
   private readonly away = new Map<string, Instant>();
   private isChanging = false;
 
-  constructor(parts: KeeperParts) {
-    this.parts = parts;
+  constructor(dependencies: KeeperDependencies) {
+    this.dependencies = dependencies;
   }
 
   review(now: Instant): void {
-    const { replication, roster, timeline } = this.parts;
+    const { replication, roster, timeline } = this.dependencies;
     const { draft, committed } = replication;
     const holder = roster.get(draft.master);
     if (this.isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
@@ -106,7 +106,7 @@ export class InSyncKeeper {
 
   /** A runner of an earlier release would hold up every failover. */
   private canSeal(service: string, runner: string): boolean {
-    const services = this.parts.roster.get(runner)?.report?.services ?? [];
+    const services = this.dependencies.roster.get(runner)?.report?.services ?? [];
     return services.some(({ name, replication }) => name === service && replication !== undefined);
   }
 
@@ -134,6 +134,6 @@ export class InSyncKeeper {
       others.length === 0
         ? `${service}: no standby keeps up with ${master}: the next writes exist only there`
         : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'keeps' : 'keep'} up with ${master}`;
-    this.parts.timeline.note({ subject: '', rule: CHANGE.inSync, text }, now);
+    this.dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text }, now);
   }
 }

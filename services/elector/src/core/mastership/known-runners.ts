@@ -1,18 +1,18 @@
 // Keeps the charter's list of runners: adds new ones, and removes those that have been silent for long.
 import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
 import { CHANGE } from '../facts/change-kinds.ts';
-import type { OfficeParts } from '../timeline/timeline-writer.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
-export function reviewRunners(parts: OfficeParts, now: Instant): void {
-  const { options, roster, timeline } = parts;
-  const { draft } = parts.replication;
+export function reviewRunners(dependencies: MastershipDependencies, now: Instant): void {
+  const { options, roster, timeline } = dependencies;
+  const { draft } = dependencies.replication;
   const unknown = roster
     .all()
     .filter((entry) => entry.report !== undefined && !draft.runners.includes(entry.name))
     // If an earlier leader forgot a runner, an old report does not bring it back.
     .filter((entry) => now < entry.heardAt + options.forgetAfter)
     .map((entry) => entry.name);
-  const forgotten = draft.runners.filter((name) => now >= forgetAt(name, parts));
+  const forgotten = draft.runners.filter((name) => now >= forgetAt(name, dependencies));
   if (unknown.length === 0 && forgotten.length === 0) return;
   for (const name of forgotten) {
     roster.forget(name);
@@ -26,8 +26,8 @@ export function reviewRunners(parts: OfficeParts, now: Instant): void {
 }
 
 /** When a runner will be forgotten if it stays silent. */
-export function forgetAt(name: string, parts: OfficeParts): Instant {
-  const { options, roster, replication, startedAt } = parts;
+export function forgetAt(name: string, dependencies: MastershipDependencies): Instant {
+  const { options, roster, replication, startedAt } = dependencies;
   const { draft } = replication;
   if (name === draft.master || name === draft.target) return NEVER;
   const heardAt = roster.get(name)?.heardAt ?? startedAt;

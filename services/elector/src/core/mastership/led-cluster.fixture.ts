@@ -1,5 +1,5 @@
 // Sets up a cluster with a leader and a master, and runners that report regularly, for the tests of the leader's
-// office.
+// leadership.
 
 import type { Report } from '@koi/lib/protocol/report';
 import { reportOf } from '@koi/lib/protocol/report.fixture';

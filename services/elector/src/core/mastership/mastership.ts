@@ -26,23 +26,27 @@ import { CHANGE } from '../facts/change-kinds.ts';
 import { type Charter, newestEpoch } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
 import { ChangeWatch } from '../timeline/change-watch.ts';
-import type { EventNote, OfficeParts, TimelineWriter } from '../timeline/timeline-writer.ts';
+import type {
+  EventNote,
+  MastershipDependencies,
+  TimelineWriter,
+} from '../timeline/timeline-writer.ts';
 import { Assignments, mayHold } from './assignments.ts';
+import { BulletinPublisher } from './bulletin-publisher.ts';
 import { forgetAt, reviewRunners } from './known-runners.ts';
 import { ReplicatedData } from './replicated-data.ts';
-import { ServiceNews } from './service-news.ts';
 
-/** The work of one leader for one group of services, from C2's commit to the end of its office. */
+/** The work of one leader for one group of services, from C2's commit to the end of its leadership. */
 export class Mastership {
   readonly replication: CharterBook;
   /** Commits changes of the charter, with their reasons for the timeline. */
   readonly timeline: TimelineWriter;
   private readonly watch: ChangeWatch;
-  private readonly parts: OfficeParts;
+  private readonly dependencies: MastershipDependencies;
   private readonly assumedLease: AssumedLease;
   private readonly roster: Roster;
   private readonly orders: Assignments;
-  private readonly news: ServiceNews;
+  private readonly publisher: BulletinPublisher;
   private readonly data: ReplicatedData;
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
   private readonly knewRunners: boolean;
@@ -55,22 +59,22 @@ export class Mastership {
   /** What the leader waits for before it can choose a master. */
   waiting: Waiting | undefined;
 
-  constructor(parts: OfficeParts) {
-    this.parts = parts;
-    this.roster = parts.roster;
-    this.replication = parts.replication;
-    this.assumedLease = parts.assumedLease;
-    this.knewRunners = parts.replication.draft.runners.length > 0;
-    this.timeline = parts.timeline;
-    this.news = new ServiceNews(parts);
-    this.data = new ReplicatedData(parts);
-    this.orders = new Assignments(parts, this.news, this.data.seal);
-    this.watch = new ChangeWatch(parts);
+  constructor(dependencies: MastershipDependencies) {
+    this.dependencies = dependencies;
+    this.roster = dependencies.roster;
+    this.replication = dependencies.replication;
+    this.assumedLease = dependencies.assumedLease;
+    this.knewRunners = dependencies.replication.draft.runners.length > 0;
+    this.timeline = dependencies.timeline;
+    this.publisher = new BulletinPublisher(dependencies);
+    this.data = new ReplicatedData(dependencies);
+    this.orders = new Assignments(dependencies, this.publisher, this.data.seal);
+    this.watch = new ChangeWatch(dependencies);
   }
 
   /** Absent for the services in no group. */
   get group(): string | undefined {
-    return this.parts.group;
+    return this.dependencies.group;
   }
 
   /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
@@ -83,7 +87,7 @@ export class Mastership {
     this.noteAcknowledgement(entry, now);
     const { committed } = this.replication;
     const holds = entry.name === committed?.master && mayHold(entry, committed);
-    if (holds) this.news.take(entry, now);
+    if (holds) this.publisher.take(entry, now);
     this.orders.assign(entry, now);
   }
 
@@ -93,7 +97,7 @@ export class Mastership {
     const { report } = entry;
     if (report === undefined || entry.name !== draft.master || draft.maintenance) return;
     // M7: a new session may not know which services are promoted. P1: with other times, demoteGrace differs.
-    if (!mayHold(entry, draft) || entry.digest !== this.parts.options.timesDigest) return;
+    if (!mayHold(entry, draft) || entry.digest !== this.dependencies.options.timesDigest) return;
     if (draft.maintenanceAcknowledged >= draft.maintenanceChange) return;
     if (report.maintenance || report.maintenanceChange < draft.maintenanceChange) return;
     this.assumedLease.acknowledged(now);
@@ -115,12 +119,12 @@ export class Mastership {
   /** Makes the decisions that are due, then informs every runner whose orders have changed. */
   decide(now: Instant): void {
     if (!this.ready) return;
-    reviewRunners(this.parts, now);
+    reviewRunners(this.dependencies, now);
     this.noteForgottenMaintenance(now);
     this.watch.look(now);
     // While a choice waits for its commit, there is nothing to choose.
     const isFree = this.deciding === 0;
-    if (isFree) this.news.question.look(this.isChoiceNear(now), now);
+    if (isFree) this.publisher.question.look(this.isChoiceNear(now), now);
     if (isFree) this.data.look(now);
     const waiting = isFree ? this.decideRole(now) : undefined;
     if (this.deciding === 0) this.data.review(now);
@@ -163,18 +167,18 @@ export class Mastership {
 
   /** The rules decide by this: the newest charter, committed or not, and the runners' reports. */
   situation(now: Instant): Situation {
-    const { options, roster } = this.parts;
+    const { options, roster } = this.dependencies;
     return { charter: this.replication.draft, roster, options, now };
   }
 
   private circumstances(now: Instant): Circumstances {
     const { knewRunners, gone } = this;
-    const { startedAt } = this.parts;
+    const { startedAt } = this.dependencies;
     const { countedOutAt, restsUntil } = this.assumedLease;
     return {
       ...this.situation(now),
       ...{ startedAt, knewRunners, countedOutAt, restsUntil, gone },
-      ...{ question: this.news.question, seal: this.data.seal },
+      ...{ question: this.publisher.question, seal: this.data.seal },
     };
   }
 
@@ -192,7 +196,7 @@ export class Mastership {
   }
 
   private get targetGivenUpAt(): Instant {
-    return this.targetUnfitSince + this.parts.options.times.masterLease;
+    return this.targetUnfitSince + this.dependencies.options.times.masterLease;
   }
 
   private isReleased(holder: string): boolean {
@@ -252,7 +256,7 @@ export class Mastership {
       { subject: holder, rule, text, rejected: choice?.rejections ?? [] },
       now,
     );
-    this.parts.outputs.log('info', `epoch ${draft.epoch} of ${holder} is over`);
+    this.dependencies.outputs.log('info', `epoch ${draft.epoch} of ${holder} is over`);
     return waiting;
   }
 
@@ -301,7 +305,7 @@ export class Mastership {
     change: Partial<Charter>,
     note: EventNote,
     now: Instant,
-    onCommit = (_charter: Charter) => this.parts.outputs.log('info', note.text),
+    onCommit = (_charter: Charter) => this.dependencies.outputs.log('info', note.text),
   ): void {
     this.deciding += 1;
     this.watch.endWait(now);
@@ -333,7 +337,7 @@ export class Mastership {
   }
 
   deadlines(): readonly Instant[] {
-    const { options, startedAt } = this.parts;
+    const { options, startedAt } = this.dependencies;
     return [
       this.assumedLease.countedOutAt,
       this.assumedLease.restsUntil,
@@ -341,9 +345,9 @@ export class Mastership {
       targetAwaitedUntil(options, startedAt),
       this.targetGivenUpAt,
       this.timeline.deadline,
-      this.news.question.deadline,
+      this.publisher.question.deadline,
       ...this.data.deadlines(),
-      ...this.replication.draft.runners.map((name) => forgetAt(name, this.parts)),
+      ...this.replication.draft.runners.map((name) => forgetAt(name, this.dependencies)),
     ];
   }
 }

@@ -2,7 +2,7 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { SealRequest } from '../choice/seal-request.ts';
 import { isReplicating } from '../choice/sealed-data.ts';
-import type { OfficeParts } from '../timeline/timeline-writer.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { InSyncKeeper } from './in-sync-keeper.ts';
 
 /** How long services may take to seal without holding up a failover. */
@@ -10,14 +10,14 @@ const SEALED_WITHIN: Duration = 1_000;
 
 export class ReplicatedData {
   readonly seal: SealRequest;
-  private readonly parts: OfficeParts;
+  private readonly dependencies: MastershipDependencies;
   private readonly keeper: InSyncKeeper;
   private isReplicating = false;
 
-  constructor(parts: OfficeParts) {
-    this.parts = parts;
-    this.seal = new SealRequest(parts.replication.term);
-    this.keeper = new InSyncKeeper(parts);
+  constructor(dependencies: MastershipDependencies) {
+    this.dependencies = dependencies;
+    this.seal = new SealRequest(dependencies.replication.term);
+    this.keeper = new InSyncKeeper(dependencies);
   }
 
   /** Before a master is chosen. */
@@ -27,7 +27,7 @@ export class ReplicatedData {
 
   /** D3: a silent master may come back, and services that seal leave it: so they are asked as late as possible. */
   private needsSeals(now: Instant): boolean {
-    const { options, roster, replication, assumedLease } = this.parts;
+    const { options, roster, replication, assumedLease } = this.dependencies;
     const { draft } = replication;
     this.isReplicating = isReplicating({ charter: draft, roster, options, now });
     if (draft.maintenance || !this.isReplicating) return false;
@@ -43,7 +43,7 @@ export class ReplicatedData {
 
   deadlines(): readonly Instant[] {
     if (!this.isReplicating) return [];
-    const silentAt = this.parts.assumedLease.countedOutAt - SEALED_WITHIN;
+    const silentAt = this.dependencies.assumedLease.countedOutAt - SEALED_WITHIN;
     return [silentAt, this.seal.patientUntil];
   }
 }

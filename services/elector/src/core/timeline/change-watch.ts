@@ -15,7 +15,7 @@ import {
 } from '../facts/last-recorded.ts';
 import type { ElectorView, Waiting } from '../facts/view.ts';
 import { isChoice } from './failovers.ts';
-import { type EventNote, type OfficeParts, shorten } from './timeline-writer.ts';
+import { type EventNote, type MastershipDependencies, shorten } from './timeline-writer.ts';
 
 /** Waits that need no event, because an administrator's decision has recorded them already. */
 const SAID: readonly string[] = ['maintenance', 'manual'];
@@ -47,18 +47,18 @@ interface OpenWait {
 }
 
 export class ChangeWatch {
-  private readonly parts: OfficeParts;
+  private readonly dependencies: MastershipDependencies;
   private readonly runners = new Map<string, ToldRunner>();
   private readonly electors = new Map<string, ToldElector>();
   private open: OpenWait | undefined;
 
-  constructor(parts: OfficeParts) {
-    this.parts = parts;
+  constructor(dependencies: MastershipDependencies) {
+    this.dependencies = dependencies;
   }
 
   /** The newest version of the charter, committed or not. */
   private get charter(): Charter {
-    return this.parts.replication.draft;
+    return this.dependencies.replication.draft;
   }
 
   /** Runs before any decision, so that the timeline has a change before its consequence. */
@@ -68,7 +68,7 @@ export class ChangeWatch {
       if (!charter.runners.includes(name)) this.runners.delete(name);
     }
     for (const name of charter.runners) this.lookAtRunner(name, charter, now);
-    for (const view of this.parts.electors(now)) this.lookAtElector(view, now);
+    for (const view of this.dependencies.electors(now)) this.lookAtElector(view, now);
   }
 
   private begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
@@ -89,7 +89,7 @@ export class ChangeWatch {
 
   private lookAtRunner(name: string, charter: Charter, now: Instant): void {
     const told = this.runners.get(name) ?? this.begin(name, charter);
-    const entry = this.parts.roster.get(name);
+    const entry = this.dependencies.roster.get(name);
     if (entry?.report !== undefined) {
       this.lookAtFailures(told, entry.report, now);
       this.lookAtRelease(told, entry.report, now);
@@ -108,12 +108,12 @@ export class ChangeWatch {
       ? this.describePromotion(name, now)
       : this.describeStage(name, stage, promotes, now);
     const rule = isPromoted ? CHANGE.promoted : stage;
-    this.parts.timeline.note({ subject: name, rule, text }, now);
+    this.dependencies.timeline.note({ subject: name, rule, text }, now);
   }
 
   /** The runner's state. Undefined while it is changing or not known yet. */
   private stageOf(entry: RosterEntry | undefined, now: Instant): string | undefined {
-    const { roster, startedAt } = this.parts;
+    const { roster, startedAt } = this.dependencies;
     if (!roster.heard(entry, now)) {
       // After a leader's start, runners get some time to report before they are recorded as silent.
       const known = entry?.report !== undefined || now >= startedAt + roster.heardFor;
@@ -135,7 +135,7 @@ export class ChangeWatch {
         ? this.unrecorded(name, failures, now)
         : failures.slice(failures.findLastIndex((each) => deepEqual(each, known.at(-1))) + 1);
     for (const failure of fresh) {
-      this.parts.timeline.note(failureNote(name, failure), now);
+      this.dependencies.timeline.note(failureNote(name, failure), now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
     }
   }
@@ -144,7 +144,7 @@ export class ChangeWatch {
   private unrecorded(name: string, failures: readonly FailureReport[], now: Instant) {
     const texts = failures.map((failure) => shorten(failureNote(name, failure).text));
     const unknown = failures.slice(recordedCount(this.charter.decisions, name, texts));
-    const wall = this.parts.wallOffset() + now;
+    const wall = this.dependencies.wallOffset() + now;
     return unknown.filter(({ at }) => wall - at <= FAILURE_NEWS);
   }
 
@@ -154,7 +154,7 @@ export class ChangeWatch {
     if (name !== master || report.released < epoch || told.released === epoch) return;
     told.released = epoch;
     const text = `${name} has released epoch ${epoch}: none of its services is promoted any more`;
-    this.parts.timeline.note({ subject: name, rule: CHANGE.demoted, text }, now);
+    this.dependencies.timeline.note({ subject: name, rule: CHANGE.demoted, text }, now);
   }
 
   private describePromotion(name: string, now: Instant): string {
@@ -162,16 +162,16 @@ export class ChangeWatch {
     const decision = decisions.findLast((event) => isChoice(event) && event.epoch === epoch);
     const text = `${name} is master (epoch ${epoch})`;
     if (decision === undefined) return text;
-    const took = Math.max(0, this.parts.wallOffset() + now - decision.at);
+    const took = Math.max(0, this.dependencies.wallOffset() + now - decision.at);
     return `${text}: all services were promoted ${describeDuration(took)} after the decision`;
   }
 
   private describeStage(name: string, stage: string, holds: boolean, now: Instant): string {
-    const entry = this.parts.roster.get(name);
+    const entry = this.dependencies.roster.get(name);
     const report = entry?.report;
     if (stage === CHANGE.notHeard) {
       if (entry === undefined || report === undefined) {
-        return `${name} has not been heard since ${this.parts.options.name} leads`;
+        return `${name} has not been heard since ${this.dependencies.options.name} leads`;
       }
       const stream = entry.connected ? '' : ': its stream is broken';
       return `${name} has not been heard for ${describeDuration(now - entry.heardAt)}${stream}`;
@@ -187,13 +187,13 @@ export class ChangeWatch {
 
   /** Records whether an elector is heard, and its problem. */
   private lookAtElector({ name, heard, problem }: ElectorView, now: Instant): void {
-    const { timeline } = this.parts;
+    const { timeline } = this.dependencies;
     const { decisions } = this.charter;
     const told = this.electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
     this.electors.set(name, told);
     // After a leader's start, electors get this time to report. A problem that lasts no longer is not recorded.
-    const { heardFor } = this.parts.roster;
-    if (heard !== told.heard && (heard || now >= this.parts.startedAt + heardFor)) {
+    const { heardFor } = this.dependencies.roster;
+    if (heard !== told.heard && (heard || now >= this.dependencies.startedAt + heardFor)) {
       told.heard = heard;
       const rule = heard ? CHANGE.electorHeard : CHANGE.electorNotHeard;
       const text = `elector ${name} is ${heard ? 'heard again' : 'not heard any more'}`;
@@ -225,9 +225,9 @@ export class ChangeWatch {
     }
     const { open } = this;
     if (open === undefined || waiting === undefined || open.written) return;
-    if (SAID.includes(waiting.rule) || now < open.since + this.parts.roster.heardFor) return;
+    if (SAID.includes(waiting.rule) || now < open.since + this.dependencies.roster.heardFor) return;
     open.written = true;
-    this.parts.timeline.note({ subject: '', rule: CHANGE.waiting, text: waiting.text }, now);
+    this.dependencies.timeline.note({ subject: '', rule: CHANGE.waiting, text: waiting.text }, now);
   }
 
   /** A decision ends the wait. */
@@ -236,7 +236,7 @@ export class ChangeWatch {
     this.open = undefined;
     if (open?.written !== true) return;
     const text = `waited ${describeDuration(now - open.since)}: ${open.waiting.text}`;
-    this.parts.timeline.note({ subject: '', rule: CHANGE.waited, text }, now);
+    this.dependencies.timeline.note({ subject: '', rule: CHANGE.waited, text }, now);
   }
 }
 

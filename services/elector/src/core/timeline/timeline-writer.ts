@@ -25,8 +25,8 @@ export const EVENTS_LATEST: Duration = 5_000;
 /** If a decision is due within this time, changes wait for it. */
 export const EVENTS_ASIDE: Duration = 1_000;
 
-/** The shared parts of a leader's office for one group of services. */
-export interface OfficeParts {
+/** The shared objects of a leader for one group of services. */
+export interface MastershipDependencies {
   readonly options: ElectorOptions;
   readonly outputs: Outputs;
   readonly roster: Roster;
@@ -45,7 +45,7 @@ export interface OfficeParts {
 }
 
 export class TimelineWriter {
-  private readonly parts: Omit<OfficeParts, 'timeline'>;
+  private readonly dependencies: Omit<MastershipDependencies, 'timeline'>;
   /** The changes that were seen since the last version. */
   waiting: readonly FreshEvent[] = [];
   /** When the oldest waiting change gets a version of its own. */
@@ -53,12 +53,12 @@ export class TimelineWriter {
   /** Whether a version that contains only changes waits for its commit. */
   private underWay = false;
 
-  constructor(parts: Omit<OfficeParts, 'timeline'>) {
-    this.parts = parts;
+  constructor(dependencies: Omit<MastershipDependencies, 'timeline'>) {
+    this.dependencies = dependencies;
   }
 
   private eventOf(kind: EventKind, note: EventNote, now: Instant, change: Partial<Charter> = {}) {
-    const { replication, wallOffset, group } = this.parts;
+    const { replication, wallOffset, group } = this.dependencies;
     const { epoch = replication.draft.epoch } = change;
     const context = { kind, term: replication.term, epoch, at: wallOffset() + now };
     return eventOf(note, group === undefined ? context : { ...context, group });
@@ -80,7 +80,7 @@ export class TimelineWriter {
     now: Instant,
     onCommit?: (charter: Charter, now: Instant) => void,
   ): void {
-    const { replication, outputs } = this.parts;
+    const { replication, outputs } = this.dependencies;
     const decided = decision === undefined ? [] : [this.eventOf('decision', decision, now, change)];
     const fresh = [...this.waiting, ...decided];
     this.waiting = [];
@@ -95,7 +95,7 @@ export class TimelineWriter {
 
   /** Writes changes that have waited long enough, unless a decision is due soon. */
   flush(decisionAt: Instant, now: Instant): void {
-    if (now < this.deadline || this.underWay || this.parts.replication.full) return;
+    if (now < this.deadline || this.underWay || this.dependencies.replication.full) return;
     if (decisionAt > now && decisionAt <= now + EVENTS_ASIDE) return;
     this.underWay = true;
     this.propose({}, undefined, now, () => {

@@ -1,5 +1,6 @@
 // Explains for `koi-admin why` who is master and why, now or in an earlier epoch. It uses the decisions in the
-// timeline, and the rules' opinion of each runner. What a failure would lead to is found out elsewhere, by a rehearsal.
+// timeline, and the rules' opinion of each runner. What a failure would lead to is found out elsewhere, by a
+// simulation.
 
 import { describeDuration, type WallTime } from '@koi/lib/base/time';
 import { describeUnknown, reasonOfChoice } from '../choice/choice-text.ts';

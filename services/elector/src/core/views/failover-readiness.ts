@@ -63,6 +63,6 @@ function electorFindings({ charter, options }: ViewSource, electors: readonly El
     return problem === '' ? [] : [`${name}: ${problem}`];
   });
   const count = `${left.length} of ${options.electors.length} electors would be left`;
-  // By name, because a rehearsal changes the electors' ranks.
+  // By name, because a simulation changes the electors' ranks.
   return [`${count} and ${needed} are needed: ${reasons.sort().join('; ')}`];
 }

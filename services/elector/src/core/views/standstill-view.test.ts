@@ -39,12 +39,12 @@ test('the pause of another elector is shown, and is reported as a change only on
       { kind: 'heartbeat', leading: false, term: 0, round: 2, standstill: { longest, since } },
       now,
     );
-  const isNews = () => driver.effects.some(({ kind }) => kind === 'changed');
+  const hasChanged = () => driver.effects.some(({ kind }) => kind === 'changed');
   heard(3_200, 12_000, at);
-  t.true(isNews());
+  t.true(hasChanged());
   t.deepEqual(absenceOf(driver, 'b', at + 100), { longest: 3_200, since: 12_100 });
   heard(3_200, 12_150, at + 150);
-  t.false(isNews());
+  t.false(hasChanged());
   t.deepEqual(absenceOf(driver, 'b', at + 150), { longest: 3_200, since: 12_150 });
   driver.keepHearing(['b'], at + 200);
   t.is(absenceOf(driver, 'b', at + 200), undefined);

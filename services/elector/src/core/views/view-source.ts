@@ -1,15 +1,15 @@
 // The data from which the views of the cluster are made. It also makes a snapshot of the leader's state, with which a
-// rehearsal of failures starts.
+// simulation of failures starts.
 
 import type { Instant, WallTime } from '@koi/lib/base/time';
 import { type ReportedEntry, type Roster, uptimeNow } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { ElectorOptions } from '../facts/options.ts';
 import type { ElectorRole } from '../facts/view.ts';
-import type { ElectorParts } from '../leadership/voter.ts';
+import type { ElectorDependencies } from '../leadership/voter.ts';
 import type { Mastership } from '../mastership/mastership.ts';
 
-export interface ViewSource extends Omit<ElectorParts, 'outputs'> {
+export interface ViewSource extends Omit<ElectorDependencies, 'outputs'> {
   readonly roster: Roster;
   readonly role: ElectorRole;
   /** The committed charter if this elector leads, otherwise the newest that it has. */
@@ -40,7 +40,7 @@ export function takeSnapshot(source: ViewSource, charter: Charter): ClusterSnaps
   const heard = roster.all().filter((entry) => roster.heard(entry, now));
   const runners = heard.map((entry) => {
     const { name, session, digest } = entry;
-    // A rehearsal starts with these reports, so their uptimes must be those of now.
+    // A simulation starts with these reports, so their uptimes must be those of now.
     return { name, session, digest, report: { ...entry.report, uptime: uptimeNow(entry, now) } };
   });
   const electors = [options.name, ...others.map(({ name }) => name)].sort();

@@ -16,7 +16,7 @@ import { countFromWire, namePresent, optionalName, wallFromWire } from '@koi/lib
 import type { CallContext, Service } from '@koi/lib/server/caller';
 import { describeUnknown } from '../../core/choice/choice-text.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
-import { type Forecast, forecasts } from '../../rehearsal/forecast.ts';
+import { type Forecast, forecasts } from '../../forecast/forecast.ts';
 import { type AdminServiceOptions, createLeaderCalls, refuseSecondRelay } from './leader-call.ts';
 import { callAuthorOf } from './relay.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';

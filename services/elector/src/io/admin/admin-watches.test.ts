@@ -95,7 +95,7 @@ test('an elector that does not lead relays the leader’s events, and continues 
   await seen.shows('a', 1, 2, 3, '', 'b', 4);
 });
 
-test('a leader that loses its office relays the events of the next one', async (t) => {
+test('a leader that loses its leadership relays the events of the next one', async (t) => {
   const { a, b } = await pair(t);
   lead(a, 'a', [1]);
   const seen = watch(t, a);

@@ -18,7 +18,7 @@ export type Level = 'stopped' | 'started' | 'promoted';
 export type Doubt = 'status' | 'demote' | 'stop' | 'start' | 'promote';
 
 /** A runner's lease, and the last assignment that it received. */
-export interface MandateRecord {
+export interface LeaseRecord {
   readonly epoch: number;
   /** Long ago if there never was a lease. */
   readonly leaseEnd: Instant;
@@ -82,7 +82,7 @@ export interface RecoveryRecord {
 export interface RunnerRecord {
   /** The record of an earlier process was lost, and the services directory has not been read since. */
   readonly lost?: true | undefined;
-  readonly mandate: MandateRecord;
+  readonly lease: LeaseRecord;
   readonly goingDown: boolean;
   /** The number of the last script. */
   readonly run: number;
@@ -96,24 +96,24 @@ export interface RunnerRecord {
  */
 export function withLease(
   record: RunnerRecord,
-  lease: { readonly epoch: number; readonly end: Instant },
+  renewal: { readonly epoch: number; readonly end: Instant },
 ): RunnerRecord {
-  const { mandate } = record;
-  if (lease.epoch !== mandate.epoch) return record;
-  return { ...record, mandate: { ...mandate, leaseEnd: Math.max(lease.end, mandate.leaseEnd) } };
+  const { lease } = record;
+  if (renewal.epoch !== lease.epoch) return record;
+  return { ...record, lease: { ...lease, leaseEnd: Math.max(renewal.end, lease.leaseEnd) } };
 }
 
 /** Converts the record's times to another clock, which is ahead by `by`. */
 export function shiftRecord(record: RunnerRecord, by: Duration): RunnerRecord {
-  const { mandate, recovery } = record;
+  const { lease, recovery } = record;
   return {
     ...record,
-    mandate: {
-      ...mandate,
-      leaseEnd: mandate.leaseEnd + by,
-      maintenanceEnd: mandate.maintenanceEnd + by,
-      killAt: mandate.killAt + by,
-      fenceAt: mandate.fenceAt + by,
+    lease: {
+      ...lease,
+      leaseEnd: lease.leaseEnd + by,
+      maintenanceEnd: lease.maintenanceEnd + by,
+      killAt: lease.killAt + by,
+      fenceAt: lease.fenceAt + by,
     },
     services: record.services.map((service) => {
       const { running } = service;
@@ -127,11 +127,11 @@ export function shiftRecord(record: RunnerRecord, by: Duration): RunnerRecord {
 
 /**
  * Replaces the record of an earlier process if that record is lost. Only the existence of that process is known then.
- * The first process on a host starts with the same `mandate` and `recovery`.
+ * The first process on a host starts with the same `lease` and `recovery`.
  */
 export const LOST_RECORD: RunnerRecord = {
   lost: true,
-  mandate: {
+  lease: {
     epoch: 0,
     leaseEnd: LONG_AGO,
     ended: false,

@@ -22,7 +22,7 @@ export class Declining {
   /** Why another runner should be master; empty: no service has declined. */
   reason(lease: OwnLease, now: Instant): string {
     // A lease that has run out is never released. It must not keep this runner from being chosen again.
-    const hasRole = lease.held.epoch === this.#epoch && lease.holding(now);
+    const hasRole = lease.record.epoch === this.#epoch && lease.holding(now);
     return hasRole || now < this.#at + DECLINE_PAUSE ? this.#text : '';
   }
 

@@ -7,14 +7,14 @@
 // report, which is later. It shortens the lease if the report was delayed, or had predecessors without a reply
 // (`sent-reports.ts`).
 import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
-import { KILL_SHARE } from '@koi/lib/config/ladder-times';
+import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Assignment, Target } from '@koi/lib/protocol/report';
 import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
-import { LOST_RECORD, type MandateRecord, type Told, type Writable } from '../facts/record.ts';
+import { type LeaseRecord, LOST_RECORD, type Told, type Writable } from '../facts/record.ts';
 
 /** The part that the next process continues with. */
-type Held = MandateRecord & { readonly demoteGrace: Duration };
+type FullLeaseRecord = LeaseRecord & { readonly demoteGrace: Duration };
 
 /** This runner's lease, the epochs that it has released, and its last assignment. */
 export class OwnLease {
@@ -23,7 +23,7 @@ export class OwnLease {
   /** `demoteGrace` applies to new leases. An earlier lease keeps the value with which it was given. */
   readonly #options: Pick<RunnerOptions, 'session' | 'demoteGrace'>;
   readonly #say: Say;
-  readonly #held: Writable<Held>;
+  readonly #record: Writable<FullLeaseRecord>;
   #term = 0;
   #sequence = 0;
   #refusedEpoch = 0;
@@ -32,79 +32,79 @@ export class OwnLease {
   constructor(
     options: Pick<RunnerOptions, 'session' | 'demoteGrace'>,
     say: Say,
-    found: MandateRecord = LOST_RECORD.mandate,
+    found: LeaseRecord = LOST_RECORD.lease,
   ) {
     this.#options = options;
     this.#say = say;
-    this.#held = { ...found, demoteGrace: found.demoteGrace ?? options.demoteGrace };
+    this.#record = { ...found, demoteGrace: found.demoteGrace ?? options.demoteGrace };
   }
 
   /** The present or last lease and the last assignment, as the next process needs them (M6). */
-  get held(): Held {
-    return this.#held;
+  get record(): FullLeaseRecord {
+    return this.#record;
   }
 
   get target(): Target {
-    return this.#held.told?.target ?? 'standby';
+    return this.#record.told?.target ?? 'standby';
   }
 
   /** Promoted services are killed now, and only once. Even after a late kill, the fence hook waits for its effect. */
   noteKill(now: Instant): void {
-    this.#held.killAt = NEVER;
-    if (now < this.#held.fenceAt) return;
-    this.#held.fenceAt = now + (1 - KILL_SHARE) * this.#held.demoteGrace;
+    this.#record.killAt = NEVER;
+    if (now < this.#record.fenceAt) return;
+    this.#record.fenceAt = now + (1 - KILL_SHARE) * this.#record.demoteGrace;
   }
 
   noteFence(): void {
-    this.#held.fenceAt = NEVER;
+    this.#record.fenceAt = NEVER;
   }
 
   /** When services have to be demoted if the lease is not renewed: at its end, or later after maintenance (M8). */
   get demoteAt(): Instant {
-    return Math.max(this.#held.leaseEnd, this.#held.maintenanceEnd);
+    return Math.max(this.#record.leaseEnd, this.#record.maintenanceEnd);
   }
 
   /** Whether this runner has an epoch that it has not released, even if the lease is over. */
   get unreleased(): boolean {
-    return this.#held.epoch > this.#held.released;
+    return this.#record.epoch > this.#record.released;
   }
 
   get deadline(): Instant {
-    return this.#leaseMatters ? this.#held.leaseEnd : NEVER;
+    return this.#leaseMatters ? this.#record.leaseEnd : NEVER;
   }
 
   /** Whether there is a valid lease of an epoch that is not released. In maintenance, leases do not end (M8). */
   holding(now: Instant): boolean {
-    if (!this.unreleased || this.#held.ended) return false;
-    return now < this.#held.leaseEnd || this.#held.maintenance.on;
+    if (!this.unreleased || this.#record.ended) return false;
+    return now < this.#record.leaseEnd || this.#record.maintenance.on;
   }
 
   /** The remaining time of the lease; undefined: there is no valid lease. */
   left(now: Instant): Duration | undefined {
-    return this.holding(now) ? Math.max(0, this.#held.leaseEnd - now) : undefined;
+    return this.holding(now) ? Math.max(0, this.#record.leaseEnd - now) : undefined;
   }
 
   /** Whether this runner has both the target master and a lease. */
   mayBeMaster(now: Instant): boolean {
-    const told = this.#held.told;
-    return told?.target === 'master' && told.release < this.#held.epoch && this.holding(now);
+    const told = this.#record.told;
+    return told?.target === 'master' && told.release < this.#record.epoch && this.holding(now);
   }
 
   /** Ends the lease if its time is over (P10, M4). */
   expire(now: Instant): void {
-    if (!this.#leaseMatters || now < this.#held.leaseEnd) return;
-    this.#held.ended = true;
+    if (!this.#leaseMatters || now < this.#record.leaseEnd) return;
+    this.#record.ended = true;
     if (!this.unreleased) return;
-    this.#held.killAt = this.demoteAt + KILL_SHARE * this.#held.demoteGrace;
-    this.#held.fenceAt = this.demoteAt + this.#held.demoteGrace;
-    const ago = describeDuration(now - this.#held.leaseEnd);
-    this.#say('warn', `the lease of epoch ${this.#held.epoch} ended ${ago} ago`);
+    this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;
+    this.#record.fenceAt = this.demoteAt + this.#record.demoteGrace;
+    const ago = describeDuration(now - this.#record.leaseEnd);
+    this.#say('warn', `the lease of epoch ${this.#record.epoch} ended ${ago} ago`);
   }
 
   /** Ends the lease now, even if time remains. False: it was over already, or there is maintenance. */
   cutOff(now: Instant): boolean {
     if (!this.#leaseMatters) return false;
-    this.#held.leaseEnd = Math.min(this.#held.leaseEnd, now);
+    this.#record.leaseEnd = Math.min(this.#record.leaseEnd, now);
     this.expire(now);
     return true;
   }
@@ -115,18 +115,18 @@ export class OwnLease {
    */
   accept(assignment: Assignment, sentAt: Instant | undefined, now: Instant): boolean {
     // P7: each leader's term counts, even if the rest of its assignment is not for this runner.
-    this.#held.highestTerm = Math.max(this.#held.highestTerm, assignment.term);
+    this.#record.highestTerm = Math.max(this.#record.highestTerm, assignment.term);
     // M7: drops assignments for another session, of a lower term, or not newer than the last.
     if (assignment.session !== this.#options.session) return false;
     if (assignment.term < this.#term) return false;
     if (assignment.term === this.#term && assignment.sequence <= this.#sequence) return false;
     this.#term = assignment.term;
     this.#sequence = assignment.sequence;
-    const before = this.#held.told;
+    const before = this.#record.told;
     const { target, release, master, reason } = assignment;
-    this.#held.told = { target, release, master, reason };
+    this.#record.told = { target, release, master, reason };
     this.heard = true;
-    this.#sayNews(before, assignment);
+    this.#logTarget(before, assignment);
     this.#takeMaintenance(assignment, now);
     if (sentAt !== undefined) this.#takeLease(assignment, sentAt, now);
     return true;
@@ -134,31 +134,31 @@ export class OwnLease {
 
   /** M2: releases the epochs that the leader wants released, as soon as nothing is promoted any more. */
   release(promoted: boolean): void {
-    const told = this.#held.told;
+    const told = this.#record.told;
     if (promoted || told === undefined) return;
-    if (told.release < this.#held.epoch || told.release <= this.#held.released) return;
-    const held = this.#held.epoch > this.#held.released;
-    this.#held.released = told.release;
-    if (held)
-      this.#say('info', `released epoch ${this.#held.epoch}: nothing is promoted here any more`);
+    if (told.release < this.#record.epoch || told.release <= this.#record.released) return;
+    const wasUnreleased = this.#record.epoch > this.#record.released;
+    this.#record.released = told.release;
+    if (wasUnreleased)
+      this.#say('info', `released epoch ${this.#record.epoch}: nothing is promoted here any more`);
   }
 
   get #leaseMatters(): boolean {
-    return this.#held.epoch > 0 && !this.#held.ended && !this.#held.maintenance.on;
+    return this.#record.epoch > 0 && !this.#record.ended && !this.#record.maintenance.on;
   }
 
   #takeMaintenance(assignment: Assignment, now: Instant): void {
-    const news = assignment.maintenance;
-    if (news === undefined || news.change <= this.#held.maintenance.change) return;
-    const before = this.#held.maintenance.on;
-    this.#held.maintenance = { on: news.on, change: news.change };
-    if (news.on && !before) {
+    const maintenance = assignment.maintenance;
+    if (maintenance === undefined || maintenance.change <= this.#record.maintenance.change) return;
+    const before = this.#record.maintenance.on;
+    this.#record.maintenance = { on: maintenance.on, change: maintenance.change };
+    if (maintenance.on && !before) {
       this.#say('info', 'maintenance has started: no scripts start, and leases do not end');
     }
-    if (!news.on && before) {
-      this.#held.maintenanceEnd = now;
+    if (!maintenance.on && before) {
+      this.#record.maintenanceEnd = now;
       // From now on the leader waits, and it may have a shorter demoteGrace.
-      this.#held.demoteGrace = Math.min(this.#held.demoteGrace, this.#options.demoteGrace);
+      this.#record.demoteGrace = Math.min(this.#record.demoteGrace, this.#options.demoteGrace);
       this.#say('info', 'maintenance is over');
     }
   }
@@ -172,30 +172,30 @@ export class OwnLease {
       this.#sayRefused(lease.epoch, obstacle);
       return;
     }
-    if (lease.epoch === this.#held.epoch) {
+    if (lease.epoch === this.#record.epoch) {
       // A renewal never shortens a lease.
-      if (end <= this.#held.leaseEnd) return;
-      this.#held.leaseEnd = end;
-      this.#held.demoteGrace = this.#options.demoteGrace;
+      if (end <= this.#record.leaseEnd) return;
+      this.#record.leaseEnd = end;
+      this.#record.demoteGrace = this.#options.demoteGrace;
       return;
     }
     // Ignores a lease that was over when it arrived.
     if (assignment.target !== 'master' || end <= now) return;
-    this.#held.epoch = lease.epoch;
-    this.#held.leaseEnd = end;
-    this.#held.demoteGrace = this.#options.demoteGrace;
-    this.#held.ended = false;
-    this.#held.killAt = NEVER;
-    this.#held.fenceAt = NEVER;
+    this.#record.epoch = lease.epoch;
+    this.#record.leaseEnd = end;
+    this.#record.demoteGrace = this.#options.demoteGrace;
+    this.#record.ended = false;
+    this.#record.killAt = NEVER;
+    this.#record.fenceAt = NEVER;
     const left = describeDuration(end - now);
     this.#say('info', `leased epoch ${lease.epoch} for ${left}, renewed with every report`);
   }
 
   // M2: a runner never accepts an epoch again that it has released, or whose lease has ended.
   #obstacle(epoch: number): string {
-    if (epoch <= this.#held.released) return 'this runner has released that epoch';
-    if (epoch < this.#held.epoch) return `this runner holds epoch ${this.#held.epoch}`;
-    if (epoch === this.#held.epoch && this.#held.ended) return 'its lease has ended here';
+    if (epoch <= this.#record.released) return 'this runner has released that epoch';
+    if (epoch < this.#record.epoch) return `this runner holds epoch ${this.#record.epoch}`;
+    if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has ended here';
     return '';
   }
 
@@ -206,7 +206,7 @@ export class OwnLease {
     this.#say('warn', `ignored a lease of epoch ${epoch}: ${reason}`);
   }
 
-  #sayNews(before: Told | undefined, told: Assignment): void {
+  #logTarget(before: Told | undefined, told: Assignment): void {
     if (before?.target === told.target && before.master === told.master) return;
     const who = told.master === undefined ? 'nobody is master' : `master is ${told.master}`;
     const why = told.reason === '' ? '' : `: ${told.reason}`;

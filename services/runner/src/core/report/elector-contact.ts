@@ -29,7 +29,7 @@ export class ElectorContact {
   }
 
   /** P11: the electors that need only every fifth report. */
-  get spared(): readonly string[] {
+  get wantingFewer(): readonly string[] {
     return [...this.#fewer].flatMap(([elector, fewer]) => (fewer ? [elector] : []));
   }
 
@@ -45,9 +45,9 @@ export class ElectorContact {
     this.#say('warn', `the stream to elector ${elector} is lost`);
   }
 
-  /** `isSpared`: the electors had nothing to answer until now (P11). */
-  expire(isSpared: boolean, now: Instant): void {
-    if (isSpared) this.#heardAt = Math.max(this.#heardAt, now - this.#heartbeat);
+  /** `sendsFewer`: the electors had nothing to answer until now (P11). */
+  expire(sendsFewer: boolean, now: Instant): void {
+    if (sendsFewer) this.#heardAt = Math.max(this.#heardAt, now - this.#heartbeat);
     if (now < this.deadline) return;
     this.open = false;
     const silence = describeDuration(now - this.#heardAt);

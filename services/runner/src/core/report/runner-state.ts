@@ -1,7 +1,7 @@
 // Describes the state of this runner: in one word for the leader, and in one sentence for people.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { RunnerState } from '@koi/lib/protocol/report';
-import type { MandateRecord } from '../facts/record.ts';
+import type { LeaseRecord } from '../facts/record.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { Supervision } from '../service/supervision.ts';
 
@@ -27,7 +27,7 @@ export function stateOf(circumstances: Circumstances): RunnerState {
 
 export function describeRunnerState(
   state: RunnerState,
-  { epoch, maintenance, told }: MandateRecord,
+  { epoch, maintenance, told }: LeaseRecord,
   leaseLeft: Duration | undefined,
 ): string {
   const lease =

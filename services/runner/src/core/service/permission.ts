@@ -1,7 +1,7 @@
 // Decides which script a service may run now, and whether its running script must end early.
 import type { Duration } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
-import type { DescentReason, ScriptEnvironment } from '../facts/effect.ts';
+import type { ScriptEnvironment, TakedownReason } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
 import { mayAct } from './priority-order.ts';
 import type { Service } from './service.ts';
@@ -19,7 +19,7 @@ export interface Orders {
   readonly holding: boolean;
   /** Whether the daemon is stopping: then no status is asked for. */
   readonly leaving: boolean;
-  readonly reason: DescentReason;
+  readonly reason: TakedownReason;
   /** After a lost lease: the time until promoted services are killed, and then until another host may be master. */
   readonly timeLeft: Duration;
   /** Whether a service has declined to be promoted: then nobody is master until the next host is asked. */

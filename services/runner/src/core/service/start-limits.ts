@@ -2,7 +2,7 @@
 // koi-runner could be too slow to renew its lease, or to demote everything in time after a lost lease.
 
 import { type Duration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
-import { DEMOTE_START_MAX, KILL_SHARE } from '@koi/lib/config/ladder-times';
+import { DEMOTE_START_MAX, KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { RunnerOptions } from '../facts/options.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { RunningScript } from './script-outcome.ts';

@@ -12,7 +12,7 @@ import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from 
 import { Replicas } from './replicas.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
-import { judgeDemote, reportOf, sayResult } from './service-words.ts';
+import { judgeDemote, reportOf, sayResult } from './service-report.ts';
 import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
 import type { Step } from './transition.ts';
 import { isDownUnseen } from './unproven-state.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { DeadmanStage, until } from '../deadman/deadman-stage.fixture.ts';
+import { DeadmanStage, until } from '../lost-lease/deadman-stage.fixture.ts';
 
 const RUNNER = fileURLToPath(new URL('../script/script-process.fixture.ts', import.meta.url));
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readScheduling } from '@koi/lib/daemon/scheduling';
 import test from 'ava';
-import type { DescentReason } from '../../core/facts/effect.ts';
+import type { TakedownReason } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
 import { Stage } from '../script/script-stage.fixture.ts';
 import { changePriority } from './priority.ts';
@@ -16,7 +16,7 @@ import { changePriority } from './priority.ts';
 const { status } = spawnSync('chrt', ['--rr', '--pid', '1', String(process.pid)]);
 const isAllowed = status === 0;
 
-const scripts: readonly (readonly [Action, DescentReason | undefined, boolean])[] = [
+const scripts: readonly (readonly [Action, TakedownReason | undefined, boolean])[] = [
   ['start', undefined, false],
   ['status', undefined, false],
   ['promote', undefined, false],

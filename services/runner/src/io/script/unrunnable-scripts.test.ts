@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { scriptFlaw } from '@koi/lib/services/script-check';
 import test, { type ExecutionContext } from 'ava';
-import { DeadmanStage } from '../deadman/deadman-stage.fixture.ts';
+import { DeadmanStage } from '../lost-lease/deadman-stage.fixture.ts';
 import { RunnerStage } from '../runner-stage.fixture.ts';
 
 async function folderOf(t: ExecutionContext): Promise<string> {

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import test, { type ExecutionContext } from 'ava';
 import { definition } from '../../core/runner-core.fixture.ts';
-import { DeadmanStage } from '../deadman/deadman-stage.fixture.ts';
+import { DeadmanStage } from '../lost-lease/deadman-stage.fixture.ts';
 import { findLiving } from '../process/living-process.ts';
 import { RunnerStage } from '../runner-stage.fixture.ts';
 import { ScriptPlans } from './script-plan.ts';

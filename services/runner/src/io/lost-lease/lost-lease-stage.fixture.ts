@@ -8,23 +8,23 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { readBootId, uptime } from '@koi/lib/loop/uptime';
 import type { ExecutionContext } from 'ava';
-import type { ServiceRecord } from '../core/facts/record.ts';
-import type { Action } from '../core/facts/service-definition.ts';
-import { endJobs, parseResult } from './deadman/deadman-result.ts';
-import { readLease } from './deadman/deadman-watch.ts';
-import type { LadderHostOptions } from './ladder-host.fixture.ts';
-import { bundled, startBundled, until } from './process/bundled-program.fixture.ts';
+import type { ServiceRecord } from '../../core/facts/record.ts';
+import type { Action } from '../../core/facts/service-definition.ts';
+import { bundled, startBundled, until } from '../process/bundled-program.fixture.ts';
 import {
   findLiving,
   killLiving,
   type ProcessIdentity,
   parseIdentity,
-} from './process/living-process.ts';
-import { readText } from './process/text-file.ts';
-import { RecordStore } from './record-store.ts';
-import { ScriptRunner } from './script/script.ts';
+} from '../process/living-process.ts';
+import { readText } from '../process/text-file.ts';
+import { RecordStore } from '../record-store.ts';
+import { ScriptRunner } from '../script/script.ts';
+import { endJobs, parseResult } from './deadman-result.ts';
+import { readLease } from './deadman-watch.ts';
+import type { LostLeaseHostOptions } from './lost-lease-host.fixture.ts';
 
-const HOST = bundled(new URL('./ladder-host.fixture.ts', import.meta.url));
+const HOST = bundled(new URL('./lost-lease-host.fixture.ts', import.meta.url));
 
 /** The limit of every wait in a test. */
 const PATIENCE: Duration = 60_000;
@@ -71,7 +71,7 @@ export interface Account {
 
 /** Plays the loss, and waits until everything must be over. `by`: the program that has to demote the services. */
 export async function loseLease(t: ExecutionContext, loss: Loss, by: Undertaker): Promise<Account> {
-  const directory = mkdtempSync(join(tmpdir(), 'koi-ladder-'));
+  const directory = mkdtempSync(join(tmpdir(), 'koi-lost-lease-'));
   const stateDirectory = join(directory, 'state');
   writeServices(directory, loss);
   const host = startHost(directory, loss, by);
@@ -169,7 +169,7 @@ function startHost(directory: string, loss: Loss, by: Undertaker): ChildProcess 
   writeFileSync(idle, '#!/bin/bash\nwhile read -r -N 1 letter; do printf s; done\n', {
     mode: 0o755,
   });
-  const options: LadderHostOptions = {
+  const options: LostLeaseHostOptions = {
     directory,
     demoteGrace,
     masterLease: MASTER_LEASE,
@@ -201,8 +201,8 @@ async function cleanUp(host: ChildProcess, directory: string, loss: Loss): Promi
     stateDirectory,
     groupsOnly: loss.groupsOnly ?? false,
     log: { info: say, warn: say, error: say },
-    tell: (news) => {
-      if (news.kind === 'killed') killed.add(news.service);
+    tell: (event) => {
+      if (event.kind === 'killed') killed.add(event.service);
     },
   });
   const names = Object.keys(loss.services).map((entry) => entry.replace(/^\d\d-/, ''));

@@ -3,28 +3,27 @@
 // calls this file before any action that depends on them.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
-import { KILL_SHARE } from '@koi/lib/config/ladder-times';
-import type { LeaseNews, ScriptEnvironment } from '../core/facts/effect.ts';
-import type { Input } from '../core/facts/input.ts';
-import type { RunnerRecord } from '../core/facts/record.ts';
-import type { ServiceDefinition } from '../core/facts/service-definition.ts';
-import { Deadman, type DeadmanOptions } from './deadman/deadman.ts';
-import type { DeadmanResult } from './deadman/deadman-result.ts';
-import type { WatchedService } from './deadman/deadman-watch.ts';
-import { callFence } from './deadman/fence.ts';
-import { changePriority } from './process/priority.ts';
-import type { ServiceTree } from './process/process-tree.ts';
-import type { RecordStore } from './record-store.ts';
-import type { ScriptRunner } from './script/script.ts';
+import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
+import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
+import type { Input } from '../../core/facts/input.ts';
+import type { RunnerRecord } from '../../core/facts/record.ts';
+import type { ServiceDefinition } from '../../core/facts/service-definition.ts';
+import { changePriority } from '../process/priority.ts';
+import type { ServiceTree } from '../process/process-tree.ts';
+import type { ScriptRunner } from '../script/script.ts';
+import { Deadman, type DeadmanOptions } from './deadman.ts';
+import type { DeadmanResult } from './deadman-result.ts';
+import type { WatchedService } from './deadman-watch.ts';
+import { callFence } from './fence.ts';
 
-export interface SafeguardOptions extends Omit<DeadmanOptions, 'onActed'> {
-  readonly store: Pick<RecordStore, 'keep'>;
+export interface DeadmanLinkOptions extends Omit<DeadmanOptions, 'onActed'> {
+  readonly store: { keep(record: RunnerRecord): void };
   readonly scripts: Pick<ScriptRunner, 'plans' | 'state'>;
   readonly feed: (input: Input) => void;
 }
 
-export class Safeguard {
-  readonly #options: SafeguardOptions;
+export class DeadmanLink {
+  readonly #options: DeadmanLinkOptions;
   readonly deadman: Deadman;
   /** The last record that was stored, without what changes all the time. */
   #kept: RunnerRecord | undefined;
@@ -34,7 +33,7 @@ export class Safeguard {
   /** The services that have a real-time priority because they are taken down. */
   #raised: readonly WatchedService[] = [];
 
-  constructor(options: SafeguardOptions) {
+  constructor(options: DeadmanLinkOptions) {
     this.#options = options;
     this.deadman = new Deadman({ ...options, onActed: (result) => this.#onActed(result) });
   }
@@ -47,15 +46,15 @@ export class Safeguard {
     const services = record.services.map((service) =>
       service.running?.action === 'status' ? { ...service, running: undefined } : service,
     );
-    const lasting = { ...record, services, run: 0, mandate: { ...record.mandate, leaseEnd: 0 } };
+    const lasting = { ...record, services, run: 0, lease: { ...record.lease, leaseEnd: 0 } };
     if (deepEqual(lasting, this.#kept)) return;
     this.#options.store.keep({ ...record, services });
     this.#kept = lasting;
     this.#watch(record);
   }
 
-  lease(news: LeaseNews): void {
-    if (!this.deadman.lease(news)) this.#yieldTo(news.epoch);
+  lease(update: LeaseUpdate): void {
+    if (!this.deadman.lease(update)) this.#yieldTo(update.epoch);
   }
 
   claim(epoch: number, force: boolean): void {
@@ -72,14 +71,14 @@ export class Safeguard {
     void callFence(fence, { reason, epoch }, log);
   }
 
-  #watch({ mandate: { epoch, released }, services }: RunnerRecord): void {
+  #watch({ lease: { epoch, released }, services }: RunnerRecord): void {
     // A service that is promoted without ever having had a lease here is taken down by the core.
     const promoted = epoch > released ? services.filter((service) => service.promoted) : [];
     // Most scripts change the record, but hardly any changes this part.
     const part = promoted.map(({ definition }) => ({ epoch, definition }));
     if (deepEqual(part, this.#promoted)) return;
     this.#promoted = part;
-    this.#watched = promoted.flatMap(({ definition }) => this.#descentOf(definition, epoch));
+    this.#watched = promoted.flatMap(({ definition }) => this.#demotionPlanOf(definition, epoch));
     if (this.#watched.length === 0) {
       changePriority('reset', treesOf(this.#raised));
       this.#raised = [];
@@ -88,7 +87,7 @@ export class Safeguard {
   }
 
   /** Empty if the service's scripts are unknown. */
-  #descentOf({ name, priority }: ServiceDefinition, epoch: number): readonly WatchedService[] {
+  #demotionPlanOf({ name, priority }: ServiceDefinition, epoch: number): readonly WatchedService[] {
     const { demoteGrace, log, scripts } = this.#options;
     const { plans, state } = scripts;
     const environment: ScriptEnvironment = {

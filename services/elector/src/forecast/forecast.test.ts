@@ -42,7 +42,7 @@ async function run(
   subject: string,
 ): Promise<Forecast> {
   const found = await forecast(of, { fault, subject });
-  if (found === undefined) throw new Error('the present could not be rehearsed');
+  if (found === undefined) throw new Error('the present could not be simulated');
   return found;
 }
 

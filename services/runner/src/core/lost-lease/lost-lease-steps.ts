@@ -6,11 +6,11 @@ import { describeMargin } from '@koi/lib/base/lease-margin';
 import { describeDuration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { Input } from '../facts/input.ts';
+import type { OwnLease } from '../lease/own-lease.ts';
 import type { ServiceFailure, Supervision } from '../service/supervision.ts';
-import type { OwnLease } from './own-lease.ts';
 
 /** Demotes, kills or fences services that are promoted without a lease. */
-export class Ladder {
+export class LostLeaseSteps {
   readonly #ownLease: OwnLease;
   readonly #supervision: Supervision;
   readonly #say: Say;
@@ -37,18 +37,20 @@ export class Ladder {
   get deadline(): Instant {
     // While the deadman takes services down, it does the remaining steps too.
     if (this.#owner === 'deadman') return this.#takeoverAt;
-    return this.barred ? NEVER : earliest(this.#ownLease.held.killAt, this.#ownLease.held.fenceAt);
+    return this.yieldsToDeadman
+      ? NEVER
+      : earliest(this.#ownLease.record.killAt, this.#ownLease.record.fenceAt);
   }
 
   /** Whether the deadman takes services down, or may do so: then this process runs no scripts and kills nothing. */
-  get barred(): boolean {
+  get yieldsToDeadman(): boolean {
     if (this.#owner === 'deadman') return true;
-    return this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.held.epoch);
+    return this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch);
   }
 
   /** Whether a lease has ended whose epoch is not released yet. */
   get #losing(): boolean {
-    return this.#ownLease.held.ended && this.#ownLease.unreleased;
+    return this.#ownLease.record.ended && this.#ownLease.unreleased;
   }
 
   /** Whether this process has the lock of an epoch, and may demote its services. */
@@ -58,12 +60,12 @@ export class Ladder {
 
   /** Does the steps that are due. Returns the services that have failed because they were killed. */
   expire(now: Instant): readonly ServiceFailure[] {
-    const { held } = this.#ownLease;
-    const before = held.ended;
+    const { record: lease } = this.#ownLease;
+    const before = lease.ended;
     this.#ownLease.expire(now);
-    if (held.ended && !before) this.#supervision.goDown();
-    if (this.#losing && this.#supervision.promoted && this.#lockedEpoch !== held.epoch) {
-      this.#claim(held.epoch, false);
+    if (lease.ended && !before) this.#supervision.goDown();
+    if (this.#losing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch) {
+      this.#claim(lease.epoch, false);
     }
     if (this.#owner === 'deadman' && now >= this.#takeoverAt) {
       this.#say('error', 'the deadman has not reported in time: taking over from it');
@@ -72,9 +74,9 @@ export class Ladder {
       this.#supervision.doubt();
     }
     // The deadman may have demoted the services already. The answer about the lock arrives in a moment.
-    if (this.barred) return [];
-    const failures = now < held.killAt ? [] : this.#kill(now);
-    if (now >= held.fenceAt) this.#fence(now);
+    if (this.yieldsToDeadman) return [];
+    const failures = now < lease.killAt ? [] : this.#kill(now);
+    if (now >= lease.fenceAt) this.#fence(now);
     return failures;
   }
 
@@ -89,12 +91,12 @@ export class Ladder {
   onClaimed(epoch: number, by: 'runner' | 'deadman', now: Instant): void {
     if (by === 'deadman') this.#cutOff(epoch, now);
     const isAnswer = epoch === this.#lockedEpoch && this.#owner === 'asked';
-    const isNews = by === 'deadman' && epoch > this.#lockedEpoch;
-    if (!isAnswer && !isNews) return;
+    const isUnasked = by === 'deadman' && epoch > this.#lockedEpoch;
+    if (!isAnswer && !isUnasked) return;
     this.#lockedEpoch = epoch;
     this.#owner = by;
     if (by === 'runner') return;
-    this.#takeoverAt = now + this.#ownLease.held.demoteGrace;
+    this.#takeoverAt = now + this.#ownLease.record.demoteGrace;
     const text = `the deadman demotes the services of epoch ${epoch}: koi-runner starts no scripts`;
     this.#say('warn', text);
   }
@@ -121,8 +123,8 @@ export class Ladder {
   /** Once for each lost lease, when everything is down: logs and returns a sentence about the time that was left. */
   margin(now: Instant): string | undefined {
     if (!this.#losing) return undefined;
-    const { demoteAt, held } = this.#ownLease;
-    const { epoch, demoteGrace } = held;
+    const { demoteAt, record: lease } = this.#ownLease;
+    const { epoch, demoteGrace } = lease;
     if (this.#supervision.promoted) {
       this.#lostEpoch = epoch;
       return undefined;
@@ -140,19 +142,19 @@ export class Ladder {
 
   /** Ends the lease because it is over by the deadman's clock, whose coarser steps can make it end a little earlier. */
   #cutOff(epoch: number, now: Instant): void {
-    if (epoch !== this.#ownLease.held.epoch || !this.#ownLease.cutOff(now)) return;
+    if (epoch !== this.#ownLease.record.epoch || !this.#ownLease.cutOff(now)) return;
     this.#supervision.goDown();
   }
 
   #kill(now: Instant): readonly ServiceFailure[] {
     this.#ownLease.noteKill(now);
-    const ago = describeDuration(now - this.#ownLease.held.leaseEnd);
+    const ago = describeDuration(now - this.#ownLease.record.leaseEnd);
     return this.#supervision.killPromoted(`it is still promoted ${ago} after the end of its lease`);
   }
 
   #fence(now: Instant): void {
-    const { demoteAt, held } = this.#ownLease;
-    const { epoch } = held;
+    const { demoteAt, record: lease } = this.#ownLease;
+    const { epoch } = lease;
     this.#ownLease.noteFence();
     if (!this.#supervision.promoted) return;
     const late = describeDuration(now - demoteAt);

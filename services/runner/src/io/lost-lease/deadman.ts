@@ -12,7 +12,7 @@ import type { Clock, Duration } from '@koi/lib/base/time';
 import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { uptime } from '@koi/lib/loop/uptime';
-import type { LeaseNews } from '../../core/facts/effect.ts';
+import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
 import { killLiving, ownIdentity } from '../process/living-process.ts';
 import { writeText } from '../process/text-file.ts';
@@ -54,7 +54,7 @@ export class Deadman {
   #looking: NodeJS.Timeout | undefined;
   #services: readonly WatchedService[] | undefined;
   /** The last lease, with its end in milliseconds since boot. */
-  #lease: LeaseNews;
+  #lease: LeaseUpdate;
   #closed = false;
 
   constructor(options: DeadmanOptions) {
@@ -129,14 +129,14 @@ export class Deadman {
    * Stores the current lease; at its end the promoted services must start to go down. Returns false if
    * koi-deadman considers the lease over and demotes services.
    */
-  lease(news: LeaseNews): boolean {
+  lease(update: LeaseUpdate): boolean {
     const { clock } = this.#options;
-    const end = Math.max(0, Math.floor(news.end - clock.now() + uptime()));
-    if (news.epoch > this.#lease.epoch) this.#demotion.release(this.#lease.epoch);
-    this.#lease = { ...news, end };
+    const end = Math.max(0, Math.floor(update.end - clock.now() + uptime()));
+    if (update.epoch > this.#lease.epoch) this.#demotion.release(this.#lease.epoch);
+    this.#lease = { ...update, end };
     this.#writeLease();
     this.#process?.say('lease');
-    return this.#demotion.isFree(news.epoch);
+    return this.#demotion.isFree(update.epoch);
   }
 
   /**

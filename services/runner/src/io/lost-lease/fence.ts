@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { FENCE_TIMEOUT } from '@koi/lib/config/ladder-times';
+import { FENCE_TIMEOUT } from '@koi/lib/config/lost-lease-times';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { signalGroup } from '../process/living-process.ts';
 

@@ -1,4 +1,4 @@
-// A leader's office: it has one `Mastership` for each group of services, and all of them share one charter. A group
+// A leader's state: it has one `Mastership` for each group of services, and all of them share one charter. A group
 // exists when it was reported or is in the charter.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { AssumedLease } from '../choice/assumed-lease.ts';
@@ -6,11 +6,14 @@ import { GroupCharter, MAIN } from '../choice/group-charter.ts';
 import type { GroupRosters } from '../choice/group-rosters.ts';
 import type { Replication } from '../choice/replication.ts';
 import type { Peers } from '../leadership/peers.ts';
-import { type OfficeParts, TimelineWriter } from '../timeline/timeline-writer.ts';
+import { type MastershipDependencies, TimelineWriter } from '../timeline/timeline-writer.ts';
 import { Mastership } from './mastership.ts';
 
-export interface LeaderParts
-  extends Omit<OfficeParts, 'replication' | 'roster' | 'assumedLease' | 'timeline' | 'group'> {
+export interface LeaderDependencies
+  extends Omit<
+    MastershipDependencies,
+    'replication' | 'roster' | 'assumedLease' | 'timeline' | 'group'
+  > {
   readonly replication: Replication;
   readonly rosters: GroupRosters;
   readonly peers: Peers;
@@ -18,27 +21,27 @@ export interface LeaderParts
   readonly residue: Duration;
 }
 
-export class Office {
+export class LeaderState {
   readonly replication: Replication;
   /** The mastership for the services in no group. */
   readonly main: Mastership;
-  private readonly parts: LeaderParts;
+  private readonly dependencies: LeaderDependencies;
   private readonly others = new Map<string, Mastership>();
 
-  constructor(parts: LeaderParts) {
-    this.parts = parts;
-    this.replication = parts.replication;
-    this.main = this.open(MAIN, parts.startedAt);
-    for (const group of Object.keys(parts.replication.draft.groups ?? {})) {
-      this.others.set(group, this.open(group, parts.startedAt));
+  constructor(dependencies: LeaderDependencies) {
+    this.dependencies = dependencies;
+    this.replication = dependencies.replication;
+    this.main = this.open(MAIN, dependencies.startedAt);
+    for (const group of Object.keys(dependencies.replication.draft.groups ?? {})) {
+      this.others.set(group, this.open(group, dependencies.startedAt));
     }
   }
 
   private open(group: string, now: Instant): Mastership {
-    const { replication, rosters, options, residue, startedAt, electors } = this.parts;
+    const { replication, rosters, options, residue, startedAt, electors } = this.dependencies;
     const isMain = group === MAIN;
-    const office = {
-      ...this.parts,
+    const dependencies = {
+      ...this.dependencies,
       ...(isMain ? {} : { group }),
       replication: new GroupCharter(replication, group),
       roster: rosters.of(group),
@@ -48,7 +51,7 @@ export class Office {
       // Changes of electors are recorded once, not for each group.
       electors: isMain ? electors : () => [],
     };
-    return new Mastership({ ...office, timeline: new TimelineWriter(office) });
+    return new Mastership({ ...dependencies, timeline: new TimelineWriter(dependencies) });
   }
 
   /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
@@ -69,7 +72,7 @@ export class Office {
    * listed electors must be heard, and know groups.
    */
   groupsAwait(now: Instant): readonly string[] {
-    const { replication, peers } = this.parts;
+    const { replication, peers } = this.dependencies;
     if (replication.draft.groups !== undefined) return [];
     return peers
       .listed()
@@ -85,7 +88,7 @@ export class Office {
   }
 
   private review(now: Instant): void {
-    const { rosters, replication } = this.parts;
+    const { rosters, replication } = this.dependencies;
     const reported = rosters.reported;
     const unknown = reported.filter((group) => !this.others.has(group));
     if (unknown.length > 0 && this.groupsAwait(now).length === 0) {

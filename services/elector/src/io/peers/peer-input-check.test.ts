@@ -1,4 +1,4 @@
-// Tests which claims of other daemons an elector believes, rule by rule.
+// Tests which claims of other daemons an elector accepts, rule by rule.
 
 import type { Report } from '@koi/lib/protocol/report';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
@@ -7,7 +7,7 @@ import test from 'ava';
 import type { Elector } from '../../core/elector.ts';
 import { foundingCharter } from '../../core/facts/charter.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
-import { AHEAD_MAX, COUNT_MAX, Credibility, FORGOTTEN_EVERY } from './credibility.ts';
+import { AHEAD_MAX, COUNT_MAX, FORGOTTEN_EVERY, PeerInputCheck } from './peer-input-check.ts';
 
 const KNOWN: Elector['known'] = { term: 7, epoch: 3, maintenanceChange: 2, masters: ['r'] };
 
@@ -15,16 +15,16 @@ const REPORT = reportOf(1, { maintenanceChange: 2, highestTerm: 7 });
 
 function stage(known: Partial<Elector['known']> = {}) {
   const clock = { at: 0, now: () => clock.at };
-  const credibility = new Credibility(clock, () => ({ ...KNOWN, ...known }));
+  const inputCheck = new PeerInputCheck(clock, () => ({ ...KNOWN, ...known }));
   return {
     clock,
-    credibility: {
+    inputCheck: {
       report(runner: string, report: Report): Report {
-        const input = credibility.believe({ kind: 'report', runner, session: 's', report });
+        const input = inputCheck.check({ kind: 'report', runner, session: 's', report });
         return input.kind === 'report' ? input.report : report;
       },
       message(message: Message): Message {
-        const input = credibility.believe({ kind: 'message', from: 'b', message });
+        const input = inputCheck.check({ kind: 'message', from: 'b', message });
         return input.kind === 'message' ? input.message : message;
       },
     },
@@ -40,19 +40,19 @@ function refusal(run: () => unknown): string {
   }
 }
 
-test('numbers that are known here, or a little higher, are believed', (t) => {
-  const { credibility } = stage();
-  t.deepEqual(credibility.report('s', REPORT), REPORT);
+test('numbers that are known here, or a little higher, are accepted', (t) => {
+  const { inputCheck } = stage();
+  t.deepEqual(inputCheck.report('s', REPORT), REPORT);
   const message: Message = {
     term: 9,
     hasCharter: true,
     body: { kind: 'heard', round: 1, fewer: false },
   };
-  t.is(credibility.message(message), message);
+  t.is(inputCheck.message(message), message);
 });
 
-test('texts that could be read as high numbers are believed', (t) => {
-  const { credibility } = stage();
+test('texts that could be read as high numbers are accepted', (t) => {
+  const { inputCheck } = stage();
   const charter = {
     ...foundingCharter(),
     masterSession: '3000128e82136863',
@@ -60,28 +60,28 @@ test('texts that could be read as high numbers are believed', (t) => {
   };
   const body = { kind: 'store', charter } as const;
   t.is(
-    refusal(() => credibility.message({ term: 7, hasCharter: true, body })),
+    refusal(() => inputCheck.message({ term: 7, hasCharter: true, body })),
     '',
   );
 });
 
 for (const field of ['highestTerm', 'epoch', 'released', 'maintenanceChange'] as const) {
   test(`a report whose ${field} is far ahead is refused from any runner`, (t) => {
-    const { credibility } = stage();
+    const { inputCheck } = stage();
     const far = { ...REPORT, [field]: KNOWN.term + AHEAD_MAX + 1 };
     for (const runner of ['r', 's']) {
       t.regex(
-        refusal(() => credibility.report(runner, far)),
+        refusal(() => inputCheck.report(runner, far)),
         /no honest daemon is so far ahead/,
       );
     }
   });
 }
 
-test('P7: an unknown term is believed once a minute, and always from the master', (t) => {
-  const { clock, credibility } = stage();
+test('P7: an unknown term is accepted once a minute, and always from the master', (t) => {
+  const { clock, inputCheck } = stage();
   const tell = (highestTerm: number, runner = 's') =>
-    credibility.report(runner, { ...REPORT, highestTerm }).highestTerm;
+    inputCheck.report(runner, { ...REPORT, highestTerm }).highestTerm;
   t.is(tell(9), 9);
   t.is(tell(10), 9);
   t.is(tell(10, 'r'), 10);
@@ -89,41 +89,41 @@ test('P7: an unknown term is believed once a minute, and always from the master'
   t.is(tell(11), 11);
 });
 
-test('P7, M8: without a master, a runner that claims ever higher terms is believed once', (t) => {
-  const { credibility } = stage({ masters: [] });
+test('P7, M8: without a master, a runner that claims ever higher terms is accepted once', (t) => {
+  const { inputCheck } = stage({ masters: [] });
   const told = { ...REPORT, highestTerm: 9, maintenanceChange: 5 };
-  t.deepEqual(credibility.report('s', told), told);
+  t.deepEqual(inputCheck.report('s', told), told);
   const more = { ...REPORT, highestTerm: 10, maintenanceChange: 6 };
-  t.deepEqual(credibility.report('s', more), told);
+  t.deepEqual(inputCheck.report('s', more), told);
 });
 
-test('P7: a claim that was believed may be repeated', (t) => {
-  const { credibility } = stage();
+test('P7: a claim that was accepted may be repeated', (t) => {
+  const { inputCheck } = stage();
   const told = { ...REPORT, highestTerm: 9 };
-  t.deepEqual(credibility.report('s', told), told);
-  t.deepEqual(credibility.report('s', told), told);
+  t.deepEqual(inputCheck.report('s', told), told);
+  t.deepEqual(inputCheck.report('s', told), told);
 });
 
-test('a new elector believes high terms', (t) => {
-  const { credibility } = stage({ term: 0, epoch: 0, maintenanceChange: 0, masters: [] });
+test('a new elector accepts high terms', (t) => {
+  const { inputCheck } = stage({ term: 0, epoch: 0, maintenanceChange: 0, masters: [] });
   const term = AHEAD_MAX + 8;
   const message: Message = {
     term,
     hasCharter: true,
     body: { kind: 'heard', round: 1, fewer: false },
   };
-  t.is(credibility.message(message), message);
+  t.is(inputCheck.message(message), message);
   const beyond = { ...message, term: COUNT_MAX + 1 };
   t.not(
-    refusal(() => credibility.message(beyond)),
+    refusal(() => inputCheck.message(beyond)),
     '',
   );
 });
 
-test('M8: an unknown change of maintenance is believed once a minute', (t) => {
-  const { clock, credibility } = stage();
+test('M8: an unknown change of maintenance is accepted once a minute', (t) => {
+  const { clock, inputCheck } = stage();
   const tell = (change: number, runner = 's') =>
-    credibility.report(runner, { ...REPORT, maintenanceChange: change }).maintenanceChange;
+    inputCheck.report(runner, { ...REPORT, maintenanceChange: change }).maintenanceChange;
   t.is(tell(4), 4);
   t.is(tell(5), 4);
   t.is(tell(5, 'q'), 5);
@@ -155,7 +155,7 @@ const charter = {
 };
 
 const beyond = COUNT_MAX + 1;
-const INCREDIBLE: readonly Body[] = [
+const IMPLAUSIBLE: readonly Body[] = [
   { kind: 'coordinator', term: 7 + AHEAD_MAX + 1, round: 1 },
   { kind: 'resign', term: 7 + AHEAD_MAX + 1 },
   {
@@ -177,12 +177,12 @@ const INCREDIBLE: readonly Body[] = [
   { kind: 'welcome', digest: '', charter: { ...charter, reconfigure: { r: beyond } } },
 ];
 
-for (const [index, body] of INCREDIBLE.entries()) {
+for (const [index, body] of IMPLAUSIBLE.entries()) {
   test(`a ${body.kind} with impossible numbers is refused (${index + 1})`, (t) => {
-    const { credibility } = stage();
+    const { inputCheck } = stage();
     const message = { term: 7, hasCharter: true, body };
     t.regex(
-      refusal(() => credibility.message(message)),
+      refusal(() => inputCheck.message(message)),
       /no honest daemon is so far ahead|no cluster has counted so far/,
     );
   });

@@ -1,14 +1,14 @@
-// Exchanges values and news between this runner's services and the cluster. The runner sends a service's value with
+// Exchanges values between this runner's services and the cluster. The runner sends a service's value with
 // each report until the leader's bulletin contains it. By then, a majority of the electors has the value on disk.
 import type { Bulletin, KeptValue, Member } from '@koi/lib/protocol/bulletin';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 
-export class ClusterNews {
+export class BulletinSubscriber {
   #bulletin: Bulletin | undefined;
   /** The last value of each service, while this runner is master. */
   readonly #own = new Map<string, string>();
   /** Values that demote scripts have stored. They are sent once, with the next report. */
-  readonly #lastWords = new Map<string, string>();
+  readonly #fromDemote = new Map<string, string>();
 
   /** The number of the last bulletin; 0: none. */
   get number(): number {
@@ -41,7 +41,7 @@ export class ClusterNews {
   get unsaved(): readonly KeptValue[] {
     const unsaved = [...this.values].filter(([, { kept }]) => !kept);
     const texts = unsaved.map(([service, { value }]) => [service, value] as const);
-    const latest = new Map([...texts, ...this.#lastWords]);
+    const latest = new Map([...texts, ...this.#fromDemote]);
     return [...latest].map(([service, text]) => ({ service, text }));
   }
 
@@ -54,12 +54,12 @@ export class ClusterNews {
   }
 
   keepLast(service: string, text: string): void {
-    this.#lastWords.set(service, text);
+    this.#fromDemote.set(service, text);
   }
 
   /** A report was sent. */
   reported(): void {
-    this.#lastWords.clear();
+    this.#fromDemote.clear();
   }
 
   /** This runner is no longer master: the values of the next master count. */

@@ -1,11 +1,11 @@
 // Tests the times of taking services down, for both presets, and their order for any settings.
 import test from 'ava';
 import { UPTIME_STEP } from '../loop/uptime.ts';
-import { DEMOTE_START_MAX, deadmanTimes, ladderTimes } from './ladder-times.ts';
+import { DEMOTE_START_MAX, deadmanTimes, lostLeaseTimes } from './lost-lease-times.ts';
 import { failover, PRESETS } from './timing-rules.ts';
 
 test('the moments of the default times', (t) => {
-  t.deepEqual(ladderTimes(PRESETS.default), {
+  t.deepEqual(lostLeaseTimes(PRESETS.default), {
     deadman: 40,
     demote: 50,
     kill: 700,
@@ -19,7 +19,7 @@ test('the moments of the default times', (t) => {
 test('the steps keep their order with any times', (t) => {
   for (const times of Object.values(PRESETS)) {
     for (const demoteGrace of [100, 250, 1_000, 60_000]) {
-      const moments = ladderTimes({ ...times, demoteGrace });
+      const moments = lostLeaseTimes({ ...times, demoteGrace });
       const { deadman, demote, kill, takeover, fence, promotionAtDrift, promotion } = moments;
       const order = [0, deadman, demote, kill, takeover, fence, promotionAtDrift, promotion];
       t.deepEqual(
@@ -35,7 +35,7 @@ test('the steps keep their order with any times', (t) => {
 
 test('koi-deadman gets the same moments, in whole milliseconds', (t) => {
   for (const demoteGrace of [100, 120, 250, 1_000, 10_000, 60_000]) {
-    const moments = ladderTimes({ ...PRESETS.default, demoteGrace });
+    const moments = lostLeaseTimes({ ...PRESETS.default, demoteGrace });
     const told = deadmanTimes({ ...PRESETS.default, demoteGrace });
     t.true(Object.values(told).every(Number.isInteger));
     for (const [moment, time] of [

@@ -36,7 +36,7 @@ export type HostCommand =
   | { readonly kind: 'detach' }
   | { readonly kind: 'end' };
 
-export type HostNews =
+export type HostEvent =
   | {
       readonly kind: 'answer';
       readonly value: boolean;
@@ -48,8 +48,8 @@ export type HostNews =
 
 const options: HostOptions = JSON.parse(process.argv[2] ?? '');
 const clock = createClock();
-const tell = (news: HostNews): void => {
-  process.stdout.write(`${JSON.stringify(news)}\n`);
+const tell = (event: HostEvent): void => {
+  process.stdout.write(`${JSON.stringify(event)}\n`);
 };
 const log = (text: string): void => tell({ kind: 'log', text });
 const deadman = new Deadman({
@@ -60,7 +60,7 @@ const deadman = new Deadman({
 });
 let renewals: NodeJS.Timeout | undefined;
 
-async function obey(command: HostCommand): Promise<Omit<HostNews & { kind: 'answer' }, 'kind'>> {
+async function obey(command: HostCommand): Promise<Omit<HostEvent & { kind: 'answer' }, 'kind'>> {
   switch (command.kind) {
     case 'open':
       await deadman.open();

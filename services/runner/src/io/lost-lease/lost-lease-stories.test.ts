@@ -3,11 +3,11 @@
 import { chmodSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { ladderTimes } from '@koi/lib/config/ladder-times';
+import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
-import { type Fate, type Loss, loseLease } from './ladder-stage.fixture.ts';
-import { cgroupMount } from './process/cgroup-place.ts';
+import { cgroupMount } from '../process/cgroup-place.ts';
+import { type Fate, type Loss, loseLease } from './lost-lease-stage.fixture.ts';
 
 /** The permitted delay on a machine that runs other tests at the same time, and the resolution of the clock. */
 const SLACK: Duration = 150;
@@ -20,7 +20,7 @@ const HANGS = "trap '' TERM HUP INT; note begin; while :; do sleep 0.1; done";
 const LEAVES_DAEMON = "( trap '' TERM HUP INT; while :; do note lives; sleep 0.05; done ) &";
 
 /** A cgroup outside the service's own, like that of a systemd unit. */
-const BESIDE = `koi-ladder-${process.pid}`;
+const BESIDE = `koi-lost-lease-${process.pid}`;
 const besideDirectory = join(cgroupMount() ?? '/nowhere', BESIDE);
 test.before(() => mkdirSync(besideDirectory));
 test.after.always(() => rmdirSync(besideDirectory));
@@ -200,7 +200,7 @@ for (const [what, story] of Object.entries(stories)) {
       const { demoteGrace = 1_000, happens, never, says = /./, fates = {} } = story;
       const account = await loseLease(t, { ...story, demoteGrace }, by);
       const { notes, log, isWatched } = account;
-      const { demote, kill, fence } = ladderTimes({ ...PRESETS.default, demoteGrace });
+      const { demote, kill, fence } = lostLeaseTimes({ ...PRESETS.default, demoteGrace });
       const parts: readonly (readonly [Part, Duration, Duration])[] = [
         ['at once', 0, demote + SLACK],
         ['before the kill', 0, kill],

@@ -9,16 +9,16 @@ import { readBootId, uptime } from '@koi/lib/loop/uptime';
 import type { Report } from '@koi/lib/protocol/report';
 import { assignmentOf } from '@koi/lib/protocol/report.fixture';
 import { createFolderReader, type FolderContents } from '@koi/lib/services/services-folder';
-import type { Effect } from '../core/facts/effect.ts';
-import type { Input } from '../core/facts/input.ts';
-import { Runner } from '../core/runner.ts';
-import { OPTIONS } from '../core/runner-core.fixture.ts';
-import { RecordStore } from './record-store.ts';
-import { Safeguard } from './safeguard.ts';
-import { ScriptRunner } from './script/script.ts';
+import type { Effect } from '../../core/facts/effect.ts';
+import type { Input } from '../../core/facts/input.ts';
+import { Runner } from '../../core/runner.ts';
+import { OPTIONS } from '../../core/runner-core.fixture.ts';
+import { RecordStore } from '../record-store.ts';
+import { ScriptRunner } from '../script/script.ts';
+import { DeadmanLink } from './deadman-link.ts';
 
 /** The only argument of the program. */
-export interface LadderHostOptions {
+export interface LostLeaseHostOptions {
   /** Contains `services` and `state`, and later `cut-off`. */
   readonly directory: string;
   readonly demoteGrace: number;
@@ -30,7 +30,7 @@ export interface LadderHostOptions {
   readonly program?: string | undefined;
 }
 
-const options: LadderHostOptions = JSON.parse(process.argv[2] ?? '');
+const options: LostLeaseHostOptions = JSON.parse(process.argv[2] ?? '');
 const { directory, demoteGrace, masterLease, hook, groupsOnly, program } = options;
 const stateDirectory = join(directory, 'state');
 const heartbeat = 100;
@@ -53,7 +53,7 @@ const scripts = new ScriptRunner({
   log,
   tell: feed,
 });
-const safeguard = new Safeguard({
+const deadmanLink = new DeadmanLink({
   stateDirectory,
   demoteGrace,
   heartbeat,
@@ -97,16 +97,16 @@ const world: ByKind<Effect> = {
   kill: ({ service, reason }) => scripts.kill(service, reason),
   'read-folder': () => void readFolder().catch(onFault),
   reconfigure: () => {},
-  record: ({ record }) => safeguard.keep(record),
-  lease: (news) => safeguard.lease(news),
-  'claim-demotion': ({ epoch, force }) => safeguard.claim(epoch, force),
-  fence: ({ epoch, reason }) => safeguard.fence(epoch, reason),
+  record: ({ record }) => deadmanLink.keep(record),
+  lease: (update) => deadmanLink.lease(update),
+  'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
+  fence: ({ epoch, reason }) => deadmanLink.fence(epoch, reason),
   exit: () => process.exit(0),
   log: ({ text }) => note(text),
 };
 const core = new Runner({ ...OPTIONS, heartbeat, demoteGrace, statusInterval: 300 }, clock.now());
 const loop = createLoop<Input, Effect>({ core, clock, world, onFault });
-await safeguard.deadman.open();
+await deadmanLink.deadman.open();
 loop.start();
 // The test has ended, so this process must not stay behind.
 process.stdin.on('end', () => process.exit(0)).resume();

@@ -4,8 +4,8 @@
 // scripts read `lease` too.
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { deadmanTimes } from '@koi/lib/config/ladder-times';
-import type { LeaseNews } from '../../core/facts/effect.ts';
+import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
+import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { cgroupMount } from '../process/cgroup-place.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import { readText } from '../process/text-file.ts';
@@ -13,7 +13,7 @@ import { quoteForShell, type ScriptPlan } from '../script/script-wrapper.ts';
 import type { FenceHook } from './fence.ts';
 
 /** The content of `lease`. `end` is in milliseconds since the host's boot. */
-export function leaseText(lease: LeaseNews, heartbeat: Duration): string {
+export function leaseText(lease: LeaseUpdate, heartbeat: Duration): string {
   const { epoch, end, demoteGrace, maintenance } = lease;
   const times = Object.entries(deadmanTimes({ demoteGrace, heartbeat }));
   const told = times.map(([name, time]) => `[${name}]=${time}`);
@@ -21,7 +21,7 @@ export function leaseText(lease: LeaseNews, heartbeat: Duration): string {
 }
 
 /** Reads the stored lease, with its end in milliseconds since boot. Its epoch is 0 if there is none. */
-export function readLease(stateDirectory: string): Omit<LeaseNews, 'demoteGrace'> {
+export function readLease(stateDirectory: string): Omit<LeaseUpdate, 'demoteGrace'> {
   const text = readText(join(stateDirectory, 'deadman', 'lease'));
   const [, epoch, end, maintenance] = /^(\d+) (\d+) ([01])$/m.exec(text) ?? [];
   return { epoch: Number(epoch ?? 0), end: Number(end ?? 0), maintenance: maintenance === '1' };

@@ -27,7 +27,7 @@ import {
 import type { ServiceTree } from '../process/process-tree.ts';
 import { readText } from '../process/text-file.ts';
 import type { ScriptPlan } from '../script/script-wrapper.ts';
-import type { HostCommand, HostNews, HostOptions } from './deadman-host.fixture.ts';
+import type { HostCommand, HostEvent, HostOptions } from './deadman-host.fixture.ts';
 import { type DeadmanResult, endJobs, parseResult } from './deadman-result.ts';
 import type { WatchedService } from './deadman-watch.ts';
 
@@ -276,7 +276,7 @@ export class DeadmanHost {
   readonly log: string[] = [];
   readonly acted: { readonly result: DeadmanResult; readonly at: number }[] = [];
   readonly #child: ChildProcess;
-  readonly #answers: ((answer: HostNews & { kind: 'answer' }) => void)[] = [];
+  readonly #answers: ((answer: HostEvent & { kind: 'answer' }) => void)[] = [];
 
   constructor(options: HostOptions) {
     // A file that was left open in koi-runner, with a descriptor so high that Node does not notice it.
@@ -288,10 +288,10 @@ export class DeadmanHost {
     child.stdin?.on('error', () => {});
     if (child.stdout === null) throw new Error('a host has an output');
     createInterface({ input: child.stdout }).on('line', (line) => {
-      const news: HostNews = JSON.parse(line);
-      if (news.kind === 'answer') this.#answers.shift()?.(news);
-      else if (news.kind === 'log') this.log.push(news.text);
-      else this.acted.push(news);
+      const event: HostEvent = JSON.parse(line);
+      if (event.kind === 'answer') this.#answers.shift()?.(event);
+      else if (event.kind === 'log') this.log.push(event.text);
+      else this.acted.push(event);
     });
   }
 
@@ -303,8 +303,8 @@ export class DeadmanHost {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
-  async ask(command: HostCommand): Promise<HostNews & { kind: 'answer' }> {
-    const answer = new Promise<HostNews & { kind: 'answer' }>((resolve) => {
+  async ask(command: HostCommand): Promise<HostEvent & { kind: 'answer' }> {
+    const answer = new Promise<HostEvent & { kind: 'answer' }>((resolve) => {
       this.#answers.push(resolve);
     });
     this.#child.stdin?.write(`${JSON.stringify(command)}\n`);

@@ -41,7 +41,11 @@ export const FENCE_TIMEOUT: Duration = 10_000;
  * + demoteGrace) × (1 + drift) from the receipt of that report. So the wait ends later than the lease, by demoteGrace
  * and the drift of both times.
  */
-export function ladderTimes({ masterLease, demoteGrace, drift }: Omit<ProtocolTimes, 'heartbeat'>) {
+export function lostLeaseTimes({
+  masterLease,
+  demoteGrace,
+  drift,
+}: Omit<ProtocolTimes, 'heartbeat'>) {
   return {
     /** koi-deadman starts the demotion if koi-runner has not. */
     deadman: deadmanMargin(demoteGrace),

@@ -10,7 +10,7 @@ import { existsSync, linkSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { deadmanTimes } from '@koi/lib/config/ladder-times';
+import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
 import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { uptime } from '@koi/lib/loop/uptime';
 import {

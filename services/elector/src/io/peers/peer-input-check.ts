@@ -1,4 +1,4 @@
-// Decides which numbers of other daemons an elector believes. A certificate proves who a daemon is, not that it tells
+// Decides which numbers of other daemons an elector accepts. A certificate proves who a daemon is, not that it tells
 // the truth: a stolen one must not push the cluster's counts to their limit, or make the leader resign all the time.
 import type { Clock, Duration, Instant } from '@koi/lib/base/time';
 import type { Report } from '@koi/lib/protocol/report';
@@ -9,12 +9,12 @@ import type { Input } from '../../core/facts/input.ts';
 /** How far a received count may be ahead of the known ones: more than any cluster counts in its life. */
 export const AHEAD_MAX = 100_000_000;
 
-/** The highest count that an elector without a charter believes: it may join a cluster that was pushed far. */
+/** The highest count that an elector without a charter accepts: it may join a cluster that was pushed far. */
 export const COUNT_MAX = 2 ** 48;
 
 /**
- * How often a runner that is not master is believed an unknown term (P7) or an unknown change of maintenance (M8). An
- * honest runner reports one only if electors have forgotten it, and is believed at once then.
+ * How often an unknown term (P7) or an unknown change of maintenance (M8) is accepted from a runner that is not master.
+ * An honest runner reports one only if electors have forgotten it, and the first such report is accepted at once.
  */
 export const FORGOTTEN_EVERY: Duration = 60_000;
 
@@ -23,19 +23,19 @@ const COUNTS = ['term', 'highestTerm', 'epoch', 'released', 'maintenanceChange']
 
 type Claim = Pick<Report, 'highestTerm' | 'maintenanceChange'>;
 
-export class Credibility {
+export class PeerInputCheck {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #known: () => Elector['known'];
-  /** By runner: the last claim that was believed although it was not known here. */
-  readonly #beliefs = new Map<string, Claim & { readonly at: Instant }>();
+  /** By runner: the last claim that was accepted although it was not known here. */
+  readonly #accepted = new Map<string, Claim & { readonly at: Instant }>();
 
   constructor(clock: Pick<Clock, 'now'>, known: () => Elector['known']) {
     this.#clock = clock;
     this.#known = known;
   }
 
-  /** Returns the credible part of an input. Throws if no honest daemon could send it. */
-  believe(input: Input): Input {
+  /** Returns the plausible part of an input. Throws if no honest daemon could send it. */
+  check(input: Input): Input {
     if (input.kind !== 'report' && input.kind !== 'message') return input;
     const { term, epoch, maintenanceChange } = this.#known();
     const most = term === 0 ? COUNT_MAX : Math.max(term, epoch, maintenanceChange) + AHEAD_MAX;
@@ -47,16 +47,16 @@ export class Credibility {
   #claimOf(runner: string, { highestTerm, maintenanceChange }: Report): Claim {
     const told = { highestTerm, maintenanceChange };
     const known = this.#known();
-    const before = this.#beliefs.get(runner);
-    // A claim that was believed may be repeated, because the leader may not have been able to act on it at first.
+    const before = this.#accepted.get(runner);
+    // A claim that was accepted may be repeated, because the leader may not have been able to act on it at first.
     const term = Math.max(known.term, before?.highestTerm ?? 0);
     const change = Math.max(known.maintenanceChange, before?.maintenanceChange ?? 0);
-    // The master is always believed, because it obeys no leader of a lower term than it reports.
+    // The master's claim is always accepted, because it obeys no leader of a lower term than it reports.
     const isKnown = highestTerm <= term && maintenanceChange <= change;
     if (isKnown || known.masters.includes(runner)) return told;
     const now = this.#clock.now();
     if (before === undefined || now >= before.at + FORGOTTEN_EVERY) {
-      this.#beliefs.set(runner, { ...told, at: now });
+      this.#accepted.set(runner, { ...told, at: now });
       return told;
     }
     return {

@@ -5,21 +5,21 @@ import { type Bulletin, bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulleti
 import { DataQuestion } from '../choice/data-question.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
-import type { OfficeParts } from '../timeline/timeline-writer.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
-export class ServiceNews {
+export class BulletinPublisher {
   readonly question: DataQuestion;
-  private readonly parts: OfficeParts;
+  private readonly dependencies: MastershipDependencies;
 
-  constructor(parts: OfficeParts) {
-    this.parts = parts;
-    this.question = new DataQuestion(parts.replication.term, parts.roster);
+  constructor(dependencies: MastershipDependencies) {
+    this.dependencies = dependencies;
+    this.question = new DataQuestion(dependencies.replication.term, dependencies.roster);
   }
 
   /** The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. */
   bulletinFor({ report }: RosterEntry, { runners, values, inSync }: Charter): Bulletin | undefined {
     if (report?.bulletin === undefined) return undefined;
-    const { roster } = this.parts;
+    const { roster } = this.dependencies;
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
@@ -32,7 +32,7 @@ export class ServiceNews {
   take({ report }: RosterEntry, now: Instant): void {
     const wanted = report?.values ?? [];
     if (wanted.length === 0) return;
-    const { draft } = this.parts.replication;
+    const { draft } = this.dependencies.replication;
     const kept = new Map(draft.values.map(({ service, text }) => [service, text]));
     const fresh = wanted.filter(({ service, text }) => kept.get(service) !== text);
     if (fresh.length === 0) return;
@@ -42,6 +42,6 @@ export class ServiceNews {
       kept.set(service, text);
     }
     const values = [...kept].slice(-VALUES_MAX).map(([service, text]) => ({ service, text }));
-    this.parts.timeline.propose({ values }, undefined, now);
+    this.dependencies.timeline.propose({ values }, undefined, now);
   }
 }

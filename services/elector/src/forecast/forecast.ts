@@ -1,8 +1,8 @@
-// Forecasts what each single failure would lead to, for `koi-admin why`. Each forecast rehearses one failure on
+// Forecasts what each single failure would lead to, for `koi-admin why`. Each forecast simulates one failure on
 // a copy of the current cluster.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { ClusterSnapshot } from '../core/views/view-source.ts';
-import { Rehearsal, type SingleFault } from './rehearsal.ts';
+import { FailureSimulation, type SingleFault } from './failure-simulation.ts';
 
 export interface Forecast extends SingleFault {
   /** The leader afterwards. Undefined if nobody can lead. */
@@ -22,7 +22,7 @@ export interface Forecast extends SingleFault {
 /** The real time for all forecasts together. Those that are not ready by then are left out. */
 const FORECASTS_MAX: Duration = 4_000;
 
-/** The copy must reach the current state within this many leader leases, or the rehearsal is given up. */
+/** The copy must reach the current state within this many leader leases, or the simulation is given up. */
 const SETTLED_WITHIN_LEASES = 8;
 
 /** The copy runs for this many heartbeats before the failure, so that pending work is finished. */
@@ -32,7 +32,7 @@ const STEADY_HEARTBEATS = 5;
 const AFTER_REPORT = 4;
 
 /**
- * A failure of the master is rehearsed for this many times its lease and grace, which leaves time for an
+ * A failure of the master is simulated for this many times its lease and grace, which leaves time for an
  * election. Others take one: by then a master whose lease is no longer renewed has lost it.
  */
 const OVER_AFTER = 2;
@@ -60,39 +60,39 @@ export function singleFaults({ electors, runners, charter }: ClusterSnapshot): S
   return isMasterHeard ? [...faults, { fault: 'service-fails', subject: master }] : faults;
 }
 
-/** Rehearses a failure on a copy of the current cluster. Returns undefined if the copy has no majority. */
+/** Simulates a failure on a copy of the current cluster. Returns undefined if the copy has no majority. */
 export async function forecast(
   present: ClusterSnapshot,
   { fault, subject }: SingleFault,
 ): Promise<Forecast | undefined> {
   const { name, times } = present.options;
   const { heartbeat, leaderLease, masterLease, demoteGrace } = times;
-  const rehearsal = new Rehearsal(present);
-  const leads = () => rehearsal.leader === name;
-  await rehearsal.runUntil(leads, SETTLED_WITHIN_LEASES * leaderLease);
-  const steadyAt = Math.ceil(rehearsal.now / heartbeat + STEADY_HEARTBEATS) * heartbeat;
-  await rehearsal.runUntil(() => false, steadyAt + AFTER_REPORT);
+  const simulation = new FailureSimulation(present);
+  const leads = () => simulation.leader === name;
+  await simulation.runUntil(leads, SETTLED_WITHIN_LEASES * leaderLease);
+  const steadyAt = Math.ceil(simulation.now / heartbeat + STEADY_HEARTBEATS) * heartbeat;
+  await simulation.runUntil(() => false, steadyAt + AFTER_REPORT);
   if (!leads()) return undefined;
 
-  const before = rehearsal.promoted;
-  const struckAt = rehearsal.now;
-  rehearsal.strike({ fault, subject });
+  const before = simulation.promoted;
+  const struckAt = simulation.now;
+  simulation.strike({ fault, subject });
   const hit = before?.name === subject && fault !== 'elector-dies';
   const next = () => {
-    const { promoted } = rehearsal;
+    const { promoted } = simulation;
     return (promoted?.report.epoch ?? 0) > (before?.report.epoch ?? 0) ? promoted : undefined;
   };
   // If the failure does not affect the master, it runs to the end, so that a consequence has time to show.
   const end = struckAt + (hit ? OVER_AFTER : 1) * (masterLease + demoteGrace);
-  await rehearsal.runUntil(() => hit && next() !== undefined, end);
+  await simulation.runUntil(() => hit && next() !== undefined, end);
   const promotedAt = next()?.promotedAt;
   // Time for a new master or a new leader to report.
-  await rehearsal.runUntil(() => false, rehearsal.now + 2 * heartbeat);
+  await simulation.runUntil(() => false, simulation.now + 2 * heartbeat);
 
   const outcome = {
-    ...{ fault, subject, leader: rehearsal.leader, master: rehearsal.promoted?.name },
+    ...{ fault, subject, leader: simulation.leader, master: simulation.promoted?.name },
     failover: promotedAt === undefined ? undefined : promotedAt - struckAt,
-    blocked: rehearsal.view?.blocked ?? ['nobody can lead'],
+    blocked: simulation.view?.blocked ?? ['nobody can lead'],
   };
   return { ...outcome, text: describe(outcome, present) };
 }

@@ -12,7 +12,7 @@ import type { ClusterSnapshot } from '../core/views/view-source.ts';
 /** How long a message takes between two hosts, and a write to disk, in milliseconds. */
 const DELAY = 1;
 
-/** The longest time for which a rehearsal may block the event loop: no heartbeat of the elector waits for it. */
+/** The longest time for which a simulation may block the event loop: no heartbeat of the elector waits for it. */
 const SLICE_MAX: Duration = 5;
 
 export interface SingleFault {
@@ -20,12 +20,12 @@ export interface SingleFault {
   readonly subject: string;
 }
 
-export class Rehearsal {
+export class FailureSimulation {
   /** Virtual time. It never waits for a real clock. */
   now: Instant = 0;
   private readonly heartbeat: Duration;
   private readonly electors = new Map<string, Elector>();
-  private readonly runners = new Map<string, RehearsedRunner>();
+  private readonly runners = new Map<string, RunnerModel>();
   /** Ordered by time; events of the same moment in the order in which they were planned. */
   private readonly ahead: { readonly at: Instant; readonly run: () => void }[] = [];
 
@@ -45,7 +45,7 @@ export class Rehearsal {
       this.tellAll({ kind: 'peer-connected', peer });
     }
     for (const { name, session, digest, report } of runners) {
-      const runner = new RehearsedRunner(name, session, report);
+      const runner = new RunnerModel(name, session, report);
       this.runners.set(name, runner);
       this.tellAll({ kind: 'runner-connected', runner: name, session, digest });
       this.after(DELAY, () => this.tick(runner));
@@ -101,7 +101,7 @@ export class Rehearsal {
   }
 
   /** The runner that was promoted last, if it is still there. */
-  get promoted(): RehearsedRunner | undefined {
+  get promoted(): RunnerModel | undefined {
     return [...this.runners.values()]
       .filter(({ report }) => report.promoted)
       .sort((one, other) => other.report.epoch - one.report.epoch)[0];
@@ -136,13 +136,13 @@ export class Rehearsal {
   }
 
   /** A runner reports with each heartbeat. */
-  private tick(runner: RehearsedRunner): void {
+  private tick(runner: RunnerModel): void {
     if (!this.runners.has(runner.name)) return;
     this.report(runner);
     this.after(this.heartbeat, () => this.tick(runner));
   }
 
-  private report(runner: RehearsedRunner): void {
+  private report(runner: RunnerModel): void {
     const { name, session } = runner;
     this.tellAll({ kind: 'report', runner: name, session, report: runner.next(this.now) });
   }
@@ -152,10 +152,10 @@ export class Rehearsal {
  * The model of a runner: it starts from the runner's last report and continues as a healthy runner would. Its scripts
  * take no time, so the measured time is only koi's share of a failover.
  */
-class RehearsedRunner {
+class RunnerModel {
   readonly name: string;
   readonly session: string;
-  /** When it was promoted in this rehearsal, if at all. */
+  /** When it was promoted in this simulation, if at all. */
   promotedAt: Instant = NEVER;
   /** The last report, or the next one while it is being changed. */
   report: Report;
@@ -167,7 +167,7 @@ class RehearsedRunner {
     this.session = session;
     this.report = { ...report, leaderUnheard: false, unanswered: 0, away: 0, failures: [] };
     this.uptime = report.uptime;
-    // The lease is from a leader that is not elected in this rehearsal yet.
+    // The lease is from a leader that is not elected in this simulation yet.
     this.leaseEnd = report.promoted ? NEVER : LONG_AGO;
   }
 
