@@ -34,7 +34,7 @@ export const LANES: readonly Lane[] = [
     },
   },
   {
-    command: ['sh', '-c', 'node test/systemd/install-tools.ts && exec ava "$@"', 'ava'],
+    command: ['ava'],
     parts: { systemd: ['--concurrency=2', '--timeout=15m', 'test/systemd'] },
   },
 ];

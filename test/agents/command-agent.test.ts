@@ -1,13 +1,18 @@
 // Tests the agent `command` with real programs: they run on the right hosts, as the right user and with the right
 // arguments. After a demotion none of their processes is left, even if they resist.
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { type Settings, TrialService } from './trial-service.ts';
 
 const waitMax = 20_000;
+
+/** The agent keeps its state in /run. */
+const asRoot = skipIfMissing(test, missingRoot());
 
 /** A service that runs some lines of sh in the foreground. */
 function open(t: ExecutionContext, program: string, settings: Settings = {}): TrialService {
@@ -36,7 +41,7 @@ function processesOf(service: TrialService): number {
   return Number(spawnSync('sh', ['-c', look], { encoding: 'utf8' }).stdout);
 }
 
-test('the program runs only on the master, and no process is left after a demote', async (t) => {
+asRoot('the program runs only on the master, and no process is left after a demote', async (t) => {
   const service = open(t, 'sleep 1000 & echo "runs with $#: $1, $2, $3"; wait');
   t.deepEqual(service.run('start'), { code: 0, said: '' });
   t.is(service.run('status').code, 0);
@@ -52,7 +57,7 @@ test('the program runs only on the master, and no process is left after a demote
   t.is(service.log.match(/runs with/g)?.length, 1);
 });
 
-test('with `when: always` the program runs on every host', async (t) => {
+asRoot('with `when: always` the program runs on every host', async (t) => {
   const service = open(t, 'echo runs; exec sleep 1000', { when: 'always' });
   t.is(service.run('status').code, 92);
   t.is(service.run('start').code, 0);
@@ -67,7 +72,7 @@ test('with `when: always` the program runs on every host', async (t) => {
   t.is(service.run('status').code, 92);
 });
 
-test('a program that exits has failed, and koi learns of it at once', async (t) => {
+asRoot('a program that exits has failed, and koi learns of it at once', async (t) => {
   const service = open(t, 'sleep 1000 & exit 3');
   t.is(service.runPromoted('promote').code, 0);
   await until(service, /^\/bin\/sh has ended with 3$/m);
@@ -78,19 +83,22 @@ test('a program that exits has failed, and koi learns of it at once', async (t) 
   t.is(service.run('status').code, 0);
 });
 
-test('a program that does not stop is killed with its children after half of the time', async (t) => {
-  const service = open(t, "trap '' TERM; sleep 1000 & echo runs; while :; do sleep 1000; done");
-  t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^runs$/m);
-  const began = performance.now();
-  const { code } = service.runPromoted('demote', { KOI_TIME: '2000', KOI_REASON: 'lost-lease' });
-  const took = performance.now() - began;
-  t.is(code, 0);
-  t.true(took >= 1_000, `${took} ms`);
-  t.is(processesOf(service), 0);
-});
+asRoot(
+  'a program that does not stop is killed with its children after half of the time',
+  async (t) => {
+    const service = open(t, "trap '' TERM; sleep 1000 & echo runs; while :; do sleep 1000; done");
+    t.is(service.runPromoted('promote').code, 0);
+    await until(service, /^runs$/m);
+    const began = performance.now();
+    const { code } = service.runPromoted('demote', { KOI_TIME: '2000', KOI_REASON: 'lost-lease' });
+    const took = performance.now() - began;
+    t.is(code, 0);
+    t.true(took >= 1_000, `${took} ms`);
+    t.is(processesOf(service), 0);
+  },
+);
 
-test('a program is still found if its watcher was killed', async (t) => {
+asRoot('a program is still found if its watcher was killed', async (t) => {
   const service = open(t, 'echo runs; sleep 1000');
   t.is(service.runPromoted('promote').code, 0);
   await until(service, /^runs$/m);
@@ -101,7 +109,7 @@ test('a program is still found if its watcher was killed', async (t) => {
   t.is(processesOf(service), 0);
 });
 
-test('the program gets its stop signal, even one that shells make it ignore', async (t) => {
+asRoot('the program gets its stop signal, even one that shells make it ignore', async (t) => {
   const program = "trap 'echo ends by INT; exit' INT; echo runs; while :; do sleep 0.05; done";
   const service = open(t, program, { 'stop-signal': 'INT' });
   t.is(service.runPromoted('promote').code, 0);
@@ -109,7 +117,7 @@ test('the program gets its stop signal, even one that shells make it ignore', as
   t.deepEqual(service.runPromoted('demote'), { code: 0, said: 'ends by INT' });
 });
 
-test('the program runs as its user, in its directory, with its environment', async (t) => {
+asRoot('the program runs as its user, in its directory, with its environment', async (t) => {
   const program = 'echo "$(id -un):$(id -Gn):$PWD:$HOME:$PLAIN:$QUOTED:$KOI_EPOCH"; sleep 1000';
   const file = join('/run', `koi-test-${process.pid}.env`);
   writeFileSync(file, '# secrets\n\nPLAIN=a b=$HOME\nQUOTED="c d"', { mode: 0o600 });

@@ -1,9 +1,11 @@
 // Tests the agent `ocf` with a small OCF agent that returns the requested exit codes: which of its actions each of
 // koi's scripts runs, with which environment, and how its exit codes are translated. test/systemd tests Debian's OCF
 // agents.
+
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
 
@@ -112,7 +114,10 @@ test("a monitor's code becomes that of a status", (t) => {
   }
 });
 
-test('koi receives the promotion score as the amount of data', (t) => {
+/** The agent keeps the score in /run. */
+const asRoot = skipIfMissing(test, missingRoot());
+
+asRoot('koi receives the promotion score as the amount of data', (t) => {
   const { service, run } = open(t, 'yes');
   const data = () => readFileSync(join(service.tell, 'data'), 'utf8');
   for (const [score, told, status] of [

@@ -3,12 +3,12 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
-import { TestNetwork, WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { type Settings, TrialService } from './trial-service.ts';
 
-const leftOut = process.env[WITHOUT_NAMESPACES] === '1';
-const test = leftOut ? anyTest.skip : anyTest.serial;
+const test = skipIfMissing(anyTest.serial, missingNetwork());
 
 const addresses = ['192.0.2.20/32', '192.0.2.21/24', '2001:db8::20/128'] as const;
 const bare = addresses.map((address) => address.replace(/\/.*/, ''));
@@ -17,7 +17,6 @@ const waitMax = 10_000;
 let network: TestNetwork;
 
 anyTest.before('plug in', async () => {
-  if (leftOut) return;
   network = await TestNetwork.open(['a', 'b', 'neighbour']);
 });
 anyTest.after.always('unplug', () => network?.close());

@@ -2,7 +2,7 @@
 //   npm run bench -- [--rounds N] [--minutes N] [NAME...]      NAME is the name of a measurement, or its start
 // Exits with 1 if a result exceeds its bound.
 import { parseArgs } from 'node:util';
-import { withoutSystemd } from '../systemd/guest-base.ts';
+import { missingForGuests } from '../systemd/guest-base.ts';
 import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';
 import { busyCalmFigure } from './busy-calm.ts';
@@ -59,7 +59,7 @@ const figures: readonly Figure[] = [
   ...hostFigures,
   ...[koiPostgres, koiPostgresFast, patroni, patroniQuick, pgAutoFailover].flatMap(postgresFigures),
   ...mysqlFamilyFigures,
-  ...(withoutSystemd ? [] : [handoverSystemdFigure]),
+  ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),
 ];
 
 /** Enough to find a rare worst case. */

@@ -1,11 +1,13 @@
 // Tests the scripts of `koi-admin completion` in the installed shells. There koi-admin is replaced by a program that
 // records its calls.
-import { execFile, spawnSync } from 'node:child_process';
+
+import { execFile } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
 import { printCandidates } from '../../services/admin-cli/src/command-line/completion.ts';
@@ -264,9 +266,9 @@ zpty -r z seen '*go> *'; zpty -wn z $'${line}\\x18'; zpty -r z seen '*over*'; zp
   t.false(readdirSync(shell.folder).includes('evil'));
 });
 
-/** Skips the test of a shell that is not installed. `.ci/run` installs all of them. */
+/** Skips the test of a shell that is not installed. */
 function whereInstalled(shell: string) {
-  return spawnSync(shell, ['--version']).status === 0 ? test : test.skip;
+  return skipIfMissing(test, missingProgram(shell));
 }
 
 test('koi-admin accepts every candidate', async (t) => {

@@ -1,5 +1,6 @@
 // Tests `koi-admin pki` under bad conditions: other users who could read keys, two runs at the same time, a kill at any
 // moment, and errors of the system.
+
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import {
@@ -14,6 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { parseConfig } from '@koi/lib/config/config-file';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
@@ -62,9 +64,10 @@ exec ${real} "$@"
   for (const secret of secrets) t.false(said.includes(secret));
 });
 
-const root = process.geteuid?.() === 0;
+const asRoot = skipIfMissing(test, missingRoot());
+const seriallyAsRoot = skipIfMissing(test.serial, missingRoot());
 
-(root ? test : test.skip)("this host's key belongs to the user koi, if that exists", (t) => {
+asRoot("this host's key belongs to the user koi, if that exists", (t) => {
   const home = new PkiHome(t);
   writeFileSync(`${home.folder}/passwd`, 'root:x:0:0:::\nkoi:x:12345:12346:::\n');
   writeFileSync(`${home.folder}/group`, 'root:x:0:\nkoi:x:12346:\n');
@@ -131,7 +134,7 @@ test.serial('a kill at any moment leaves no half-finished files', async (t) => {
   }
 });
 
-(root ? test.serial : test.skip)('a user without permission gets an error', async (t) => {
+seriallyAsRoot('a user without permission gets an error', async (t) => {
   const home = await madeHome(t);
   chmodSync(home.folder, 0o755);
   // Another user must be able to read the program.

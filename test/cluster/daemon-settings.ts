@@ -14,7 +14,7 @@ export function nodeSettings(launcher = present): Readonly<Record<string, string
   return Object.fromEntries(listed('settings', launcher).map((setting) => setting.split('=')));
 }
 
-const isRealTimeAllowed = spawnSync('chrt', ['--rr', '3', 'true']).status === 0;
+export const isRealTimeAllowed = spawnSync('chrt', ['--rr', '3', 'true']).status === 0;
 
 /**
  * The command that gives a daemon its real-time priority, as the launcher does. Empty if this machine does not

@@ -1,5 +1,6 @@
 // Tests with real processes and files which unsafe permissions the daemons refuse, and which permissions their
 // own files get. Each refusal has exit code 78, and names the command that repairs it.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import {
   chmodSync,
@@ -14,6 +15,7 @@ import {
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { builtPrograms } from './built-programs.ts';
 import { freePorts } from './free-port.ts';
@@ -26,7 +28,7 @@ const STRANGER = 54_321;
 const DAEMONS = ['elector', 'runner'] as const;
 type DaemonName = (typeof DAEMONS)[number];
 
-const isRoot = process.geteuid?.() === 0;
+const asRoot = skipIfMissing(test.serial, missingRoot());
 
 /** Creates a host's directory with a correct and safe configuration. */
 async function place(t: ExecutionContext): Promise<{ folder: string; file: string }> {
@@ -133,8 +135,10 @@ for (const daemon of DAEMONS) {
     chmodSync(file, 0o644);
     chmodSync(join(folder, 'etc'), 0o777);
     await refused(t, daemon, file, /etc may be written by everybody .*: chmod go-w \/\S+etc\n/);
-    if (!isRoot) return;
-    chmodSync(join(folder, 'etc'), 0o755);
+  });
+
+  asRoot(`koi-${daemon} refuses a file that belongs to another user`, async (t) => {
+    const { file } = await place(t);
     chownSync(file, STRANGER, 0);
     await refused(t, daemon, file, /koi\.yaml belongs to user 54321, .*: chown root \//);
   });

@@ -1,46 +1,55 @@
 // Tests the real-time priorities of the daemons: koi-elector has its higher priority only when it serves.
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { builtPrograms } from './built-programs.ts';
 import { clusterFile } from './cluster-file.ts';
 import { defaultTimes } from './cluster-options.ts';
-import { realTimeOf } from './daemon-settings.ts';
+import { isRealTimeAllowed, realTimeOf } from './daemon-settings.ts';
 import { freePorts } from './free-port.ts';
 
-test('koi-elector gets a higher priority than koi-runner only when it serves', async (t) => {
-  const launched = realTimeOf('elector');
-  t.deepEqual(launched, realTimeOf('runner'));
-  const [command, ...parameters] = launched;
-  if (command === undefined) {
-    t.log('this host allows no real-time priority');
-    return;
-  }
-  const directory = mkdtempSync(join(tmpdir(), 'koi-start-'));
-  const [port = 0] = await freePorts(1);
-  const file = join(directory, 'koi.yaml');
-  const places = { directory, servicesDirectory: directory };
-  const electors = [{ name: 'a', port, priority: 1 }];
-  const own = { cluster: 'start', name: 'a', http: undefined, tls: undefined, times: defaultTimes };
-  writeFileSync(file, clusterFile({ ...own, ...places, electors }));
-  const words = [...parameters, process.execPath, builtPrograms.elector, '--config', file];
-  const elector = spawn(command, words, { stdio: 'ignore' });
-  t.teardown(() => {
-    elector.kill('SIGKILL');
-    rmSync(directory, { recursive: true, force: true });
-  });
-  const seen = new Set<string>();
-  for (let waited = 0; !seen.has('3') && waited < 30_000; waited += 20) {
-    seen.add(priorityOf(elector.pid));
-    await sleep(20);
-  }
-  // chrt itself has a normal priority.
-  seen.delete('0');
-  t.deepEqual([...seen], ['1', '3']);
-});
+const [command = '', ...parameters] = realTimeOf('elector');
+const missing = isRealTimeAllowed ? undefined : (missingRoot() ?? 'real-time priorities');
+const withRealTime = skipIfMissing(test, missing);
+
+withRealTime(
+  'koi-elector gets a higher priority than koi-runner only when it serves',
+  async (t) => {
+    t.deepEqual([command, ...parameters], realTimeOf('runner'));
+    const directory = mkdtempSync(join(tmpdir(), 'koi-start-'));
+    const [port = 0] = await freePorts(1);
+    const file = join(directory, 'koi.yaml');
+    const places = { directory, servicesDirectory: directory };
+    const electors = [{ name: 'a', port, priority: 1 }];
+    const own = {
+      cluster: 'start',
+      name: 'a',
+      http: undefined,
+      tls: undefined,
+      times: defaultTimes,
+    };
+    writeFileSync(file, clusterFile({ ...own, ...places, electors }));
+    const words = [...parameters, process.execPath, builtPrograms.elector, '--config', file];
+    const elector = spawn(command, words, { stdio: 'ignore' });
+    t.teardown(() => {
+      elector.kill('SIGKILL');
+      rmSync(directory, { recursive: true, force: true });
+    });
+    const seen = new Set<string>();
+    for (let waited = 0; !seen.has('3') && waited < 30_000; waited += 20) {
+      seen.add(priorityOf(elector.pid));
+      await sleep(20);
+    }
+    // chrt itself has a normal priority.
+    seen.delete('0');
+    t.deepEqual([...seen], ['1', '3']);
+  },
+);
 
 /** The real-time priority of a process. */
 function priorityOf(id: number | undefined): string {

@@ -2,15 +2,19 @@
 // of which host has which address at any time. The namespaces exist as long as a process in them, and those
 // processes end with this one, so nothing is left behind. Needs root and iproute2, and nftables for dropping
 // packets.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import type { HostNetwork } from './cluster-options.ts';
 
-/** If this variable is set, tests that need namespaces are skipped. Otherwise they fail without namespaces. */
-export const WITHOUT_NAMESPACES = 'KOI_TEST_WITHOUT_NAMESPACES';
+/** What this machine lacks for a test network. */
+export function missingNetwork(): Missing {
+  return missingNamespaces('net') ?? missingProgram('ip', 'iproute2');
+}
 
 /** An address that was added to or removed from a host, in the kernel's order. */
 export interface AddressChange {
@@ -47,8 +51,9 @@ export class TestNetwork implements HostNetwork {
     } catch (error) {
       network.close();
       const reason = error instanceof Error ? error.message : String(error);
-      const need = `it takes root and iproute2, or ${WITHOUT_NAMESPACES}=1 to leave these tests out`;
-      throw new Error(`no network namespaces here (${reason}): ${need}`, { cause: error });
+      throw new Error(`no network namespaces here (${reason}): they need root and iproute2`, {
+        cause: error,
+      });
     }
     return network;
   }

@@ -1,12 +1,14 @@
 // Tests the agent `virtual-ip` on three hosts with their own network and a neighbour: the address is on one
 // host at most, whichever hosts or daemons fail, and the neighbour follows it without asking.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { writeAgentService } from '../agents/agent-service.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
-import { TestNetwork, WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 
 const hosts = ['a', 'b', 'c'] as const;
 const addresses = ['192.0.2.10', '2001:db8::10'] as const;
@@ -16,15 +18,12 @@ const port = 8_080;
 const waitMax = 15_000;
 const lookEvery = 20;
 
-const leftOut = process.env[WITHOUT_NAMESPACES] === '1';
-// Skipped tests are reported as skipped, not as passed.
-const test = leftOut ? anyTest.skip : anyTest.serial;
+const test = skipIfMissing(anyTest.serial, missingNetwork());
 
 let network: TestNetwork;
 let cluster: TestCluster | undefined;
 
 anyTest.before('start', async () => {
-  if (leftOut) return;
   network = await TestNetwork.open([...hosts, 'neighbour']);
   // The neighbour keeps known hardware addresses for an hour, so it only changes them when it is told to.
   for (const family of ['ipv4', 'ipv6']) {
@@ -47,7 +46,6 @@ anyTest.before('start', async () => {
 
 anyTest.after.always('remove', async () => {
   await cluster?.close();
-  if (leftOut) return;
   network?.close();
   const name = cluster?.name;
   for (const file of readdirSync('/run')) {

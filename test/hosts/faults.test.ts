@@ -1,8 +1,9 @@
 // Tests the faults of networks and hosts on three hosts with their own network, one after the other: there must
 // never be two masters, a failover must be fast, and there must be none without need. `npm run bench -- hosts`
 // repeats the same rounds, and checks the promised times.
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork } from '../cluster/test-network.ts';
 import { describeRound, objectionsTo, playFault } from './fault-round.ts';
 import { hostFaults, victims } from './host-fault.ts';
 import { type HostStage, openHostStage } from './host-stage.ts';
@@ -19,14 +20,16 @@ const withoutMasterMax = 4_000;
  */
 const triesMax = 3;
 
-const leftOut = process.env[WITHOUT_NAMESPACES] === '1';
-// Skipped tests are reported as skipped, not as passed.
-const test = leftOut ? anyTest.skip : anyTest.serial;
+const test = skipIfMissing(
+  anyTest.serial,
+  missingNetwork(),
+  missingProgram('/usr/sbin/nft', 'nftables'),
+);
 
 let stage: HostStage | undefined;
 
 anyTest.before('start', async () => {
-  if (!leftOut) stage = await openHostStage();
+  stage = await openHostStage();
 });
 
 anyTest.after.always('remove', () => stage?.close());

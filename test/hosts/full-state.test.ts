@@ -1,18 +1,19 @@
 // Tests a full state directory at the end of a lease: koi-deadman demotes the services once, and reports the
 // result as soon as there is space.
+
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import {
   DeadmanStage,
   until,
 } from '../../services/runner/src/io/lost-lease/deadman-stage.fixture.ts';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
 
 // The test also needs root, to mount a file system that can be filled.
-const test = process.env[WITHOUT_NAMESPACES] === '1' ? anyTest.skip : anyTest;
+const test = skipIfMissing(anyTest, missingNamespaces('mount'));
 
 test('what is promoted is demoted once, and in time by what is told later', async (t) => {
   const stage = new DeadmanStage();

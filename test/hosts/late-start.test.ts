@@ -1,22 +1,23 @@
 // Tests daemons on a host that is not ready yet: they wait, report the reason, and continue when the host is ready.
+
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
-import { TestNetwork, WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { makeTestPki } from '../cluster/test-pki.ts';
 
 /** The limit of every wait for a log line. */
 const patience = 60_000;
 
-const leftOut = process.env[WITHOUT_NAMESPACES] === '1';
-const test = leftOut ? anyTest.skip : anyTest.serial;
+const test = skipIfMissing(anyTest.serial, missingNetwork());
 
 let network: TestNetwork | undefined;
 anyTest.before('start', async () => {
-  if (!leftOut) network = await TestNetwork.open(['a']);
+  network = await TestNetwork.open(['a']);
 });
 anyTest.after.always('remove', () => network?.close());
 

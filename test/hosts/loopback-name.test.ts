@@ -1,14 +1,15 @@
 // Tests that check-config warns about a host name that /etc/hosts maps to loopback, as Debian's installer does:
 // other hosts cannot reach it.
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
 
-const test = process.env[WITHOUT_NAMESPACES] === '1' ? anyTest.skip : anyTest;
+const test = skipIfMissing(anyTest, missingNamespaces('mount'));
 
 test('check-config warns of an elector whose name is a loopback address here', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'koi-name-'));

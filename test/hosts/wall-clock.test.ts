@@ -1,22 +1,23 @@
 // Tests a host whose wall clock jumps by an hour in either direction, or runs too fast: that must have no
 // effect. Its daemons get another time from libfaketime (Debian: faketime). The machine's own clock does not
 // change, and the scripts and their log use it.
+
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { hostProcesses } from '../cluster/host-processes.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork } from '../cluster/test-network.ts';
 import { type HostStage, hostNames, openHostStage } from './host-stage.ts';
 
 /** Longer than the lease and grace together. */
 const holdFor = 4_000;
 const hour = 3_600_000;
 
-const leftOut = process.env[WITHOUT_NAMESPACES] === '1';
-const test = leftOut ? anyTest.skip : anyTest.serial;
+const test = skipIfMissing(anyTest.serial, missingNetwork(), missingProgram('faketime'));
 
 const directory = mkdtempSync(join(tmpdir(), 'koi-test-'));
 let stage: HostStage | undefined;
@@ -36,7 +37,6 @@ function setClock(host: string, clock: string): void {
 }
 
 anyTest.before('start', async () => {
-  if (leftOut) return;
   const library = findLibrary();
   for (const host of hostNames) setClock(host, '+0');
   stage = await openHostStage({

@@ -1,8 +1,10 @@
 // Compares the manual pages with the code: commands, options, signals, exit codes and variables. Both missing and
 // outdated entries fail.
+
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { configSchema } from '@koi/lib/config/config';
 import { DAEMON_OPTIONS } from '@koi/lib/daemon/daemon';
 import { EXIT_CONFIGURATION, EXIT_FAULT, EXIT_STOPPED } from '@koi/lib/daemon/signals';
@@ -47,13 +49,13 @@ function documented(page: MdocPage, section: string, macro: string): readonly st
     .toSorted();
 }
 
-// Skipped without mandoc, which `.ci/run` installs.
-const formatter = spawnSync('mandoc', ['-T', 'lint', '/dev/null']).error === undefined;
+const withMandoc = skipIfMissing(test, missingProgram('mandoc'));
 
-(formatter ? test : test.skip)('mandoc reports no warnings', (t) => {
+withMandoc('mandoc reports no warnings', (t) => {
   for (const page of pages) {
     const lint = ['-T', 'lint', '-W', 'warning', `docs/man/${page}`];
-    t.is(spawnSync('mandoc', lint, { cwd: root, encoding: 'utf8' }).stdout, '', page);
+    const { status, stdout, stderr } = spawnSync('mandoc', lint, { cwd: root, encoding: 'utf8' });
+    t.deepEqual({ status, output: stdout + stderr }, { status: 0, output: '' }, page);
   }
 });
 

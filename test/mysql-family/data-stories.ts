@@ -1,13 +1,15 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
+
 import { readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlTrial } from './sql-trial.ts';
 
 export function testData(kind: ServerKind): void {
-  const test = kind.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+  const test = skipIfMissing(anyTest.serial, kind.missing);
 
   test('after a power cut of all hosts, standbys that may have lost rows wait for the last primary', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);

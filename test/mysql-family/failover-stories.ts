@@ -1,5 +1,6 @@
 // Tests MariaDB or MySQL on three hosts with koi, and clients that write all the time. After each failure of the
 // primary, another host accepts writes, and every confirmed row is there.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { FAULTS, playFault } from '../bench/database-faults.ts';
 import type { ServerKind } from './server-kind.ts';
@@ -30,10 +31,9 @@ async function survive(t: ExecutionContext, name: string): Promise<void> {
 }
 
 export function testFailover(kind: ServerKind): void {
-  const test = kind.missing === undefined ? anyTest.serial : anyTest.serial.skip;
-  anyTest.before('start', async (t) => {
-    if (kind.missing === undefined) servers = await SqlCluster.open(kind);
-    else t.log(kind.missing);
+  const test = skipIfMissing(anyTest.serial, kind.missing);
+  anyTest.before('start', async () => {
+    servers = await SqlCluster.open(kind);
   });
   anyTest.after.always('remove', () => servers?.close());
   test('a planned switchover', (t) => survive(t, 'switchover'));

@@ -1,14 +1,16 @@
 // Tests what the agent `mariadb` does with the data of hosts: it keeps those of the cluster and those that are not the
 // cluster's, and copies only what is missing.
+
 import { spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
-const test = MARIADB.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
 testData(MARIADB);
 

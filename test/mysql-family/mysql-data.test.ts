@@ -1,14 +1,16 @@
 // Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose or delay commits.
+
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
-const test = MYSQL.missing === undefined ? anyTest.serial : anyTest.serial.skip;
+const test = skipIfMissing(anyTest.serial, MYSQL.missing);
 
 testData(MYSQL);
 

@@ -1,7 +1,7 @@
 // The differences between MariaDB and MySQL that the tests of their agents have to know.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork } from '../cluster/test-network.ts';
 
 export interface ServerKind {
   readonly agent: 'mariadb' | 'mysql';
@@ -22,10 +22,7 @@ export interface ServerKind {
 }
 
 function missingOf(files: readonly string[], remedy: string): string | undefined {
-  if (!files.every(existsSync)) return `left out: this machine has no ${remedy}`;
-  return process.env[WITHOUT_NAMESPACES] === '1'
-    ? `left out: they need network namespaces, and ${WITHOUT_NAMESPACES} is set`
-    : undefined;
+  return files.every(existsSync) ? missingNetwork() : remedy;
 }
 
 export const MARIADB: ServerKind = {

@@ -1,11 +1,13 @@
 // Tests koi-runner as process 1 of a container: the launchers reap orphaned processes, forward signals, and exit with
 // the code of the daemon. A few lines of shell replace Node.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -38,8 +40,7 @@ const launchers = [
 ] as const;
 
 const NAMESPACE = ['--pid', '--fork', '--mount-proc', '--kill-child'];
-const { status } = spawnSync('unshare', [...NAMESPACE, 'true']);
-const contained = status === 0 ? test : test.skip;
+const contained = skipIfMissing(test, missingNamespaces('pid'));
 
 for (const { from, launcher, node, bundle } of launchers) {
   contained(`${from} as process 1`, async (t) => {

@@ -1,8 +1,10 @@
 // Tests a full disk, a wrong password, connections by TLS, and logical slots.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
@@ -69,7 +71,8 @@ test('the servers connect by TLS with the configured CA, and authenticate by pas
   t.regex(trial.run('c', 'start').said, /^postgres cannot read /);
 });
 
-const from17 = Number(VERSION) >= 17 ? test : anyTest.serial.skip;
+const from17 =
+  Number(VERSION) >= 17 ? test : skipIfMissing(anyTest.serial, 'PostgreSQL 17 or later');
 
 from17('a logical slot follows the primary, and is replaced on the old one', async (t) => {
   const trial = await PostgresTrial.openFor(t);

@@ -1,6 +1,6 @@
 // Tests that create network namespaces: skipped where these are not allowed.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
-import { WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork } from '../cluster/test-network.ts';
 
-export const withoutNamespaces = process.env[WITHOUT_NAMESPACES] === '1';
-export const test = withoutNamespaces ? anyTest.serial.skip : anyTest.serial;
+export const test = skipIfMissing(anyTest.serial, missingNetwork());

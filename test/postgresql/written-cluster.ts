@@ -7,7 +7,6 @@ import anyTest from 'ava';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
-import { withoutNamespaces } from './namespaced-test.ts';
 import { PostgresFiles } from './postgres-files.ts';
 import { runSql } from './run-sql.ts';
 import { SteadyWriter } from './steady-writer.ts';
@@ -22,7 +21,7 @@ let network: TestNetwork;
 /** `patience`: the limit of every wait. `hasOwnMounts`: whether each host has mounts of its own. */
 export function useWrittenCluster(patience: number, hasOwnMounts = false): void {
   anyTest.before('start', async () => {
-    if (!withoutNamespaces) await start(patience, hasOwnMounts);
+    await start(patience, hasOwnMounts);
   });
   anyTest.after.always('remove', async () => {
     writer?.end();

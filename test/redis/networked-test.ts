@@ -1,4 +1,5 @@
 // Tests on two hosts with a network, which exists while the tests of a file run.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { missing } from './redis-files.ts';
@@ -8,10 +9,9 @@ export const hosts = ['a', 'b'] as const;
 /** Opened before the first test. */
 export let network: TestNetwork;
 
-export const test = missing === undefined ? anyTest.serial : anyTest.skip;
+export const test = skipIfMissing(anyTest.serial, missing);
 
-anyTest.before('plug in', async (t) => {
-  if (missing !== undefined) t.log(missing);
-  else network = await TestNetwork.open(hosts);
+anyTest.before('plug in', async () => {
+  network = await TestNetwork.open(hosts);
 });
 anyTest.after.always('unplug', () => network?.close());

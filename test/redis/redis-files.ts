@@ -1,10 +1,10 @@
 // The files of each host's Redis, in a directory of the test: Debian's own server is not touched.
+
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
   chmodSync,
   chownSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   rmSync,
@@ -12,17 +12,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingProgram } from '@koi/lib/base/needs.fixture';
 import type { Settings } from '../agents/trial-service.ts';
-import { type TestNetwork, WITHOUT_NAMESPACES } from '../cluster/test-network.ts';
+import { missingNetwork, type TestNetwork } from '../cluster/test-network.ts';
 
-/** Why these tests cannot run here; undefined: they can. */
-export const missing: string | undefined = !['/usr/bin/redis-server', '/usr/sbin/haproxy'].every(
-  existsSync,
-)
-  ? 'left out: this machine has no Redis or no HAProxy (apt install redis-server haproxy)'
-  : process.env[WITHOUT_NAMESPACES] === '1'
-    ? `left out: they need network namespaces, and ${WITHOUT_NAMESPACES} is set`
-    : undefined;
+/** What this machine lacks for these tests. */
+export const missing =
+  missingProgram('/usr/bin/redis-server', 'redis-server') ??
+  missingProgram('/usr/sbin/haproxy', 'haproxy') ??
+  missingNetwork();
 
 /** Shells, redis-cli and Redis's configuration read some of these characters differently. */
 const PASSWORD = `it's "a" \\ $HOME secret`;

@@ -1,7 +1,9 @@
 // Tests the agent `redis` on three hosts with koi and real servers: only one server accepts writes, whatever happens
 // to hosts and networks, and the guarantees for data hold.
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { ROOT } from '../agents/trial-service.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
@@ -10,7 +12,7 @@ import { TestNetwork } from '../cluster/test-network.ts';
 import { ask, infoOf, missing, RedisFiles } from './redis-files.ts';
 import { RedisWriter } from './redis-writer.ts';
 
-const test = missing === undefined ? anyTest.serial : anyTest.skip;
+const test = skipIfMissing(anyTest.serial, missing);
 const hosts = ['a', 'b', 'c'] as const;
 const patience = 30_000;
 const password = 'secret';
@@ -19,11 +21,7 @@ let network: TestNetwork;
 let files: RedisFiles;
 let cluster: TestCluster;
 
-anyTest.before('start', async (t) => {
-  if (missing !== undefined) {
-    t.log(missing);
-    return;
-  }
+anyTest.before('start', async () => {
   files = new RedisFiles(hosts, password);
   network = await TestNetwork.open([...hosts, 'client']);
   cluster = await TestCluster.start({

@@ -1,7 +1,9 @@
 // Tests agents on a host with a real systemd: while koi manages a unit, systemd must not start it, and koi's
 // part ends when it gives the unit back. Also tests OCF agents from Debian.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import {
   ON_MASTER,
@@ -11,41 +13,39 @@ import {
 } from '../agents/trial-service.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { Guest } from './guest.ts';
-import { guestBase, withoutSystemd } from './guest-base.ts';
+import { guestBase, missingForGuests } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
 import { makeCommonLayer, writeHostNames } from './guest-layer.ts';
 import { trialPackage } from './trial-package.ts';
 import { addUnits, killDaemon, untilDaemonRuns } from './trial-units.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let folder: GuestFolder | undefined;
 let network: TestNetwork | undefined;
 let guest: Guest;
 
-if (!withoutSystemd) {
-  test.before('boot', async (t) => {
-    t.timeout(1_800_000);
-    const deb = trialPackage();
-    const base = guestBase();
-    network = await TestNetwork.open(['a']);
-    folder = new GuestFolder();
-    const common = folder.makeFolder('common');
-    makeCommonLayer(common, deb, ['a']);
-    const [, option = ''] = network.enter('a');
-    const namespace = option.slice('--net='.length);
-    guest = new Guest({
-      ...{ name: 'a', folder, layers: [common, base], namespace, shared: [], visible: [] },
-    });
-    writeHostNames(guest.upper, 'a', ['a'], network);
-    await guest.start();
-    await guest.type('apt-get install -y ./koi.deb');
-    await addUnits(guest);
+test.before('boot', async (t) => {
+  t.timeout(1_800_000);
+  const deb = trialPackage();
+  const base = guestBase();
+  network = await TestNetwork.open(['a']);
+  folder = new GuestFolder();
+  const common = folder.makeFolder('common');
+  makeCommonLayer(common, deb, ['a']);
+  const [, option = ''] = network.enter('a');
+  const namespace = option.slice('--net='.length);
+  guest = new Guest({
+    ...{ name: 'a', folder, layers: [common, base], namespace, shared: [], visible: [] },
   });
-  test.after.always('remove', async () => {
-    await folder?.close();
-    network?.close();
-  });
-}
+  writeHostNames(guest.upper, 'a', ['a'], network);
+  await guest.start();
+  await guest.type('apt-get install -y ./koi.deb');
+  await addUnits(guest);
+});
+test.after.always('remove', async () => {
+  await folder?.close();
+  network?.close();
+});
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -1,35 +1,35 @@
 // Tests docs/PGBACKREST.md, docs/BARMAN.md and docs/RESTORING.md by typing their commands on three hosts with koi and a
 // database: backups whoever is primary, a moment in the past that becomes the cluster again, and standbys from a
 // backup.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { stepCommands, typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 const readPage = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
 const postgresql = readPage('POSTGRESQL.md');
 const SERVICE = '/etc/koi/services/50-postgresql/koi-service.yaml';
 let cluster: GuestCluster;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.openReady(trialPackage());
-    await fetchPackages(cluster, 'postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync');
-    await typeSection(postgresql, 'From nothing');
-    const [, settings = ''] = /koi-service\.yaml\n([\s\S]*?)^```$/m.exec(postgresql) ?? [];
-    await cluster.addService('50-postgresql', settings);
-    await cluster.untilSettled();
-  });
-  test.after.always('remove', async () => await cluster?.close());
-}
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.openReady(trialPackage());
+  await fetchPackages(cluster, 'postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync');
+  await typeSection(postgresql, 'From nothing');
+  const [, settings = ''] = /koi-service\.yaml\n([\s\S]*?)^```$/m.exec(postgresql) ?? [];
+  await cluster.addService('50-postgresql', settings);
+  await cluster.untilSettled();
+});
+test.after.always('remove', async () => await cluster?.close());
 
 async function typeSection(page: string, title: string): Promise<void> {
   for (const { host, line } of typedLines(page, title)) await cluster.guest(host).type(line);

@@ -1,27 +1,27 @@
 // Tests docs/POSTGRESQL.md and docs/REDIS.md by typing their commands on three hosts with koi: new databases, their
 // clients and daily administration.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 const page = readFileSync(join(ROOT, 'docs/POSTGRESQL.md'), 'utf8');
 let cluster: GuestCluster;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.openReady(trialPackage());
-    await fetchPackages(cluster, 'postgresql', 'haproxy', 'redis-server');
-  });
-  test.after.always('remove', async () => await cluster?.close());
-}
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.openReady(trialPackage());
+  await fetchPackages(cluster, 'postgresql', 'haproxy', 'redis-server');
+});
+test.after.always('remove', async () => await cluster?.close());
 
 /** The first group of a pattern in the page. */
 function find(pattern: RegExp): string {

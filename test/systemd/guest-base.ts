@@ -1,16 +1,12 @@
 // Makes the Debian system that all guests share read-only. It is made once on each machine, which takes a
 // minute and needs the network. If it is removed, the next test makes it again.
+
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
 import { alone } from './one-maker.ts';
-
-/** If this variable is set, tests with a real systemd are skipped. Otherwise they fail if they cannot run. */
-export const WITHOUT_SYSTEMD = 'KOI_TEST_WITHOUT_SYSTEMD';
-
-/** Whether they are skipped. */
-export const withoutSystemd = process.env[WITHOUT_SYSTEMD] === '1';
 
 /** The directory for everything that guests need. Not in /tmp, because guests hide directories there. */
 export const CACHE = '/var/cache/koi-test';
@@ -53,16 +49,12 @@ const TOOLS: readonly (readonly [string, string])[] = [
   ['rpmbuild', 'rpm'],
 ];
 
-/** The Debian packages that these tests need and this machine lacks. */
-export function missingPackages(): readonly string[] {
-  return [...new Set(TOOLS.filter(([tool]) => !isInstalled(tool)).map(([, name]) => name))];
-}
-
-/** Throws with a reason if this machine cannot run these tests. */
-export function checkMachine(): void {
-  if (process.getuid?.() !== 0) throw new Error(cannot('only root may boot guests'));
-  const missing = missingPackages();
-  if (missing.length > 0) throw new Error(cannot(`apt-get install ${missing.join(' ')}`));
+/** What this machine lacks to boot guests and to build packages. */
+export function missingForGuests(): Missing {
+  const absent = TOOLS.filter(([tool]) => missingProgram(tool) !== undefined);
+  const packages = [...new Set(absent.map(([, name]) => name))].join(' ');
+  const tools = `the tools for booted hosts (apt install ${packages})`;
+  return missingNamespaces('net') ?? (absent.length === 0 ? undefined : tools);
 }
 
 /**
@@ -70,7 +62,8 @@ export function checkMachine(): void {
  * possible.
  */
 export function guestBase(): string {
-  checkMachine();
+  const missing = missingForGuests();
+  if (missing !== undefined) throw new Error(`booting guests needs ${missing}`);
   const recipe = [RELEASE, PREPARE, ...PACKAGES].join('\n');
   const base = join(
     CACHE,
@@ -114,13 +107,5 @@ function run(command: string, parameters: readonly string[]): void {
   const { status, stdout, stderr } = spawnSync(command, parameters, { env, encoding: 'utf8' });
   if (status === 0) return;
   const last = `${stdout}\n${stderr}`.trim().split('\n').slice(-3).join('; ');
-  throw new Error(cannot(`debootstrap failed (${last})`));
-}
-
-function isInstalled(tool: string): boolean {
-  return spawnSync('sh', ['-c', 'command -v "$0"', tool]).status === 0;
-}
-
-function cannot(reason: string): string {
-  return `no guests with a systemd of their own here: ${reason}; ${WITHOUT_SYSTEMD}=1 leaves these tests out`;
+  throw new Error(`cannot make the guests' Debian: ${command} failed (${last})`);
 }

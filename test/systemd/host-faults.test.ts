@@ -1,25 +1,25 @@
 // Tests faults of daemons and hosts with the shipped systemd units: daemons are killed, hang or fail at each
 // start; hosts lose power, reboot and shut down. There must never be two masters, and everything must recover.
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { REBOOTED } from './guest.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.openReady(trialPackage());
-  });
-  test.after.always('remove', async () => await cluster?.close());
-  test.afterEach.always('one master at a time', (t) => {
-    t.deepEqual(cluster.faults(), []);
-  });
-}
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.openReady(trialPackage());
+});
+test.after.always('remove', async () => await cluster?.close());
+test.afterEach.always('one master at a time', (t) => {
+  t.deepEqual(cluster.faults(), []);
+});
 
 /** Sends a signal to a unit's main process, and waits until another one is ready. */
 async function untilReplaced(name: string, unit: string, signal: string): Promise<void> {

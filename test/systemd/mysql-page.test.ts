@@ -46,4 +46,4 @@ async function install(cluster: GuestCluster): Promise<void> {
   await cluster.typeEverywhere(() => installation(home));
 }
 
-testSqlPage('mysql', MYSQL.missing === undefined ? install : undefined);
+testSqlPage('mysql', install, MYSQL.missing);

@@ -1,26 +1,26 @@
 // Tests that `koi-admin init` and the Ansible role each make a cluster of three hosts that only have Debian, an
 // ssh server and each other's names.
+
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, guestNames } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 let deb = '';
 
-if (!withoutSystemd) {
-  test.before('boot', async (t) => {
-    t.timeout(600_000);
-    deb = trialPackage();
-    cluster = await GuestCluster.open(deb);
-  });
-  test.after.always('remove', async () => await cluster?.close());
-}
+test.before('boot', async (t) => {
+  t.timeout(600_000);
+  deb = trialPackage();
+  cluster = await GuestCluster.open(deb);
+});
+test.after.always('remove', async () => await cluster?.close());
 
 here('koi-admin init prints its lines, then does them, and does nothing twice', async (t) => {
   t.timeout(300_000);

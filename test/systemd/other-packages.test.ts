@@ -1,17 +1,18 @@
 // Tests the packages for other distributions in a Debian without koi: they are installed, upgraded and removed.
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { makeOtherPackages } from '../../packaging/other-packages.ts';
-import { CACHE, guestBase, withoutSystemd } from './guest-base.ts';
+import { CACHE, guestBase, missingForGuests } from './guest-base.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let folder = '';
 
 test.before('pack', (t) => {
-  if (withoutSystemd) return;
   t.timeout(600_000);
   const deb = trialPackage();
   guestBase();

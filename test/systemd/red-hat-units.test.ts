@@ -1,16 +1,18 @@
 // Tests that koi takes servers over from systemd on a host with the places and units of Red Hat's family: afterwards
 // only koi starts them. The programs are Debian's.
+
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT, type Settings, scriptEnvironment } from '../agents/trial-service.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { Guest } from './guest.ts';
-import { guestBase, withoutSystemd } from './guest-base.ts';
+import { guestBase, missingForGuests } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
 import { writeHostNames } from './guest-layer.ts';
 import { fetchPackages } from './guest-packages.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let folder: GuestFolder | undefined;
 let network: TestNetwork | undefined;
 let guest: Guest;
@@ -76,32 +78,30 @@ echo 'logging_collector = on' >>/pgdata/15/postgresql.conf
 systemctl enable --now postgresql-15
 runuser -u postgres -- psql -c 'create table deed as select 1 as number'`;
 
-if (!withoutSystemd) {
-  test.before('boot', async (t) => {
-    t.timeout(600_000);
-    const base = guestBase();
-    network = await TestNetwork.open(['a']);
-    folder = new GuestFolder();
-    const shared = folder.makeFolder('shared');
-    const [, option = ''] = network.enter('a');
-    const namespace = option.slice('--net='.length);
-    guest = new Guest({
-      ...{ name: 'a', folder, layers: [base, folder.makeFolder('empty')], namespace },
-      ...{ shared: [shared], visible: [ROOT] },
-    });
-    writeHostNames(guest.upper, 'a', ['a'], network);
-    await guest.start();
-    const typeEverywhere = async (lineFor: (guest: Guest) => string) => {
-      await guest.type(lineFor(guest));
-    };
-    await fetchPackages({ shared, typeEverywhere }, 'postgresql-15', 'redis-server');
-    await guest.type(INSTALL);
+test.before('boot', async (t) => {
+  t.timeout(600_000);
+  const base = guestBase();
+  network = await TestNetwork.open(['a']);
+  folder = new GuestFolder();
+  const shared = folder.makeFolder('shared');
+  const [, option = ''] = network.enter('a');
+  const namespace = option.slice('--net='.length);
+  guest = new Guest({
+    ...{ name: 'a', folder, layers: [base, folder.makeFolder('empty')], namespace },
+    ...{ shared: [shared], visible: [ROOT] },
   });
-  test.after.always('remove', async () => {
-    await folder?.close();
-    network?.close();
-  });
-}
+  writeHostNames(guest.upper, 'a', ['a'], network);
+  await guest.start();
+  const typeEverywhere = async (lineFor: (guest: Guest) => string) => {
+    await guest.type(lineFor(guest));
+  };
+  await fetchPackages({ shared, typeEverywhere }, 'postgresql-15', 'redis-server');
+  await guest.type(INSTALL);
+});
+test.after.always('remove', async () => {
+  await folder?.close();
+  network?.close();
+});
 
 /** Runs an agent's script on the guest. */
 async function run(agent: string, settings: Settings, action: string, changes = {}) {

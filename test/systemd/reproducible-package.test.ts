@@ -1,22 +1,23 @@
 // Tests the package for distributors: the same commit always gives the same bytes, and lintian has no objections.
+
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { checkMachine, withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { copySources, inside } from './source-copy.ts';
 import { trialPackage } from './trial-package.ts';
 
 const run = promisify(execFile);
-const here = withoutSystemd ? test.skip : test;
+const here = skipIfMissing(test, missingForGuests());
 
 here('made elsewhere it has the same bytes, and lintian has nothing against them', async (t) => {
   t.timeout(900_000);
-  checkMachine();
   const one = trialPackage();
   // lintian also checks Node, which takes as long as all other tests in this file together. It has a low
   // priority, and ends with this process.

@@ -1,25 +1,25 @@
 // Tests docs/SYSTEMD-UNIT.md and docs/GATEWAYS.md by typing their commands on three hosts with koi.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.openReady(trialPackage());
-    await fetchPackages(cluster, 'nginx-light', 'haproxy');
-  });
-  test.after.always('remove', async () => await cluster?.close());
-}
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.openReady(trialPackage());
+  await fetchPackages(cluster, 'nginx-light', 'haproxy');
+});
+test.after.always('remove', async () => await cluster?.close());
 
 function readPage(name: string): string {
   return readFileSync(join(ROOT, 'docs', name), 'utf8');

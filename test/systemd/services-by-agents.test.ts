@@ -1,29 +1,29 @@
 // Tests services that only have a koi-service.yaml, on three booted hosts: two hosts must never have the same
 // thing at once, however the master loses its lease, and a restart of koi or systemd must not cause a failover.
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ADDRESS, AgentServices } from './agent-services.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 let agents: AgentServices;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.openReady(trialPackage(), undefined, async (installed) => {
-      agents = new AgentServices(installed);
-      await agents.add();
-    });
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.openReady(trialPackage(), undefined, async (installed) => {
+    agents = new AgentServices(installed);
+    await agents.add();
   });
-  test.after.always('remove', async () => await cluster?.close());
-  test.afterEach.always('one master at a time', (t) => {
-    t.deepEqual(agents.faults(), []);
-  });
-}
+});
+test.after.always('remove', async () => await cluster?.close());
+test.afterEach.always('one master at a time', (t) => {
+  t.deepEqual(agents.faults(), []);
+});
 
 /** Waits until another host is master, and checks that the change was clean. Returns the new master. */
 async function handsOver(t: ExecutionContext, master: string): Promise<string> {

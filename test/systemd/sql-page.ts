@@ -1,10 +1,12 @@
 // Tests docs/MARIADB.md or docs/MYSQL.md by typing its commands on three hosts with koi. The first host has a database
 // already, as the package has made it.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Missing, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
@@ -44,23 +46,21 @@ function commandsTo(task: string): readonly string[] {
   return [...row.matchAll(/`([^`]+)`/g)].map(([, command = '']) => command);
 }
 
-/** `prepare` does what the page asks for before its first command. Without it, the tests are skipped. */
+/** `prepare` does what the page asks for before its first command. `missing`: what this machine lacks for that. */
 export function testSqlPage(
   agent: 'mariadb' | 'mysql',
-  prepare: ((cluster: GuestCluster) => Promise<void>) | undefined,
+  prepare: (cluster: GuestCluster) => Promise<void>,
+  missing: Missing = undefined,
 ): void {
-  const isSkipped = withoutSystemd || prepare === undefined;
-  const here = isSkipped ? test.serial.skip : test.serial;
+  const here = skipIfMissing(test.serial, missingForGuests(), missing);
   page = readFileSync(join(ROOT, `docs/${agent.toUpperCase()}.md`), 'utf8');
 
-  if (!isSkipped) {
-    test.before('install', async (t) => {
-      t.timeout(600_000);
-      cluster = await GuestCluster.openReady(trialPackage());
-      await prepare(cluster);
-    });
-    test.after.always('remove', async () => await cluster?.close());
-  }
+  test.before('install', async (t) => {
+    t.timeout(600_000);
+    cluster = await GuestCluster.openReady(trialPackage());
+    await prepare(cluster);
+  });
+  test.after.always('remove', async () => await cluster?.close());
 
   here(
     'its lines make a primary with two standbys, which clients find wherever it is',

@@ -1,24 +1,23 @@
 // Tests docs/POSTGRESQL-TAKEOVER.md by typing its commands on three hosts with a running PostgreSQL cluster: koi takes
 // it over without a copy, while clients read and write, and gives it back.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { makeByHand, makeWithPatroni, makeWithRepmgr, OLD_MANAGERS } from './old-clusters.ts';
 import { goBack, type Takeover, takeOver } from './takeover-steps.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(900_000);
-    cluster = await GuestCluster.openReady(trialPackage());
-    await fetchPackages(cluster, 'postgresql', ...OLD_MANAGERS);
-  });
-  test.after.always('remove', async () => await cluster?.close());
-}
+test.before('install', async (t) => {
+  t.timeout(900_000);
+  cluster = await GuestCluster.openReady(trialPackage());
+  await fetchPackages(cluster, 'postgresql', ...OLD_MANAGERS);
+});
+test.after.always('remove', async () => await cluster?.close());
 
 const olds: readonly (readonly [Takeover['section'], (made: GuestCluster) => Promise<void>])[] = [
   ['No manager', makeByHand],

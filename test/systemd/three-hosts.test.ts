@@ -1,27 +1,26 @@
 // Tests an installation from its start to its removal: types the section "By hand" of docs/HOSTS.md on three
 // new hosts, checks the units with systemd, and removes the package, which must leave nothing.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster, guestNames } from './guest-cluster.ts';
 import { threeHostsLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 let cluster: GuestCluster;
 /** All files of a guest before koi is installed. */
 const filesBefore = new Map<string, ReadonlySet<string>>();
 
-if (!withoutSystemd) {
-  test.before('boot', async (t) => {
-    t.timeout(600_000);
-    cluster = await GuestCluster.open(trialPackage());
-    for (const name of guestNames) filesBefore.set(name, await filesOf(name));
-  });
-  test.after.always('remove', async () => await cluster?.close());
-  test.afterEach.always('one master at a time', (t) => {
-    t.deepEqual(cluster.faults(), []);
-  });
-}
+test.before('boot', async (t) => {
+  t.timeout(600_000);
+  cluster = await GuestCluster.open(trialPackage());
+  for (const name of guestNames) filesBefore.set(name, await filesOf(name));
+});
+test.after.always('remove', async () => await cluster?.close());
+test.afterEach.always('one master at a time', (t) => {
+  t.deepEqual(cluster.faults(), []);
+});
 
 /** The highest permitted exposure level in systemd-analyze, of 10. */
 const exposures: readonly (readonly [string, number])[] = [

@@ -1,15 +1,16 @@
 // Tests upgrades and downgrades while a service runs: of system libraries, and of koi to the next version, from
 // and to the first version, and to a later one with another protocol.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Instant } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
 import test, { type ExecutionContext } from 'ava';
-import { withoutSystemd } from './guest-base.ts';
+import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, guestNames } from './guest-cluster.ts';
 import { hasFirstRelease, PackageMaker } from './other-version.ts';
 import { makeArchive, ORIGIN } from './package-archive.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = withoutSystemd ? test.serial.skip : test.serial;
+const here = skipIfMissing(test.serial, missingForGuests());
 
 /** Other versions. The current one is between the first two. */
 const BEFORE = '0.0.9';
@@ -20,8 +21,11 @@ const LATER = `${VERSION}+z.later`;
 const MASTER_LEASE = '8s';
 
 const withHistory = hasFirstRelease();
-// Skipped tests are reported as skipped, not as passed.
-const hereWithHistory = withHistory ? here : test.serial.skip;
+const hereWithHistory = skipIfMissing(
+  test.serial,
+  missingForGuests(),
+  withHistory ? undefined : 'a clone with the whole history (git fetch --unshallow)',
+);
 
 /** The current package in each guest. */
 const PRESENT = '/root/koi.deb';
@@ -30,19 +34,17 @@ let cluster: GuestCluster;
 let maker: PackageMaker;
 let released: string;
 
-if (!withoutSystemd) {
-  test.before('install', async (t) => {
-    t.timeout(600_000);
-    const present = trialPackage();
-    cluster = await GuestCluster.openReady(present, MASTER_LEASE);
-    maker = new PackageMaker(cluster.shared, present);
-    if (withHistory) released = await maker.first(BEFORE);
-  });
-  test.after.always('remove', async () => await cluster?.close());
-  test.afterEach.always('one master at a time', (t) => {
-    t.deepEqual(cluster.faults(), []);
-  });
-}
+test.before('install', async (t) => {
+  t.timeout(600_000);
+  const present = trialPackage();
+  cluster = await GuestCluster.openReady(present, MASTER_LEASE);
+  maker = new PackageMaker(cluster.shared, present);
+  if (withHistory) released = await maker.first(BEFORE);
+});
+test.after.always('remove', async () => await cluster?.close());
+test.afterEach.always('one master at a time', (t) => {
+  t.deepEqual(cluster.faults(), []);
+});
 
 /** Installs a package as an administrator does. */
 async function install(name: string, deb: string): Promise<void> {

@@ -5,6 +5,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { missingNamespaces, missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
 import { whyNotExecutable } from './path-safety.ts';
 
 function folderOf(t: ExecutionContext): string {
@@ -44,7 +45,7 @@ test('an executable file, and a missing one', (t) => {
   t.regex(whyNotExecutable(join(plain, 'start')), /^cannot be accessed \(ENOTDIR/);
 });
 
-const asRoot = process.geteuid?.() === 0 ? test : test.skip;
+const asRoot = skipIfMissing(test, missingRoot());
 
 asRoot('a file that this user may not execute, or not reach', (t) => {
   const folder = folderOf(t);
@@ -58,13 +59,14 @@ asRoot('a file that this user may not execute, or not reach', (t) => {
   t.regex(saidElsewhere(join(closed, 'start'), user), why);
 });
 
-asRoot('a file on a file system that is mounted noexec', (t) => {
+const withMounts = skipIfMissing(test, missingNamespaces('mount'));
+
+withMounts('a file on a file system that is mounted noexec', (t) => {
   const place = join(folderOf(t), 'services here');
   mkdirSync(place);
   const file = join(place, 'start');
   const mount = `mount -t tmpfs -o noexec tmpfs "${place}"`;
   const line = `${mount} && echo '#!/bin/sh' >"${file}" && chmod 755 "${file}" && exec "$0" "$@"`;
   const said = saidElsewhere(file, '', ['unshare', '--mount', 'sh', '-c', line]);
-  if (/unshare|mount:/.test(said)) t.log(`left out: ${said}`);
-  else t.regex(said, /^may not be executed .* whether its file system is mounted noexec$/);
+  t.regex(said, /^may not be executed .* whether its file system is mounted noexec$/);
 });

@@ -1,4 +1,5 @@
 // Tests which paths other users can change: by their modes, their owners, the directories above them, and links.
+
 import {
   chmodSync,
   chownSync,
@@ -12,12 +13,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
 import { objectionsToPath, type PathQuestion } from './path-safety.ts';
 
 /** A user that owns nothing else. */
 const STRANGER = 54_321;
 
-const asRoot = process.geteuid?.() === 0 ? test : test.skip;
+const asRoot = skipIfMissing(test, missingRoot());
 
 /** A directory that only this user can change, with a file in a subdirectory. */
 function place(t: ExecutionContext) {

@@ -1,4 +1,5 @@
 // Tests the state directory of a daemon: it has the mode 0700, and is refused if others could write to it.
+
 import {
   chmodSync,
   chownSync,
@@ -11,11 +12,12 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
 import { openStateDirectory } from './state-directory.ts';
 
 const STRANGER = 54_321;
 
-const asRoot = process.geteuid?.() === 0 ? test : test.skip;
+const asRoot = skipIfMissing(test, missingRoot());
 
 function place(t: ExecutionContext): string {
   const top = mkdtempSync(join(tmpdir(), 'koi-state-'));

@@ -1,4 +1,5 @@
 // Tests that Node and, if installed, OpenSSL accept the certificates that koi-admin makes.
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { certifiedNames, ROLES } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import fc from 'fast-check';
 import {
@@ -96,7 +98,7 @@ test('serial numbers are drawn from 128 bits', async (t) => {
 });
 
 // `.ci/run` has it.
-const openssl = spawnSync('openssl', ['version']).status === 0 ? test : test.skip;
+const openssl = skipIfMissing(test, missingProgram('openssl'));
 
 openssl('OpenSSL takes them for what they are, and no more', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'koi-openssl-'));

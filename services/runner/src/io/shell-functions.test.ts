@@ -1,8 +1,10 @@
 // Tests koi-service.sh, the shell functions for scripts: in every shell that may be /bin/sh, with the meaning
 // that the core gives to them, and installed where koi-service(7) says.
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import type { Action } from '../core/facts/service-definition.ts';
 import { type Outcome, outcomeOf } from '../core/service/script-outcome.ts';
@@ -50,9 +52,9 @@ for (const shell of SHELLS) {
 
 const root = process.getuid?.() === 0 ? [] : ['--map-root-user'];
 const namespaces = spawnSync('unshare', ['--mount', ...root, 'true']).status === 0;
+const withMounts = skipIfMissing(test, namespaces ? undefined : missingNamespaces('mount'));
 
-// Skipped if this host does not permit mount namespaces.
-(namespaces ? test : test.skip)('koi-service.sh is installed where the manual says', (t) => {
+withMounts('koi-service.sh is installed where the manual says', (t) => {
   const manual = readFileSync(MANUAL, 'utf8');
   const [, named] = /^\.Pa (\S+koi-service\.sh)$/m.exec(manual) ?? [];
   const [, sourced = ''] = /^(?:\\&)?\. (\S+koi-service\.sh)$/m.exec(manual) ?? [];

@@ -1,10 +1,14 @@
 // Tests the warning about a state directory that is on a disk.
+
 import { existsSync } from 'node:fs';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { stateDiskObjection } from './lost-lease/deadman.ts';
 
-test('a directory in memory causes no warning', (t) => {
-  t.is(existsSync('/dev/shm') ? stateDiskObjection('/dev/shm') : '', '');
+const withMemory = skipIfMissing(test, existsSync('/dev/shm') ? undefined : '/dev/shm');
+
+withMemory('a directory in memory causes no warning', (t) => {
+  t.is(stateDiskObjection('/dev/shm'), '');
 });
 
 test('any other file system causes a warning with a better directory', (t) => {

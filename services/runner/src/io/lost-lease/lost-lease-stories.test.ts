@@ -1,11 +1,14 @@
 // M4: tests what must have happened at which time after a lease was lost. Each story is played twice with real
 // scripts: once koi-runner takes the services down, and once koi-deadman, because koi-runner is dead.
+
 import { chmodSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Missing, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
+import { missingCgroups } from '../process/cgroup-need.fixture.ts';
 import { cgroupMount } from '../process/cgroup-place.ts';
 import { type Fate, type Loss, loseLease } from './lost-lease-stage.fixture.ts';
 
@@ -22,14 +25,19 @@ const LEAVES_DAEMON = "( trap '' TERM HUP INT; while :; do note lives; sleep 0.0
 /** A cgroup outside the service's own, like that of a systemd unit. */
 const BESIDE = `koi-lost-lease-${process.pid}`;
 const besideDirectory = join(cgroupMount() ?? '/nowhere', BESIDE);
-test.before(() => mkdirSync(besideDirectory));
-test.after.always(() => rmdirSync(besideDirectory));
+const missing = await missingCgroups();
+if (missing === undefined) {
+  test.before(() => mkdirSync(besideDirectory));
+  test.after.always(() => rmdirSync(besideDirectory));
+}
 
 /** The parts of the time after the end of a lease. */
 type Part = 'at once' | 'before the kill' | 'after the kill' | 'when the time is over';
 
 interface Story extends Omit<Loss, 'demoteGrace'> {
   readonly demoteGrace?: Duration;
+  /** What this machine lacks for the story. */
+  readonly missing?: Missing;
   /** The events that happen once; within a part they happen in this order. */
   readonly happens: Readonly<Partial<Record<Part, readonly string[]>>>;
   /** Events that must not happen. */
@@ -130,6 +138,7 @@ const stories: Readonly<Record<string, Story>> = {
     never: /stop|hook/,
   },
   'a cgroup that a service has named is killed with the service': {
+    missing,
     services: {
       web: {
         promote: `${LEAVES_DAEMON}
@@ -196,7 +205,7 @@ for (const groupsOnly of [false, true]) {
 
 for (const [what, story] of Object.entries(stories)) {
   for (const by of ['koi-runner', 'koi-deadman'] as const) {
-    test.serial(`${by}: ${what}`, async (t) => {
+    skipIfMissing(test.serial, story.missing)(`${by}: ${what}`, async (t) => {
       const { demoteGrace = 1_000, happens, never, says = /./, fates = {} } = story;
       const account = await loseLease(t, { ...story, demoteGrace }, by);
       const { notes, log, isWatched } = account;

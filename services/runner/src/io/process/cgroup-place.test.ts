@@ -1,13 +1,15 @@
 // Tests where koi-runner may create cgroups: with the mounts of several kernels, and on this host.
+
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '@koi/lib/base/caught-error';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { CgroupTrees, readPopulated, removeCgroup } from './cgroup.ts';
+import { missingCgroups } from './cgroup-need.fixture.ts';
 import { openCgroupPlace, ownCgroup } from './cgroup-place.ts';
 import { fileNameOf } from './text-file.ts';
 
@@ -50,19 +52,7 @@ for (const [what, mountinfo, cgroups, reason] of missing) {
   });
 }
 
-/**
- * The directory in which this host permits cgroups. Undefined if it permits none; then there was an error
- * message.
- */
-function placeFor(t: ExecutionContext, stateDirectory: string): string | undefined {
-  try {
-    return openCgroupPlace(stateDirectory);
-  } catch (error) {
-    t.log('this host does not permit cgroups');
-    t.not(messageOf(error), '');
-    return undefined;
-  }
-}
+const withCgroups = skipIfMissing(test, await missingCgroups());
 
 async function openState(t: ExecutionContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'koi-place-'));
@@ -70,34 +60,31 @@ async function openState(t: ExecutionContext): Promise<string> {
   return directory;
 }
 
-test('a runner finds its cgroups again, and another runner gets its own', async (t) => {
+withCgroups('a runner finds its cgroups again, and another runner gets its own', async (t) => {
   const stateDirectory = await openState(t);
-  const place = placeFor(t, stateDirectory);
-  t.is(placeFor(t, stateDirectory), place);
-  if (place === undefined) return;
+  const place = openCgroupPlace(stateDirectory);
+  t.is(openCgroupPlace(stateDirectory), place);
   t.regex(basename(place), /^koi-services-/);
   // The test cgroup was removed.
   const left = readdirSync(dirname(place)).filter((name) => name.startsWith(basename(place)));
   t.deepEqual(left, []);
-  t.not(placeFor(t, await openState(t)), place);
+  t.not(openCgroupPlace(await openState(t)), place);
 });
 
-test('the previous directory is removed if its cgroups are empty', async (t) => {
+withCgroups('the previous directory is removed if its cgroups are empty', async (t) => {
   const stateDirectory = await openState(t);
-  const place = placeFor(t, stateDirectory);
-  if (place === undefined) return;
+  const place = openCgroupPlace(stateDirectory);
   const last = join(dirname(place), `koi-test-${process.pid}`);
   t.teardown(() => removeCgroup(last));
   mkdirSync(join(last, 'web', '1'), { recursive: true });
   writeFileSync(join(stateDirectory, 'cgroup'), `${last}\n`);
-  t.is(placeFor(t, stateDirectory), place);
+  t.is(openCgroupPlace(stateDirectory), place);
   t.false(existsSync(last));
 });
 
-test('the previous directory is kept while a process runs in its cgroups', async (t) => {
+withCgroups('the previous directory is kept while a process runs in its cgroups', async (t) => {
   const stateDirectory = await openState(t);
-  const place = placeFor(t, stateDirectory);
-  if (place === undefined) return;
+  const place = openCgroupPlace(stateDirectory);
   const last = join(dirname(place), `koi-test-${process.pid}-kept`);
   const trees = new CgroupTrees(last);
   const entrance = trees.entranceOf('web');
@@ -110,7 +97,7 @@ test('the previous directory is kept while a process runs in its cgroups', async
   });
   while (!readPopulated(last)) await sleep(5);
   writeFileSync(join(stateDirectory, 'cgroup'), `${last}\n`);
-  t.is(placeFor(t, stateDirectory), last);
+  t.is(openCgroupPlace(stateDirectory), last);
 });
 
 test('each service name becomes a file name of its own', (t) => {

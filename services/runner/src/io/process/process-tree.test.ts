@@ -1,28 +1,17 @@
 // Tests that a kill ends all processes of a service and no others: with cgroups even detached ones, without
 // cgroups those in its process groups.
+
 import { readFileSync, writeFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { isRunning, Stage } from '../script/script-stage.fixture.ts';
-import { openCgroupPlace } from './cgroup-place.ts';
+import { missingCgroups } from './cgroup-need.fixture.ts';
 import { isGroupOf, livingMembers, readProcess, signalGroup } from './living-process.ts';
 
+const missing = await missingCgroups();
 /** Whether this host permits cgroups. If not, the tests use process groups. */
-async function hasCgroups(): Promise<boolean> {
-  const stateDirectory = await mkdtemp(join(tmpdir(), 'koi-tree-'));
-  try {
-    openCgroupPlace(stateDirectory);
-    return true;
-  } catch {
-    return false;
-  } finally {
-    await rm(stateDirectory, { recursive: true });
-  }
-}
-
-const withCgroups = await hasCgroups();
+const withCgroups = missing === undefined;
 
 for (const groupsOnly of [false, true]) {
   const how = groupsOnly ? 'by process group' : 'by cgroup, if there are cgroups';
@@ -125,18 +114,16 @@ test('without cgroups a warning says once that detached daemons survive a kill',
   t.regex(warnings[0]?.text ?? '', /setsid, a double fork.*survives the kill/);
 });
 
-test('another process can find and kill the processes of a service', async (t) => {
+const inCgroups = skipIfMissing(test, missing);
+
+inCgroups('another process can find and kill the processes of a service', async (t) => {
   const stage = await Stage.open(t);
   const before = stage.scripts.state.trees.treeOf('double-forks');
   await stage.ended(stage.run('double-forks', 'start'));
   const daemon = await stage.left();
   const tree = stage.scripts.state.trees.treeOf('double-forks');
   t.deepEqual(tree, before);
-  if (tree.kind === 'groups') {
-    t.false(withCgroups);
-    process.kill(daemon, 'SIGKILL');
-    return;
-  }
+  if (tree.kind === 'groups') throw new Error('the service has no cgroup');
   writeFileSync(join(tree.directory, 'cgroup.kill'), '1');
   const isEmpty = () =>
     readFileSync(join(tree.directory, 'cgroup.events'), 'utf8').includes('populated 0');

@@ -1,5 +1,6 @@
 // Tests the wrapper of scripts, itself a shell script, in every shell that may be /bin/sh.
-import { spawn, spawnSync } from 'node:child_process';
+
+import { spawn } from 'node:child_process';
 import {
   chmodSync,
   closeSync,
@@ -15,6 +16,7 @@ import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { uptime } from '@koi/lib/loop/uptime';
 import test, { type ExecutionContext } from 'ava';
 import { readProcess } from '../process/living-process.ts';
@@ -253,8 +255,7 @@ for (const shell of SHELLS) {
     }
   });
 
-  // Skipped if this host does not permit mount namespaces.
-  const dated = spawnSync('unshare', ['--mount', 'true']).status === 0 ? test : test.skip;
+  const dated = skipIfMissing(test, missingNamespaces('mount'));
   dated(`${name}: a lease ends exactly, shortly after the boot and after months`, async (t) => {
     for (const [index, [text, end, begins]] of moments.entries()) {
       const bench = await Bench.open(t, shell);

@@ -12,6 +12,11 @@ import { definition } from '../../core/runner-core.fixture.ts';
 import { livingMembers } from '../process/living-process.ts';
 import { FIXTURES, isRunning, Stage } from './script-stage.fixture.ts';
 
+/** The log without the warning that a user who may not create cgroups gets. */
+function serviceLines(stage: Stage): Stage['lines'] {
+  return stage.lines.filter(({ text }) => !text.startsWith('services have no cgroups'));
+}
+
 test('a script runs in its directory, and its output goes to the log with its name', async (t) => {
   const stage = await Stage.open(t);
   const run = stage.run('ok', 'start');
@@ -19,7 +24,7 @@ test('a script runs in its directory, and its output goes to the log with its na
   t.deepEqual(await stage.ended(run), { kind: 'exited', code: 0 });
   await stage.line(/started/);
   const text = `started in ${join(FIXTURES, 'ok')}`;
-  t.deepEqual(stage.lines, [{ text, service: 'ok', action: 'start' }]);
+  t.deepEqual(serviceLines(stage), [{ text, service: 'ok', action: 'start' }]);
   t.deepEqual(
     stage.news.map(({ kind }) => kind),
     ['script-started', 'script-ended'],
@@ -168,7 +173,7 @@ test('scripts get a clean environment', async (t) => {
     stage.run('tells-environment', 'status', { environment: { ...held, ...known } }),
   );
   await stage.line(/^that is all$/);
-  const own = stage.lines.map(({ text }) => text);
+  const own = serviceLines(stage).map(({ text }) => text);
   t.deepEqual(own.toSorted(), [
     `HOME=${homedir()}`,
     'KOI_ACTION=status',
@@ -206,7 +211,7 @@ test('scripts have the three usual files open, and no signal is ignored', async 
   const stage = await Stage.open(t);
   await stage.ended(stage.run('tells-environment', 'start'));
   await stage.line(/^SigIgn/);
-  const told = stage.lines.map(({ text }) => text);
+  const told = serviceLines(stage).map(({ text }) => text);
   t.deepEqual(told, [
     // The list itself is open too.
     'files 0 1 2 3',
@@ -310,7 +315,7 @@ test('a promote script does not start if the lease is over, and its service has 
   const environment = { promoted: true, state: 'master', epoch: 7, master: 'a' } as const;
   const run = stage.run('ok', 'promote', { environment });
   t.deepEqual(await stage.ended(run), { kind: 'cut-short' });
-  const { text, service, action } = stage.lines[0] ?? {};
+  const { text, service, action } = serviceLines(stage)[0] ?? {};
   t.deepEqual([service, action], ['ok', 'promote']);
   t.regex(text ?? '', /did not start: its lease was already over/);
   t.is(stage.lines.length, 1);
