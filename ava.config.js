@@ -1,6 +1,7 @@
-// How ava runs tests. What takes long begins first, so that none of it is left over when all else has ended; what wants
-// no other cluster beside it begins last, since it has to wait for them.
+// Configures ava. Long test files start first, so that none is left running alone at the end. Files that need the
+// machine for themselves start last, since they must wait for the other clusters.
 import { QUICK, TOGETHER } from './test/quick-tests.ts';
+import { RESULTS_FILE, recordResults } from './test/results.ts';
 
 const FIRST = [
   'test/hosts/faults',
@@ -25,7 +26,7 @@ const FIRST = [
   'test/cli/completion',
   'test/tls/tls-keeper',
 ];
-/** They want a machine without another cluster. */
+/** These need a machine without another cluster. */
 const LAST = ['test/hosts/cut-off', 'test/hosts/attacks', 'test/alone/busy-host'];
 
 function placeOf(path) {
@@ -37,11 +38,19 @@ function placeOf(path) {
 
 const elsewhere = process.env[TOGETHER] === '1' ? QUICK : [];
 
+// For test/run-parts.ts. ava calls this interface an experiment, so test/suite.test.ts checks that it still works.
+const resultsFile = process.env[RESULTS_FILE];
+const recording = {
+  nonSemVerExperiments: { observeRunsFromConfig: true },
+  observeRun: (run) => recordResults(run, resultsFile),
+};
+
 export default {
   files: ['**/*.test.ts', '!gen/**', ...elsewhere.map((files) => `!${files}`)],
   extensions: ['ts'],
-  require: ['./test/file-mask.ts'],
+  require: ['./test/file-mask.ts', './test/property-seed.ts'],
   workerThreads: false,
   timeout: '5m',
   sortTestFiles: (one, other) => placeOf(one) - placeOf(other),
+  ...(resultsFile === undefined ? {} : recording),
 };

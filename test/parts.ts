@@ -1,53 +1,109 @@
-// Defines the parts of the test suite and how each is run. `npm test` and .ci/run select parts by name.
+// Defines the parts of the test suite and how each is run. `npm test` selects parts by name.
 
-/** Parts that can share the machine, and therefore run in one call of ava. */
-export interface Lane {
-  /** The command that runs ava. */
-  readonly command: readonly [string, ...string[]];
-  /** The files and folders of each part, by its name. */
-  readonly parts: Readonly<Record<string, readonly string[]>>;
+/** A program with its arguments. */
+export type Command = readonly [string, ...string[]];
+
+export interface Part {
+  readonly name: string;
+  /** The command that runs ava. Parts with the same lane share one call. */
+  readonly lane: Command;
+  /** Its files and directories. */
+  readonly paths: readonly string[];
+  /** What it tests and needs, for the list of parts that a run has left out. */
+  readonly tests: string;
+  readonly needs: string;
 }
 
-/** These run one after the other: tests that need much CPU time would delay those that depend on time. */
-export const LANES: readonly Lane[] = [
+/** Two processes that compute and one that waits, on two processors. */
+const COMPUTING: Command = ['ava', '--concurrency=3'];
+
+/** These tests mostly wait for their clusters, so two can run at the same time: test/cluster/turn.ts. */
+const WAITING: Command = ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'];
+
+const BOOTING: Command = ['ava', '--concurrency=2', '--timeout=15m'];
+
+/** Lanes run one after the other: tests that need much CPU time would delay those that depend on time. */
+const LANES = [COMPUTING, WAITING, BOOTING];
+
+export const PARTS: readonly Part[] = [
   {
-    // Two processes that compute and one that waits, on two processors.
-    command: ['ava', '--concurrency=3'],
-    parts: {
-      unit: [
-        ...['lib', 'services', 'packaging', 'test/*.test.ts'],
-        ...['agents', 'bench', 'cli', 'cluster', 'man', 'sim', 'tls'].map(
-          (folder) => `test/${folder}`,
-        ),
-      ],
-    },
+    name: 'unit',
+    lane: COMPUTING,
+    paths: [
+      'lib',
+      'services',
+      'packaging',
+      'test/*.test.ts',
+      'test/agents',
+      'test/bench',
+      'test/cli',
+      'test/cluster',
+      'test/man',
+      'test/sim',
+      'test/tls',
+    ],
+    tests: 'single modules and programs, and the simulator',
+    needs: 'only Linux',
   },
   {
-    // These tests mostly wait for their clusters, so two can run at the same time: test/cluster/turn.ts.
-    command: ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'],
-    parts: {
-      e2e: ['test/e2e'],
-      clients: ['test/certificates', 'test/http', 'test/foreign', 'test/fuzz', 'test/package'],
-      hosts: ['test/hosts', 'test/redis', 'test/alone'],
-      mysql: ['test/mysql-family'],
-      postgresql: ['test/postgresql'],
-    },
+    name: 'e2e',
+    lane: WAITING,
+    paths: ['test/e2e'],
+    tests: 'clusters of real processes',
+    needs: 'only Linux',
   },
   {
-    command: ['ava'],
-    parts: { systemd: ['--concurrency=2', '--timeout=15m', 'test/systemd'] },
+    name: 'clients',
+    lane: WAITING,
+    paths: ['test/certificates', 'test/http', 'test/foreign', 'test/fuzz', 'test/package'],
+    tests: 'foreign clients, the web page, certificates, hostile messages and the npm package',
+    needs: "git, Chromium, HAProxy, Prometheus, grpcurl and Python's gRPC",
+  },
+  {
+    name: 'hosts',
+    lane: WAITING,
+    paths: ['test/hosts', 'test/redis', 'test/alone'],
+    tests: 'faults of hosts, networks and clocks, and Redis',
+    needs: 'root, nftables, faketime, Redis and HAProxy',
+  },
+  {
+    name: 'mysql',
+    lane: WAITING,
+    paths: ['test/mysql-family'],
+    tests: 'failures of real MariaDB and MySQL servers',
+    needs: 'root, MariaDB and MySQL',
+  },
+  {
+    name: 'postgresql',
+    lane: WAITING,
+    paths: ['test/postgresql'],
+    tests: 'failures of real PostgreSQL servers',
+    needs: 'root, PostgreSQL, Barman and pgBackRest',
+  },
+  {
+    name: 'systemd',
+    lane: BOOTING,
+    paths: ['test/systemd'],
+    tests: 'packages, upgrades and the guides on booted hosts',
+    needs: 'root, systemd-nspawn, a Debian mirror and the git history',
   },
 ];
 
-/** The commands that run the given parts: one for each lane that contains any of them. */
-export function commandsOf(names: readonly string[]): readonly Lane['command'][] {
-  const known = [...new Set(LANES.flatMap(({ parts }) => Object.keys(parts)))];
-  const unknown = names.filter((name) => !known.includes(name));
-  if (unknown.length > 0 || names.length === 0) {
-    throw new Error(`name parts of the tests: ${known.join(', ')}; not ${unknown.join(', ')}`);
+/** Checks the names of parts, and replaces `all` by all names. */
+export function partsNamed(names: readonly string[]): readonly string[] {
+  const known = PARTS.map(({ name }) => name);
+  const unknown = names.find((name) => name !== 'all' && !known.includes(name));
+  if (unknown !== undefined || names.length === 0) {
+    const problem = unknown === undefined ? 'no part is named' : `there is no part "${unknown}"`;
+    throw new Error(`${problem}: choose from ${known.join(', ')} and all`);
   }
-  return LANES.flatMap(({ command, parts }): readonly Lane['command'][] => {
-    const files = names.flatMap((name) => parts[name] ?? []);
-    return files.length === 0 ? [] : [[...command, ...files]];
+  return known.filter((name) => names.includes(name) || names.includes('all'));
+}
+
+/** The commands that run the given parts: one for each lane that contains any of them. */
+export function commandsOf(names: readonly string[]): readonly Command[] {
+  return LANES.flatMap((lane): readonly Command[] => {
+    const parts = PARTS.filter((part) => part.lane === lane && names.includes(part.name));
+    return parts.length === 0 ? [] : [[...lane, ...parts.flatMap(({ paths }) => paths)]];
   });
 }

@@ -1,35 +1,23 @@
-// Runs parts of the test suite, and at the end runs the failed files again, alone. Most tests here depend on time,
-// and a machine that hangs for a second takes the lease from any master. A failure with two masters gets no second
-// try. Usage: node test/run-parts.ts PART... (defined in parts.ts)
+// Runs parts of the test suite, and prints a summary. Usage: node test/run-parts.ts PART... (defined in parts.ts)
+// With KOI_TEST_STRICT=1 a skipped test fails. KOI_TEST_SUMMARY names a file that gets a copy of the summary.
+import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Ended, runBeside } from './beside.ts';
-import { filesIn, mayTryAgain } from './failed-files.ts';
-import { commandsOf } from './parts.ts';
+import { commandsOf, partsNamed } from './parts.ts';
 import { TOGETHER } from './quick-tests.ts';
+import { readSecondTries } from './second-try.ts';
+import { runSuite } from './suite.ts';
+import { summarize } from './summary.ts';
 
-/** If more files than this fail in one run, the machine is not the reason. */
-const FILES_MAX = 10;
+const { KOI_TEST_STRICT: strict, KOI_TEST_SUMMARY: summaryFile } = process.env;
 
 // Node keeps compiled code, so that the next test file and the daemons that it starts need not compile it again.
 process.env['NODE_COMPILE_CACHE'] ??= resolve('node_modules/.cache/koi-tests');
 
 process.env[TOGETHER] = '1';
 
-const first: Ended[] = [];
-for (const command of commandsOf(process.argv.slice(2)))
-  first.push(...(await runBeside([command])));
-process.exitCode = first.find(({ code }) => code !== 0)?.code ?? 0;
-// Each failed run must name its failed files. Otherwise a run that failed for another reason would pass if the files
-// of the others did.
-const failed = first.filter(({ code }) => code !== 0).map(({ said }) => filesIn(said));
-const files = [...new Set(failed.flat())];
-if (
-  failed.length > 0 &&
-  failed.every((own) => own.length > 0 && own.length <= FILES_MAX) &&
-  first.every(({ said }) => mayTryAgain(said))
-) {
-  console.log(`\nrunning the failed files again, one after the other: ${files.join(' ')}\n`);
-  const [second] = await runBeside([['ava', '--concurrency=1', '--timeout=10m', ...files]]);
-  process.exitCode = second?.code ?? 1;
-  if (second?.code === 0) console.log('\nall of them passed the second time');
-}
+const parts = partsNamed(process.argv.slice(2));
+const results = await runSuite(commandsOf(parts), readSecondTries(), { stdio: 'inherit' });
+const { text, hasFailed } = summarize({ ...results, parts, isStrict: strict === '1' });
+process.stdout.write(`\n${text}`);
+if (summaryFile !== undefined) writeFileSync(summaryFile, text);
+process.exitCode = hasFailed ? 1 : 0;

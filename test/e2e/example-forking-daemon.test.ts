@@ -1,5 +1,6 @@
 // Tests the example of a daemon that forks into the background, with a real koi-runner: its scripts identify
 // the daemon by its process number and start time, so they never confuse it with another process.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import test from 'ava';
 import { copyService } from '../cluster/copied-service.ts';
 import { hostProcesses } from '../cluster/host-processes.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
+import { timeoutError } from '../deadline.ts';
 
 const example = fileURLToPath(new URL('../../examples/forking-daemon/30-scribe', import.meta.url));
 const host = 'a';
@@ -81,7 +83,8 @@ function scribes(): readonly number[] {
 async function until(what: string, holds: () => boolean): Promise<void> {
   const deadline = performance.now() + waitMax;
   while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never came: ${what}\n${cluster.tell()}`);
+    if (performance.now() > deadline)
+      throw timeoutError(`never came: ${what}\n${cluster.tell()}`, cluster.faults());
     await sleep(lookEvery);
   }
 }

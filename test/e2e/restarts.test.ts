@@ -1,20 +1,15 @@
 // Kills koi-runner ten times at random moments, and tests that its services are not affected unless a lease
-// ended meanwhile. KOI_SEED=N repeats a run, and KOI_KILLS=N changes the number of kills.
+// ended meanwhile. KOI_SEED=N chooses other moments, and KOI_KILLS=N changes the number of kills.
+
 import test from 'ava';
 import { runRestartTrial } from '../cluster/restart-trial.ts';
-
-/** A whole number from the environment, or a default. */
-function numberIn(name: string, otherwise: number): number {
-  const text = process.env[name];
-  return text === undefined ? otherwise : Number(text);
-}
+import { SEED } from '../seed.ts';
 
 test.serial('random kills restart no service, and demote none with a valid lease', async (t) => {
   // For the whole trial, on a busy machine.
   t.timeout(600_000);
-  const seed = numberIn('KOI_SEED', Date.now() % 1_000_000);
-  const kills = numberIn('KOI_KILLS', 10);
-  const tally = await runRestartTrial({ seed, kills, say: (line) => t.log(line) });
+  const kills = Number(process.env['KOI_KILLS'] ?? 10);
+  const tally = await runRestartTrial({ seed: SEED, kills, say: (line) => t.log(line) });
   t.deepEqual(tally.faults, []);
   t.deepEqual(tally.overlaps, []);
   t.true(tally.kills >= kills);

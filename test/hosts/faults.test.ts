@@ -1,9 +1,11 @@
 // Tests the faults of networks and hosts on three hosts with their own network, one after the other: there must
 // never be two masters, a failover must be fast, and there must be none without need. `npm run bench -- hosts`
 // repeats the same rounds, and checks the promised times.
+
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { missingNetwork } from '../cluster/test-network.ts';
+import { assertWithin } from '../deadline.ts';
 import { describeRound, objectionsTo, playFault } from './fault-round.ts';
 import { hostFaults, victims } from './host-fault.ts';
 import { type HostStage, openHostStage } from './host-stage.ts';
@@ -13,12 +15,6 @@ import { type HostStage, openHostStage } from './host-stage.ts';
  * script up to a second late.
  */
 const withoutMasterMax = 4_000;
-
-/**
- * If the whole machine pauses for longer than a lease can spare, there is a failover without a fault, or a
- * second one. A real fault of koi would appear in every try.
- */
-const triesMax = 3;
 
 const test = skipIfMissing(
   anyTest.serial,
@@ -39,16 +35,14 @@ for (const fault of hostFaults) {
     const where = victim === 'both' ? 'the host of leader and master' : `the ${victim}'s host`;
     test(`${fault.name}, ${where}: ${fault.outcome[victim]}`, async (t) => {
       if (stage === undefined) throw new Error('nothing has started');
-      let objections: readonly string[] = [];
-      for (let round = 0; round < triesMax; round += 1) {
-        const outcome = await playFault(stage, fault, victim);
-        objections = objectionsTo(outcome, fault.outcome[victim], withoutMasterMax);
-        t.log([describeRound(outcome), ...objections].join('; '));
-        // Two masters are never acceptable, in any try.
-        t.deepEqual(stage.cluster.faults(), []);
-        if (objections.length === 0) break;
-      }
-      t.deepEqual(objections, []);
+      const round = await playFault(stage, fault, victim);
+      const wanted = fault.outcome[victim];
+      t.log(describeRound(round));
+      t.deepEqual(stage.cluster.faults(), []);
+      t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), []);
+      assertWithin('the time without a master', round.gap, withoutMasterMax);
+      if (wanted === 'failover')
+        assertWithin('the failover', round.failover ?? 0, withoutMasterMax);
     });
   }
 }

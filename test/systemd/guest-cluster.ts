@@ -1,6 +1,7 @@
 // Runs three booted Debian hosts on one network, as a user has them before installing koi: they know each
 // other's names, have an ssh key for root, and the package is in root's home directory. All their scripts write
 // to one log, with the same clock.
+
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,6 +21,7 @@ import { killedLine, type LogLine, readPromotionLog } from '../cluster/promotion
 import { writeServiceFolder } from '../cluster/service-folder.ts';
 import { TestAdmin } from '../cluster/test-admin.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
+import { timeoutError } from '../deadline.ts';
 import { Guest } from './guest.ts';
 import { guestBase } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
@@ -225,7 +227,10 @@ export class GuestCluster {
       if (found !== undefined) return found;
       await sleep(lookEvery);
     } while (performance.now() < deadline);
-    throw new Error(`waited ${untilMax} ms in vain until ${what}\n${this.tell()}`);
+    throw timeoutError(
+      `waited ${untilMax} ms in vain until ${what}\n${this.tell()}`,
+      this.faults(),
+    );
   }
 
   /** Waits until one host has promoted all its services, and every other running host with koi has started them. */

@@ -1,0 +1,57 @@
+// Tests the summary at the end of a run, and its verdict.
+import test from 'ava';
+import { partsNamed } from './parts.ts';
+import type { Result } from './results.ts';
+import { SEED } from './seed.ts';
+import { type Run, summarize } from './summary.ts';
+
+const PASSED: Result = { file: 'a.test.ts', title: 'works', outcome: 'passed' };
+const LATE: Result = { file: 'b.test.ts', title: 'is fast', outcome: 'missed-deadline' };
+const SKIPPED: Result = { file: 'c.test.ts', title: 'mounts', outcome: 'skipped', missing: 'root' };
+
+function summaryOf(run: Partial<Run>) {
+  const parts = partsNamed(['all']);
+  return summarize({ results: [PASSED], retried: [], parts, isStrict: false, ...run });
+}
+
+test('a complete run prints only its counts', (t) => {
+  t.deepEqual(summaryOf({}), { text: '1 passed, 0 failed\n', hasFailed: false });
+});
+
+test('what was left out is named with its need and its command', (t) => {
+  const { text, hasFailed } = summaryOf({ results: [PASSED, SKIPPED], parts: ['unit', 'e2e'] });
+  t.false(hasFailed);
+  t.regex(text, /\n {2}hosts: .* Needs root, .*\n {4}KOI_TEST_ALSO=hosts npm test\n/);
+  t.regex(text, /need root:\n {2}c\.test\.ts: mounts\n {2}With that, run: npx ava c\.test\.ts\n/);
+  t.regex(text, /\n1 passed, 0 failed, 1 skipped\n$/);
+});
+
+test('in a strict run a skipped test fails, unless Debian cannot meet its need', (t) => {
+  const results = [
+    PASSED,
+    SKIPPED,
+    { ...SKIPPED, missing: undefined },
+    { ...SKIPPED, missing: 'PostgreSQL 17 or later' },
+  ];
+  const { text, hasFailed } = summaryOf({ results, isStrict: true });
+  t.true(hasFailed);
+  t.regex(text, /\n1 passed, 2 failed, 1 skipped\n$/);
+});
+
+test('each second try is printed', (t) => {
+  t.deepEqual(summaryOf({ retried: [LATE] }), {
+    text: 'Second try after a missed deadline:\n  b.test.ts: is fast\n\n1 passed, 0 failed\n',
+    hasFailed: false,
+  });
+});
+
+test('a failure is printed with the seed', (t) => {
+  t.deepEqual(summaryOf({ results: [LATE] }), {
+    text: `Failed, with KOI_SEED=${SEED}:\n  (missed deadline) b.test.ts: is fast\n\n0 passed, 1 failed\n`,
+    hasFailed: true,
+  });
+});
+
+test('a run in which every test is skipped has failed', (t) => {
+  t.true(summaryOf({ results: [SKIPPED] }).hasFailed);
+});

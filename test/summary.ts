@@ -1,0 +1,69 @@
+// Writes the end of a test run: what was left out, what got a second try, what failed, and the counts.
+import { PARTS } from './parts.ts';
+import { isFailure, type Result } from './results.ts';
+import { SEED } from './seed.ts';
+import type { SuiteResults } from './suite.ts';
+
+/** What Debian 12 cannot provide. In a strict run, a test that is skipped for another reason fails. */
+const TOLERATED: readonly string[] = ['PostgreSQL 17 or later'];
+
+export interface Run extends SuiteResults {
+  /** The names of the parts that ran. */
+  readonly parts: readonly string[];
+  readonly isStrict: boolean;
+}
+
+/** The last line of the text has the counts. .ci/run reads it. */
+export function summarize(run: Run): { readonly text: string; readonly hasFailed: boolean } {
+  const passed = run.results.filter(({ outcome }) => outcome === 'passed');
+  const skipped = run.results.filter(({ outcome }) => outcome === 'skipped');
+  const forbidden = skipped.filter(
+    ({ missing = '' }) => run.isStrict && !TOLERATED.includes(missing),
+  );
+  const failures = [
+    ...run.results.filter(isFailure).map(describeFailure),
+    ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
+  ];
+  if (passed.length === 0 && failures.length === 0) failures.push('no test has run');
+  const counts = [`${passed.length} passed`, `${failures.length} failed`];
+  if (skipped.length > forbidden.length)
+    counts.push(`${skipped.length - forbidden.length} skipped`);
+  const lines = [
+    ...section('Parts that were left out:', partsLeftOut(run.parts)),
+    ...skippedSections(skipped),
+    ...section('Second try after a missed deadline:', run.retried.map(nameOf)),
+    ...section(`Failed, with KOI_SEED=${SEED}:`, failures),
+    counts.join(', '),
+  ];
+  return { text: `${lines.join('\n')}\n`, hasFailed: failures.length > 0 };
+}
+
+function section(heading: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [heading, ...lines.map((line) => `  ${line}`), ''];
+}
+
+function partsLeftOut(parts: readonly string[]): readonly string[] {
+  return PARTS.filter(({ name }) => !parts.includes(name)).flatMap(({ name, tests, needs }) => [
+    `${name}: ${tests}. Needs ${needs}.`,
+    `  KOI_TEST_ALSO=${name} npm test`,
+  ]);
+}
+
+function skippedSections(skipped: readonly Result[]): readonly string[] {
+  return [...Map.groupBy(skipped, ({ missing }) => missing)].flatMap(([missing, results]) => {
+    const names = results.map(nameOf);
+    if (missing === undefined) return section('Skipped without a reason:', names);
+    const files = [...new Set(results.map(({ file }) => file))];
+    const command = `With that, run: npx ava ${files.join(' ')}`;
+    return section(`Skipped tests that need ${missing}:`, [...names, command]);
+  });
+}
+
+function describeFailure(result: Result): string {
+  return `${result.outcome === 'missed-deadline' ? '(missed deadline) ' : ''}${nameOf(result)}`;
+}
+
+/** As in second-tries.txt. */
+function nameOf({ file, title }: Result): string {
+  return file === '' ? title : `${file}: ${title}`;
+}
