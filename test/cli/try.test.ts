@@ -1,10 +1,12 @@
 // Tests `koi-admin try` on a host without a running koi-runner, with real scripts and processes: a working service
 // passes, and each fault is found and explained. No process is left running.
+
 import { spawn } from 'node:child_process';
 import { chmodSync, chownSync, cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { freePorts } from '../cluster/free-port.ts';
@@ -233,7 +235,10 @@ test.serial('a starting koi-runner ends the trial, and waits for its end', async
   t.is(await ended, 0, log);
 });
 
-test.serial('an agent passes', async (t) => {
+/** The agent keeps its state in /run. */
+const asRoot = skipIfMissing(test.serial, missingRoot());
+
+asRoot('an agent passes', async (t) => {
   const host = new TrialHost(t);
   host.write('20-web/koi-service.yaml', 'agent: command\ncommand: [sleep, "600"]\n', 0o644);
   const { exit, out, err } = await tried(t, host, 'web', '--only-here');

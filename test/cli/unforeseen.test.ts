@@ -1,16 +1,20 @@
 // Tests internal faults in the three built programs: they report a sentence, never a line of source code.
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
+import { freePorts } from '../cluster/free-port.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
+const [port] = await freePorts(1);
+
 const CONFIG = `cluster: shop
 name: a
-electors: [{ name: a, address: "127.0.0.1:1" }]
+electors: [{ name: a, address: "127.0.0.1:${port}" }]
 elector: { stateDirectory: elector, socket: elector.sock }
 runner: { servicesDirectory: services, stateDirectory: run, socket: runner.sock }
 `;
@@ -55,11 +59,14 @@ for (const { bundle, program, args } of PROGRAMS) {
   });
 }
 
-const LATER = `setTimeout(() => {
+/** Waits until the daemon has opened its socket, which is after its log. */
+const LATER = `const timer = setInterval(() => {
+  if (!require('node:fs').readdirSync(__dirname).some((name) => name.endsWith('.sock'))) return;
+  clearInterval(timer);
   const error = new Error('unforeseen');
   error.stack = 'x.js:1\\n' + 'code;'.repeat(50_000) + '\\n' + error.stack;
   Promise.reject(error);
-}, 3_000)`;
+}, 50)`;
 
 for (const { bundle, program, args } of PROGRAMS.slice(1)) {
   test(`${program} writes a fault to its log, without source code`, (t) => {

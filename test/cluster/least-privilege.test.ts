@@ -242,7 +242,7 @@ while [ -e '${folder}/wait' ]; do sleep 0.05; done\n`;
 test.serial('a daemon reads settings from the credentials of its unit', async (t) => {
   const { folder, file } = await place(t);
   const credentials = join(folder, 'credentials');
-  mkdirSync(credentials, { mode: 0o500 });
+  mkdirSync(credentials, { mode: 0o700 });
   writeFileSync(join(credentials, 'cluster'), 'books\n', { mode: 0o440 });
   const content = { ...JSON.parse(readFileSync(file, 'utf8')), cluster: 'credential:cluster' };
   writeFileSync(file, JSON.stringify(content));
