@@ -11,7 +11,8 @@ export class MissedDeadline extends Error {
 
 /** Checks a time bound. Call it after a test's other assertions: those after a failure do not run. */
 export function assertWithin(what: string, took: Duration, bound: Duration): void {
-  if (took > bound)
+  // Also true for NaN, which a missing measurement gives.
+  if (!(took <= bound))
     throw new MissedDeadline(`${what} took ${Math.ceil(took)} ms, over ${bound} ms`);
 }
 

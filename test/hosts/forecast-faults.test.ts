@@ -1,6 +1,7 @@
 // Compares the forecasts of `koi-admin why` with real failures. Each forecast failure is caused in a real
 // cluster; then the leader, the master, the time and the remaining failures are compared. The times come from
 // the script log.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault, FaultSchema, type Forecast } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
@@ -9,6 +10,7 @@ import { PRESETS } from '@koi/lib/config/timing-rules';
 import test, { type ExecutionContext } from 'ava';
 import { handoversIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
+import { assertWithin } from '../deadline.ts';
 
 const { heartbeat, masterLease, demoteGrace } = PRESETS.default;
 
@@ -112,7 +114,7 @@ async function compare(t: ExecutionContext, { faults, fault, act }: Strike): Pro
     const took = (handover?.at ?? Number.NaN) - begun;
     t.log(`${forecast.text}: ${told.toFixed(0)} ms were told, it took ${took.toFixed(0)} ms`);
     t.true(took >= told - earlyMax, `it took ${took} ms, ${told} ms were told`);
-    t.true(took <= told + lateMax, `it took ${took} ms, ${told} ms were told`);
+    assertWithin('the failover', took, told + lateMax);
   }
   const left = JSON.stringify(forecast.blocked);
   const what = `what stands in the way of another failover is ${left}`;

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { assertWithin } from '../deadline.ts';
 import { REBOOTED } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
@@ -37,7 +38,7 @@ async function untilReplaced(name: string, unit: string, signal: string): Promis
 async function handsOver(t: ExecutionContext, master: string, since: number): Promise<void> {
   const { from, gap } = await cluster.untilHandover(since);
   t.is(from, master);
-  t.true(gap < CLEAN_GAP_MAX, `${gap} ms`);
+  assertWithin('the handover', gap, CLEAN_GAP_MAX);
 }
 
 /** The scripts that demote both services of a guest. */

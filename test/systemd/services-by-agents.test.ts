@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { assertWithin } from '../deadline.ts';
 import { ADDRESS, AgentServices } from './agent-services.ts';
 import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
@@ -29,7 +30,7 @@ test.afterEach.always('one master at a time', (t) => {
 async function handsOver(t: ExecutionContext, master: string): Promise<string> {
   const { to, gap, whole } = await agents.untilHandover(master);
   t.true(whole, 'the unit was left its time to stop');
-  t.true(gap < CLEAN_GAP_MAX, `${gap} ms`);
+  assertWithin('the handover', gap, CLEAN_GAP_MAX);
   return to;
 }
 

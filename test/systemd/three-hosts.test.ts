@@ -1,7 +1,9 @@
 // Tests an installation from its start to its removal: types the section "By hand" of docs/HOSTS.md on three
 // new hosts, checks the units with systemd, and removes the package, which must leave nothing.
+
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
+import { assertWithin } from '../deadline.ts';
 import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster, guestNames } from './guest-cluster.ts';
 import { threeHostsLines } from './page-lines.ts';
@@ -129,8 +131,8 @@ here('removed, it hands over and stops; purged, it leaves nothing', async (t) =>
     }
     const { from, gap } = await cluster.untilHandover(since);
     t.is(from, master);
-    t.true(gap < CLEAN_GAP_MAX, `${gap} ms`);
     const left = [...(await filesOf(master))].filter((path) => !filesBefore.get(master)?.has(path));
     t.deepEqual(left, []);
+    assertWithin('the handover', gap, CLEAN_GAP_MAX);
   }
 });
