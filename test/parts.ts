@@ -9,7 +9,7 @@ export interface Part {
   readonly lane: Command;
   /** Its files and directories. */
   readonly paths: readonly string[];
-  /** What it tests and needs, for the list of parts that a run has left out. */
+  /** Descriptions for the list of parts that a run has left out. */
   readonly tests: string;
   readonly needs: string;
 }

@@ -1,4 +1,4 @@
-// Writes the end of a test run: what was left out, what got a second try, what failed, and the counts.
+// Writes the end of a test run: the omitted parts, skipped tests, second tries, failures and counts.
 import { PARTS } from './parts.ts';
 import { isFailure, type Result } from './results.ts';
 import { SEED } from './seed.ts';

@@ -27,7 +27,10 @@ function open(t: ExecutionContext, promotable: 'yes' | 'no', changes: Settings =
   const service = new TrialService({
     agent: 'ocf',
     settings: {
-      ...{ 'resource-agent': 'test/Fake', promotable, notify: 'no', 'parameters-file': '' },
+      'resource-agent': 'test/Fake',
+      promotable,
+      notify: 'no',
+      'parameters-file': '',
       parameters: ['ip=192.0.2.10', 'word=a b=c'],
       ...changes,
     },

@@ -61,10 +61,17 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     const isMaster = host === this.master;
     const members = HOSTS.map((name) => ({ name, address: this.network.addressOf(name) }));
     const words = wordsFor({
-      ...{ promoted: isMaster, state: isMaster ? 'master' : 'standby', epoch: this.epoch },
-      ...{ master: this.master, masterEpoch: isMaster ? undefined : this.epoch, members },
-      ...{ time: 30_000, value: this.value, kept: this.value !== '' },
-      ...{ seal: this.leader.isSealing && !isMaster, inSync: this.leader.set },
+      promoted: isMaster,
+      state: isMaster ? 'master' : 'standby',
+      epoch: this.epoch,
+      master: this.master,
+      masterEpoch: isMaster ? undefined : this.epoch,
+      members,
+      time: 30_000,
+      value: this.value,
+      kept: this.value !== '',
+      seal: this.leader.isSealing && !isMaster,
+      inSync: this.leader.set,
     });
     if (action !== 'dry-run') this.leader.begins(host, action);
     const end = service.run(action, { KOI_NODE: host, ...words, ...changes });

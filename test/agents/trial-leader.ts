@@ -97,7 +97,11 @@ export class TrialLeader {
     const holds = host === master ? { epoch, promoted: true, state: 'master' as const } : {};
     const service = {
       ...({ name: SERVICE, priority: undefined, state: 'started', promotable: true } as const),
-      ...{ action: '', processId: 0, failure: '', data, replication },
+      action: '',
+      processId: 0,
+      failure: '',
+      data,
+      replication,
     };
     this.#reports += 1;
     const now = performance.now();

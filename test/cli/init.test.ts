@@ -26,7 +26,9 @@ function init(...words: readonly string[]) {
   const admin = join(ROOT, 'services/admin-cli/dist/koi-admin.js');
   const env = { ...process.env, PATH: `${folder}:${process.env['PATH']}` };
   const { status, stdout, stderr } = spawnSync(process.execPath, [admin, 'init', ...words], {
-    ...{ env, encoding: 'utf8', timeout: 30_000 },
+    env,
+    encoding: 'utf8',
+    timeout: 30_000,
   });
   return { status, stdout, stderr, calls: readFileSync(calls, 'utf8') };
 }

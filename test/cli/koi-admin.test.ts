@@ -94,7 +94,11 @@ test('get-cluster shows delayed event loops, and the time left after a lost leas
     sinceAway: { seconds: 12n },
   };
   const lease = (seconds: bigint, text: string) => ({
-    ...{ failureTime: { seconds }, runner: 'a', service: '', action: 'lease', text },
+    failureTime: { seconds },
+    runner: 'a',
+    service: '',
+    action: 'lease',
+    text,
   });
   const { electors, runners } = SHOP.cluster;
   const text =

@@ -35,7 +35,12 @@ test.before('boot', async (t) => {
   const [, option = ''] = network.enter('a');
   const namespace = option.slice('--net='.length);
   guest = new Guest({
-    ...{ name: 'a', folder, layers: [common, base], namespace, shared: [], visible: [] },
+    name: 'a',
+    folder,
+    layers: [common, base],
+    namespace,
+    shared: [],
+    visible: [],
   });
   writeHostNames(guest.upper, 'a', ['a'], network);
   await guest.start();
@@ -280,8 +285,11 @@ here(
 
 here("Debian's IPaddr2 has its address on the master alone", async (t) => {
   const run = service('ocf', {
-    ...{ 'resource-agent': 'heartbeat/IPaddr2', promotable: 'no', notify: 'no' },
-    ...{ parameters: ['ip=192.0.2.30', 'cidr_netmask=32', 'nic=eth0'], 'parameters-file': '' },
+    'resource-agent': 'heartbeat/IPaddr2',
+    promotable: 'no',
+    notify: 'no',
+    parameters: ['ip=192.0.2.30', 'cidr_netmask=32', 'nic=eth0'],
+    'parameters-file': '',
   });
   const shown = async () => await guest.type('ip -o address show to 192.0.2.30/32');
   t.is((await run('start')).code, 0);
@@ -296,8 +304,11 @@ here("Debian's IPaddr2 has its address on the master alone", async (t) => {
 
 here("Debian's Stateful is promoted, and its score is told", async (t) => {
   const run = service('ocf', {
-    ...{ 'resource-agent': 'heartbeat/Stateful', promotable: 'yes', notify: 'yes' },
-    ...{ parameters: '', 'parameters-file': '' },
+    'resource-agent': 'heartbeat/Stateful',
+    promotable: 'yes',
+    notify: 'yes',
+    parameters: '',
+    'parameters-file': '',
   });
   const data = async () => await guest.type('cat /run/tell/50-trial/data');
   t.is((await run('status')).code, 92);

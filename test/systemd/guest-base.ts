@@ -15,8 +15,16 @@ const RELEASE = 'bookworm';
 
 /** The packages of the Debian system: only those that koi is tested with. */
 const PACKAGES = [
-  ...['systemd', 'systemd-sysv', 'dbus', 'iproute2', 'procps'],
-  ...['openssh-server', 'openssh-client', 'needrestart', 'unattended-upgrades', 'resource-agents'],
+  'systemd',
+  'systemd-sysv',
+  'dbus',
+  'iproute2',
+  'procps',
+  'openssh-server',
+  'openssh-client',
+  'needrestart',
+  'unattended-upgrades',
+  'resource-agents',
 ];
 
 /** The changes to the installed system, in sh. $1 is its directory. */
@@ -83,7 +91,11 @@ function make(base: string): void {
     const own = ['--pdeathsig', 'KILL', 'unshare', '--mount', '--pid', '--fork', '--kill-child'];
     run('setpriv', [
       ...own,
-      ...['debootstrap', '--variant=minbase', `--include=${PACKAGES.join()}`, RELEASE, place],
+      'debootstrap',
+      '--variant=minbase',
+      `--include=${PACKAGES.join()}`,
+      RELEASE,
+      place,
     ]);
     run('sh', ['-ec', PREPARE, 'sh', place]);
     renameSync(place, base);

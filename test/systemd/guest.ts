@@ -82,18 +82,30 @@ export class Guest {
   /** Boots the guest, and waits until it is ready. */
   async start(): Promise<void> {
     const { folder, layers, name, namespace, shared, visible } = this.#options;
+    const endWithTest = ['setpriv', '--pdeathsig', 'KILL'];
+    const enterCgroups = ['sh', '-c', ENTER, 'sh', ...folder.addGroup(name), '--'];
+    const overlay = [this.#root, layers.join(':'), join(this.upper, '..')];
+    const mountRoot = ['unshare', '--mount', 'sh', '-c', MOUNT, 'sh', ...overlay, '--'];
     const [command = '', ...parameters] = [
-      ...['setpriv', '--pdeathsig', 'KILL'],
-      ...['sh', '-c', ENTER, 'sh', ...folder.addGroup(name), '--'],
-      ...['unshare', '--mount', 'sh', '-c', MOUNT, 'sh'],
-      ...[this.#root, layers.join(':'), join(this.upper, '..'), '--'],
-      ...['systemd-nspawn', '--boot', '--quiet', `--directory=${this.#root}`],
-      ...[`--machine=koi-${process.pid}-${name}`, `--hostname=${name}`],
-      ...[`--network-namespace-path=${namespace}`, '--resolv-conf=off'],
+      ...endWithTest,
+      ...enterCgroups,
+      ...mountRoot,
+      'systemd-nspawn',
+      '--boot',
+      '--quiet',
+      `--directory=${this.#root}`,
+      `--machine=koi-${process.pid}-${name}`,
+      `--hostname=${name}`,
+      `--network-namespace-path=${namespace}`,
+      '--resolv-conf=off',
       // It has its own network, and services set addresses in it.
       '--capability=CAP_NET_ADMIN,CAP_NET_RAW',
-      ...['--register=no', '--keep-unit', '--link-journal=no', '--timezone=off'],
-      ...['--console=pipe', '--kill-signal=SIGRTMIN+3'],
+      '--register=no',
+      '--keep-unit',
+      '--link-journal=no',
+      '--timezone=off',
+      '--console=pipe',
+      '--kill-signal=SIGRTMIN+3',
       ...shared.map((path) => `--bind=${path}`),
       ...visible.map((path) => `--bind-ro=${path}`),
     ];
@@ -191,10 +203,16 @@ export class Guest {
   }
 
   #enter(line: string): readonly string[] {
+    const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid', '--cgroup'];
+    const enter = ['nsenter', `--target=${this.#init}`, ...namespaces];
+    const environment = ['env', '-i', 'HOME=/root', 'TERM=dumb', 'LANG=C.UTF-8', `PATH=${PATH}`];
     return [
-      ...['nsenter', `--target=${this.#init}`, '--mount', '--uts', '--ipc', '--net', '--pid'],
-      ...['--cgroup', 'env', '-i', 'HOME=/root', 'TERM=dumb', 'LANG=C.UTF-8', `PATH=${PATH}`],
-      ...['bash', '-c', `cd\n${line}`],
+      ...enter,
+      ...environment,
+      'bash',
+      '-c',
+      `cd
+${line}`,
     ];
   }
 

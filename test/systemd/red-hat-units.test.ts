@@ -87,8 +87,12 @@ test.before('boot', async (t) => {
   const [, option = ''] = network.enter('a');
   const namespace = option.slice('--net='.length);
   guest = new Guest({
-    ...{ name: 'a', folder, layers: [base, folder.makeFolder('empty')], namespace },
-    ...{ shared: [shared], visible: [ROOT] },
+    name: 'a',
+    folder,
+    layers: [base, folder.makeFolder('empty')],
+    namespace,
+    shared: [shared],
+    visible: [ROOT],
   });
   writeHostNames(guest.upper, 'a', ['a'], network);
   await guest.start();
@@ -108,8 +112,12 @@ async function run(agent: string, settings: Settings, action: string, changes = 
   const home = join(ROOT, 'agents', agent);
   const variables = {
     ...scriptEnvironment(action, settings),
-    ...{ KOI_AGENT: home, KOI_TELL: '/run/tell/50-trial', KOI_SERVICE: agent },
-    ...{ KOI_TIME: '30000', KOI_MEMBERS: 'a=192.0.2.1', ...changes },
+    KOI_AGENT: home,
+    KOI_TELL: '/run/tell/50-trial',
+    KOI_SERVICE: agent,
+    KOI_TIME: '30000',
+    KOI_MEMBERS: 'a=192.0.2.1',
+    ...changes,
   };
   const words = Object.entries(variables).map(([name, value]) => `'${name}=${value}'`);
   const script = `env -i ${words.join(' ')} ${home}/${action}`;
@@ -121,13 +129,28 @@ async function run(agent: string, settings: Settings, action: string, changes = 
 }
 
 const postgresql = {
-  ...{ 'first-host': 'a', passfile: '/etc/postgresql.pass', port: '5432', cluster: '15/main' },
-  ...{ synchronous: 'available', 'accept-loss': '', tls: 'prefer', 'tls-ca': '', programs: '' },
-  ...{ data: '', configuration: '', sockets: '/var/run/postgresql', log: '' },
+  'first-host': 'a',
+  passfile: '/etc/postgresql.pass',
+  port: '5432',
+  cluster: '15/main',
+  synchronous: 'available',
+  'accept-loss': '',
+  tls: 'prefer',
+  'tls-ca': '',
+  programs: '',
+  data: '',
+  configuration: '',
+  sockets: '/var/run/postgresql',
+  log: '',
 };
 const redis = {
-  ...{ 'password-file': '/etc/redis.password', program: 'redis-server', port: '6379', user: '' },
-  ...{ 'min-replicas-to-write': '0', 'accept-loss': '', configuration: '' },
+  'password-file': '/etc/redis.password',
+  program: 'redis-server',
+  port: '6379',
+  user: '',
+  'min-replicas-to-write': '0',
+  'accept-loss': '',
+  configuration: '',
 };
 
 /** Whether systemd runs a unit, and whether it starts it at boot. */
