@@ -72,7 +72,6 @@ const coreMayImport: ReadonlySet<string> = new Set(
     'base/by-kind',
     'base/standstill',
     'base/deep-equal',
-    'base/lease-margin',
     'base/group-name',
     'base/heartbeat-moments',
     'base/service-action',

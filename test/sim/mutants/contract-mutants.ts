@@ -13,7 +13,7 @@ const scriptOutcome = editorOf(`${RUNNER}/service/script-outcome.ts`);
 const service = editorOf(`${RUNNER}/service/service.ts`);
 const statusSchedule = editorOf(`${RUNNER}/service/status-schedule.ts`);
 const supervision = editorOf(`${RUNNER}/service/supervision.ts`);
-const rules = editorOf(`${ELECTOR}/choice/rules.ts`);
+const preferences = editorOf(`${ELECTOR}/choice/preferences.ts`);
 const obstacle = editorOf(`${ELECTOR}/choice/obstacle.ts`);
 const dataQuestion = editorOf(`${ELECTOR}/choice/data-question.ts`);
 const assignments = editorOf(`${ELECTOR}/mastership/assignments.ts`);
@@ -45,7 +45,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
     name: 'a host that has declined is not asked last',
     rule: 'M10',
     edits: [
-      rules(
+      preferences(
         'compare: (a, b) => ageOf(a.report.sinceDeclined) - ageOf(b.report.sinceDeclined),',
         'compare: () => 0,',
       ),
@@ -90,7 +90,9 @@ const DATA_MUTANTS: readonly Mutant[] = [
   {
     name: 'the choice of a master ignores the data',
     rule: 'M10',
-    edits: [rules('compare: (a, b) => compareData(a.report, b.report),', 'compare: () => 0,')],
+    edits: [
+      preferences('compare: (a, b) => compareData(a.report, b.report),', 'compare: () => 0,'),
+    ],
     trap: { scenario: 'a-stale-copy-is-up-longest' },
     promise: { mustHold: 'r-b is master at the end' },
   },

@@ -4,7 +4,6 @@ import { editorOf, type Mutant } from './mutant.ts';
 
 const CORE = 'services/runner/src/core';
 
-const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
 const runner = editorOf(`${CORE}/runner.ts`);
 const supervision = editorOf(`${CORE}/service/supervision.ts`);
 const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
@@ -47,9 +46,9 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     name: 'services are killed only after demoteGrace',
     rule: 'M4',
     edits: [
-      ownLease(
-        'this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;',
-        'this.#record.killAt = this.demoteAt + 1.1 * this.#record.demoteGrace;',
+      lostLease(
+        'const killAt = demoteAt + KILL_SHARE * lease.demoteGrace;',
+        'const killAt = demoteAt + 1.1 * lease.demoteGrace;',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -65,9 +64,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'the hook is called before a late kill has had its time',
     rule: 'M4',
-    edits: [
-      ownLease('    if (now < this.#record.fenceAt) return;\n', '    if (now >= 0) return;\n'),
-    ],
+    edits: [lostLease('if (now >= fenceAt) this.#ownLease', 'if (now < 0) this.#ownLease')],
     trap: { scenario: 'found-long-past-its-lease' },
     promise: { mustHold: 'the hook of r-d is never called' },
   },

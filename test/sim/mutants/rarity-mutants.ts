@@ -7,7 +7,7 @@ const RUNNER = 'services/runner/src/core';
 
 const voter = editorOf(`${ELECTOR}/leadership/voter.ts`);
 const leaseLengths = editorOf(`${ELECTOR}/facts/lease-lengths.ts`);
-const rules = editorOf(`${ELECTOR}/choice/rules.ts`);
+const eligibility = editorOf(`${ELECTOR}/choice/eligibility.ts`);
 
 export const RARITY_MUTANTS: readonly Mutant[] = [
   {
@@ -42,7 +42,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       leaseLengths('before.replied && report.unanswered === 0 ? since : behind', 'behind'),
-      rules(
+      eligibility(
         'isLeasable({ ...entry, report }, options.times, now)',
         'isLeasable({ ...entry, report }, options.times, now) || true',
       ),

@@ -5,6 +5,7 @@ import { editorOf, type Mutant } from './mutant.ts';
 const CORE = 'services/runner/src/core';
 
 const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
+const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
 
 export const RUNNER_MUTANTS: readonly Mutant[] = [
   {
@@ -75,8 +76,8 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       ownLease(
-        'if (!this.#leaseMatters || now < this.#record.leaseEnd) return;',
-        'if (now >= 0) return;',
+        'if (!this.#leaseMatters || now < this.#record.leaseEnd) return false;',
+        'if (now >= 0) return false;',
       ),
       ownLease(
         'return now < this.#record.leaseEnd || this.#record.maintenance.on;',
@@ -102,9 +103,9 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     name: 'a service that hangs at the end of a lease is not killed',
     rule: 'M4',
     edits: [
-      ownLease(
-        'this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;',
-        'this.#record.killAt = NEVER;',
+      lostLease(
+        'const killAt = demoteAt + KILL_SHARE * lease.demoteGrace;',
+        'const killAt = NEVER;',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },

@@ -3,6 +3,7 @@
 import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import { asClause } from '../terminal/command-failure.ts';
 import {
   roleSpan,
@@ -132,7 +133,9 @@ function warningsOf(runner: Runner, live: boolean): readonly string[] {
     live ? '' : writeAbsence(runner),
   ];
   // How late the runner was when it last lost its lease, with the time by its own wall clock.
-  const lost = failures.findLast(({ service, action }) => service === '' && action === 'lease');
+  const lost = failures.findLast(
+    ({ service, action }) => service === '' && action === LOST_LEASE_ACTION,
+  );
   const when = lost?.failureTime ? ` at ${writeSecond(lost.failureTime)}` : '';
   return [
     marks.filter(Boolean).join(', '),

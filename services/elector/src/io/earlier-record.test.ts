@@ -38,7 +38,7 @@ const BODY = {
 };
 
 test('C3: the record of the first version opens completely', (t) => {
-  const rejected = [{ runner: 'c', rule: 'passive', reason: 'passive by configuration' }];
+  const rejected = [{ runner: 'c', rule: 'passive', reason: 'passive by configuration' }] as const;
   const charter = charterOf(7, {
     revision: 41,
     maintenanceChange: 2,
@@ -60,6 +60,7 @@ test('C3: the record of the first version opens completely', (t) => {
         rule: 'longest-uptime',
         text: 'b is promoted (epoch 4): it is up longest (2 h)',
         rejected,
+        choiceReason: 'it is up longest (2 h)',
       },
     ],
   });

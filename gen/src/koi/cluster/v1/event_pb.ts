@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/event.proto.
  */
 export const file_koi_cluster_v1_event: GenFile = /*@__PURE__*/
-  fileDesc("Chprb2kvY2x1c3Rlci92MS9ldmVudC5wcm90bxIOa29pLmNsdXN0ZXIudjEiOQoJUmVqZWN0aW9uEg4KBnJ1bm5lchgBIAEoCRIMCgRydWxlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSL2AQoFRXZlbnQSDgoGbnVtYmVyGAEgASgEEi4KCmV2ZW50X3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRlcm0YAyABKAQSDQoFZXBvY2gYBCABKAQSDwoHc3ViamVjdBgFIAEoCRIMCgRydWxlGAYgASgJEgwKBHRleHQYByABKAkSJwoEa2luZBgIIAEoDjIZLmtvaS5jbHVzdGVyLnYxLkV2ZW50S2luZBIrCghyZWplY3RlZBgJIAMoCzIZLmtvaS5jbHVzdGVyLnYxLlJlamVjdGlvbhINCgVncm91cBgKIAEoCSL5AgoIRmFpbG92ZXISDQoFZXBvY2gYASABKAQSEgoKZnJvbV9lcG9jaBgCIAEoBBIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BsYW5uZWQYBSABKAgSMQoNZGV0ZWN0ZWRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMAoMZGVtb3RlZF90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIwCgxkZWNpZGVkX3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDXByb21vdGVkX3RpbWUYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiYKA2dhcBgKIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZtYXJnaW4YCyABKAkSDgoGZXZlbnRzGAwgAygEEg0KBWdyb3VwGA0gASgJInoKB0ZhaWx1cmUSMAoMZmFpbHVyZV90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZydW5uZXIYAiABKAkSDwoHc2VydmljZRgDIAEoCRIOCgZhY3Rpb24YBCABKAkSDAoEdGV4dBgFIAEoCSpXCglFdmVudEtpbmQSGgoWRVZFTlRfS0lORF9VTlNQRUNJRklFRBAAEhcKE0VWRU5UX0tJTkRfREVDSVNJT04QARIVChFFVkVOVF9LSU5EX0NIQU5HRRACYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("Chprb2kvY2x1c3Rlci92MS9ldmVudC5wcm90bxIOa29pLmNsdXN0ZXIudjEiOQoJUmVqZWN0aW9uEg4KBnJ1bm5lchgBIAEoCRIMCgRydWxlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSJkCglMb3N0TGVhc2USDQoFZXBvY2gYASABKAQSKQoGbWFyZ2luGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEgwKBGxhdGUYAyABKAgSDwoHc3VtbWFyeRgEIAEoCSL1AgoFRXZlbnQSDgoGbnVtYmVyGAEgASgEEi4KCmV2ZW50X3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRlcm0YAyABKAQSDQoFZXBvY2gYBCABKAQSDwoHc3ViamVjdBgFIAEoCRIMCgRydWxlGAYgASgJEgwKBHRleHQYByABKAkSJwoEa2luZBgIIAEoDjIZLmtvaS5jbHVzdGVyLnYxLkV2ZW50S2luZBIrCghyZWplY3RlZBgJIAMoCzIZLmtvaS5jbHVzdGVyLnYxLlJlamVjdGlvbhINCgVncm91cBgKIAEoCRItCgpsb3N0X2xlYXNlGAsgASgLMhkua29pLmNsdXN0ZXIudjEuTG9zdExlYXNlEhQKB3NlcnZpY2UYDCABKAlIAIgBARIaCg1jaG9pY2VfcmVhc29uGA0gASgJSAGIAQFCCgoIX3NlcnZpY2VCEAoOX2Nob2ljZV9yZWFzb24iqAMKCEZhaWxvdmVyEg0KBWVwb2NoGAEgASgEEhIKCmZyb21fZXBvY2gYAiABKAQSDAoEZnJvbRgDIAEoCRIKCgJ0bxgEIAEoCRIPCgdwbGFubmVkGAUgASgIEjEKDWRldGVjdGVkX3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjAKDGRlbW90ZWRfdGltZRgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMAoMZGVjaWRlZF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIxCg1wcm9tb3RlZF90aW1lGAkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBImCgNnYXAYCiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGbWFyZ2luGAsgASgJEg4KBmV2ZW50cxgMIAMoBBINCgVncm91cBgNIAEoCRItCgpsb3N0X2xlYXNlGA4gASgLMhkua29pLmNsdXN0ZXIudjEuTG9zdExlYXNlIqkBCgdGYWlsdXJlEjAKDGZhaWx1cmVfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcnVubmVyGAIgASgJEg8KB3NlcnZpY2UYAyABKAkSDgoGYWN0aW9uGAQgASgJEgwKBHRleHQYBSABKAkSLQoKbG9zdF9sZWFzZRgGIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkxvc3RMZWFzZSpXCglFdmVudEtpbmQSGgoWRVZFTlRfS0lORF9VTlNQRUNJRklFRBAAEhcKE0VWRU5UX0tJTkRfREVDSVNJT04QARIVChFFVkVOVF9LSU5EX0NIQU5HRRACYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * A runner that could not be elected, and the reason.
@@ -50,6 +50,49 @@ export type Rejection = Message<"koi.cluster.v1.Rejection"> & {
  */
 export const RejectionSchema: GenMessage<Rejection> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_event, 0);
+
+/**
+ * How close it was when a master lost its lease, by its own measurement.
+ *
+ * @generated from message koi.cluster.v1.LostLease
+ */
+export type LostLease = Message<"koi.cluster.v1.LostLease"> & {
+  /**
+   * The epoch of the lease. 0: not known.
+   *
+   * @generated from field: uint64 epoch = 1;
+   */
+  epoch: bigint;
+
+  /**
+   * The time between two moments: when all services were down, and when another host could first be promoted. Absent: not
+   * known.
+   *
+   * @generated from field: google.protobuf.Duration margin = 2;
+   */
+  margin?: Duration | undefined;
+
+  /**
+   * Whether the services were down too late: after another host could be promoted.
+   *
+   * @generated from field: bool late = 3;
+   */
+  late: boolean;
+
+  /**
+   * The same for people, as a clause: "down 310 ms after the lease ended, 690 ms before anybody else could be promoted".
+   *
+   * @generated from field: string summary = 4;
+   */
+  summary: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.LostLease.
+ * Use `create(LostLeaseSchema)` to create a new message.
+ */
+export const LostLeaseSchema: GenMessage<LostLease> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_event, 1);
 
 /**
  * A decision of a leader or a change that it noticed, with the reason. Events are replicated with the charter, so they
@@ -128,6 +171,27 @@ export type Event = Message<"koi.cluster.v1.Event"> & {
    * @generated from field: string group = 10;
    */
   group: string;
+
+  /**
+   * The lost lease. Only if the rule is "lease-lost".
+   *
+   * @generated from field: koi.cluster.v1.LostLease lost_lease = 11;
+   */
+  lostLease?: LostLease | undefined;
+
+  /**
+   * The service whose in-sync hosts changed. Only if the rule is "in-sync".
+   *
+   * @generated from field: optional string service = 12;
+   */
+  service?: string | undefined;
+
+  /**
+   * Why the runner was elected, as a clause: "it has the highest priority (2)". Only if the event is an election of a master.
+   *
+   * @generated from field: optional string choice_reason = 13;
+   */
+  choiceReason?: string | undefined;
 };
 
 /**
@@ -135,7 +199,7 @@ export type Event = Message<"koi.cluster.v1.Event"> & {
  * Use `create(EventSchema)` to create a new message.
  */
 export const EventSchema: GenMessage<Event> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_event, 1);
+  messageDesc(file_koi_cluster_v1_event, 2);
 
 /**
  * A change of master from one epoch to the next, computed from its events. Times are those of the leaders' wall clocks. If the
@@ -237,6 +301,13 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
    * @generated from field: string group = 13;
    */
   group: string;
+
+  /**
+   * The same as `margin`, for programs. Absent: the last master lost no lease, or has not reported yet.
+   *
+   * @generated from field: koi.cluster.v1.LostLease lost_lease = 14;
+   */
+  lostLease?: LostLease | undefined;
 };
 
 /**
@@ -244,7 +315,7 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
  * Use `create(FailoverSchema)` to create a new message.
  */
 export const FailoverSchema: GenMessage<Failover> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_event, 2);
+  messageDesc(file_koi_cluster_v1_event, 3);
 
 /**
  * A failure of a service on a runner, or a lease that a runner lost while anything was promoted. The runner itself reports it.
@@ -287,6 +358,13 @@ export type Failure = Message<"koi.cluster.v1.Failure"> & {
    * @generated from field: string text = 5;
    */
   text: string;
+
+  /**
+   * The lost lease. Only if the action is `lease`.
+   *
+   * @generated from field: koi.cluster.v1.LostLease lost_lease = 6;
+   */
+  lostLease?: LostLease | undefined;
 };
 
 /**
@@ -294,7 +372,7 @@ export type Failure = Message<"koi.cluster.v1.Failure"> & {
  * Use `create(FailureSchema)` to create a new message.
  */
 export const FailureSchema: GenMessage<Failure> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_event, 3);
+  messageDesc(file_koi_cluster_v1_event, 4);
 
 /**
  * The kind of an event.

@@ -1,21 +1,12 @@
 // Sentences about runners that several modules use, such as the one that records who becomes master and why.
-import type { Decision } from '../facts/charter.ts';
 
-/** `why` says how the last master went down. Empty if there was none. */
+/**
+ * `why` says how the last master went down. Empty if there was none. Electors of earlier releases read the reason from
+ * this wording.
+ */
 export function describeChoice(why: string, name: string, epoch: number, reason: string): string {
   const before = why === '' ? '' : `${why}; `;
-  return `${before}${opening(name, epoch)}${reason}`;
-}
-
-/** Extracts from a decision's text why the runner was chosen, as in "it has the highest priority (2)". */
-export function reasonOfChoice({ subject, epoch, text }: Decision): string {
-  const mark = opening(subject, epoch);
-  const at = text.indexOf(mark);
-  return at < 0 ? text : text.slice(at + mark.length);
-}
-
-function opening(name: string, epoch: number): string {
-  return `${name} is promoted (epoch ${epoch}): `;
+  return `${before}${name} is promoted (epoch ${epoch}): ${reason}`;
 }
 
 /** The text of a decision, with the administrator who ordered it, if known. */

@@ -6,7 +6,9 @@ import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ElectorOptions } from '../facts/options.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { DataQuestion } from './data-question.ts';
-import { type Choice, rejection, type Situation, stillPromoted } from './rules.ts';
+import { rejection } from './eligibility.ts';
+import type { Situation } from './rule-input.ts';
+import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
 import { mayReplicate } from './sealed-data.ts';
 
@@ -49,6 +51,21 @@ export function obstacle(given: Circumstances): Waiting | undefined {
   if (promoted === undefined) return awaitedData(given);
   const text = `${promoted} still has a promoted service`;
   return { rule: 'still-promoted', text, until: NEVER };
+}
+
+/**
+ * Finds a runner that still reports something promoted, which blocks any choice. Runners that were released or counted
+ * out do not block it.
+ */
+export function stillPromoted(
+  situation: Situation,
+  except: ReadonlySet<string>,
+): string | undefined {
+  const { roster, now } = situation;
+  return roster
+    .all()
+    .find((entry) => !except.has(entry.name) && roster.heard(entry, now) && entry.report.promoted)
+    ?.name;
 }
 
 /** Runners with the most data are preferred, so all candidates must report their data first. */

@@ -5,8 +5,12 @@ import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf, optionsFor } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
+import type { RejectionRule } from '../facts/rule-names.ts';
+import { rejection } from './eligibility.ts';
+import { stillPromoted } from './obstacle.ts';
 import { Roster } from './roster.ts';
-import { choose, rejection, type Situation, stillPromoted } from './rules.ts';
+import type { Situation } from './rule-input.ts';
+import { choose } from './rules.ts';
 
 const NOW = 10_000;
 
@@ -26,7 +30,7 @@ function situation(
 
 const REJECTED: readonly {
   readonly title: string;
-  readonly rule: string;
+  readonly rule: RejectionRule;
   readonly reason: RegExp;
   readonly report?: Partial<Report>;
   readonly charter?: Partial<Charter>;
@@ -103,13 +107,13 @@ test('a live runner is rejected with the service that is not promotable', (t) =>
 test("the administrator's target is chosen before anything else", (t) => {
   const choice = choose(situation({ r: { priority: 9 }, s: {} }, { target: 's' }));
   t.is(choice.chosen?.name, 's');
-  t.is(choice.rule, 'target');
+  t.like(choice, { rule: 'target' });
 });
 
 test('higher priority first, before uptime', (t) => {
   const choice = choose(situation({ r: { priority: 1, uptime: 5 }, s: { uptime: 500 } }));
   t.is(choice.chosen?.name, 'r');
-  t.is(choice.rule, 'highest-priority');
+  t.like(choice, { rule: 'highest-priority' });
 });
 
 test('an uptime is as old as its report', (t) => {
@@ -129,10 +133,10 @@ test('an uptime is as old as its report', (t) => {
 test('with equal priorities the longest uptime decides, then the greatest name', (t) => {
   const longest = choose(situation({ r: { uptime: 500 }, s: { uptime: 5 } }));
   t.is(longest.chosen?.name, 'r');
-  t.is(longest.rule, 'longest-uptime');
+  t.like(longest, { rule: 'longest-uptime' });
   const equal = choose(situation({ r: { uptime: 5 }, s: { uptime: 5 } }));
   t.is(equal.chosen?.name, 's');
-  t.is(equal.rule, 'greatest-name');
+  t.like(equal, { rule: 'greatest-name' });
 });
 
 test('a runner that failed within the last minute is held back, unless it is the only candidate', (t) => {

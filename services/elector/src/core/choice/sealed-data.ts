@@ -12,7 +12,7 @@ import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { Roster, RosterEntry } from './roster.ts';
-import type { Situation } from './rules.ts';
+import type { Situation } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
 
 interface Sealing extends Situation {
@@ -165,7 +165,7 @@ export function acceptedLoss(given: Sealing, blocked: Waiting | undefined) {
   const subject = roster.all().find(accepts)?.name;
   if (subject === undefined) return undefined;
   const text = `the settings of ${subject} accept the loss of data`;
-  return { inSync: setsAfterLoss(subject, given), subject, rule: 'accept-loss', text };
+  return { inSync: setsAfterLoss(subject, given), subject, rule: 'accept-loss', text } as const;
 }
 
 /** Of a service that the charter does not know. */

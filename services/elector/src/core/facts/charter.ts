@@ -4,6 +4,8 @@ import { groupOption } from '@koi/lib/base/group-name';
 import type { WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
+import type { LostLease } from '@koi/lib/protocol/report';
+import type { EventRule, RejectionRule, UnknownRule } from './rule-names.ts';
 
 /** Orders charters: term first, then index. */
 export interface Version {
@@ -14,10 +16,11 @@ export interface Version {
 /** A decision of a leader or an administrator, or a change that the leader saw. */
 export type EventKind = 'decision' | 'change';
 
-/** What a rule says about a runner, usually why it cannot be master. */
+/** Why a runner cannot be master. */
 export interface Rejection {
   readonly runner: string;
-  readonly rule: string;
+  /** Empty in the last entry of a list that was shortened. */
+  readonly rule: RejectionRule | UnknownRule | '';
   readonly reason: string;
 }
 
@@ -32,13 +35,19 @@ export interface Decision {
   readonly epoch: number;
   /** The runner or elector that the event is about. Empty for the cluster. */
   readonly subject: string;
-  /** The rule that decided, as in "longest-uptime", or the kind of change (`change-kinds.ts`). */
-  readonly rule: string;
+  /** The rule that decided, as in "longest-uptime", or the kind of change. */
+  readonly rule: EventRule;
   readonly text: string;
   /** If a master was chosen: the runners that could not be master at that moment, and why. */
   readonly rejected: readonly Rejection[];
   /** The group of services that the event is about. Absent for services in no group, and for the cluster. */
   readonly group?: string;
+  /** If a master was chosen: why, as in "it has the highest priority (2)". */
+  readonly choiceReason?: string;
+  /** For `lease-lost`. */
+  readonly lostLease?: LostLease;
+  /** For `in-sync`: the service whose hosts have changed. */
+  readonly service?: string;
 }
 
 /** The state of one group of services: its master, its epoch, and what administrators want. */

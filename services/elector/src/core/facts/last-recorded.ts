@@ -1,12 +1,13 @@
 // Reads from the timeline what it last recorded about each runner and elector. A new leader continues from there, so
 // that it records no change twice and misses none that happened between two leaders.
-import { CHANGE } from './change-kinds.ts';
+
 import type { Decision } from './charter.ts';
+import { CHANGE, type EventRule } from './rule-names.ts';
 
 /**
  * The changes that record a runner's state. Each has the name of the state, except `promoted`, which makes a master.
  */
-const STAGES: readonly string[] = [
+const STAGES: readonly EventRule[] = [
   ...[CHANGE.notHeard, CHANGE.failed, CHANGE.stopped],
   ...[CHANGE.live, CHANGE.standby, CHANGE.master, CHANGE.promoted],
 ];
@@ -14,7 +15,7 @@ const STAGES: readonly string[] = [
 function last(
   events: readonly Decision[],
   about: string,
-  rules: readonly string[],
+  rules: readonly EventRule[],
 ): Decision | undefined {
   return events.findLast(
     ({ kind, subject, rule }) => kind === 'change' && subject === about && rules.includes(rule),
@@ -25,7 +26,7 @@ function last(
 export function recordedStage(
   events: readonly Decision[],
   runner: string,
-): { readonly stage: string; readonly event: Decision } | undefined {
+): { readonly stage: EventRule; readonly event: Decision } | undefined {
   const event = last(events, runner, STAGES);
   return event && { stage: event.rule === CHANGE.promoted ? CHANGE.master : event.rule, event };
 }
@@ -34,7 +35,7 @@ export function recordedStage(
 export function recordedEpoch(
   events: readonly Decision[],
   runner: string,
-  rules: readonly string[],
+  rules: readonly EventRule[],
 ): number {
   return last(events, runner, rules)?.epoch ?? 0;
 }

@@ -2,9 +2,16 @@
 // stored.
 import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
-import type { FailureReport, Report, RunnerState, ScriptTimes } from '@koi/lib/protocol/report';
+import type {
+  FailureReport,
+  LostLease,
+  Report,
+  RunnerState,
+  ScriptTimes,
+} from '@koi/lib/protocol/report';
 import type { Charter, Decision, Rejection, Version } from './charter.ts';
 import type { ListedElector } from './options.ts';
+import type { EventRule, WaitRule } from './rule-names.ts';
 
 export type ElectorRole = 'unknown' | 'follower' | 'candidate' | 'claimant' | 'leader';
 
@@ -52,7 +59,7 @@ export interface FailureView extends FailureReport {
 /** Something that the leader waits for before it chooses a master. */
 export interface Waiting {
   /** The kind of wait. It stays the same while the wait lasts, even if the text changes. */
-  readonly rule: string;
+  readonly rule: WaitRule;
   readonly text: string;
   /** When the wait ends by time alone. `NEVER` if something else must happen first. */
   readonly until: Instant;
@@ -132,6 +139,8 @@ export interface FailoverView {
    * Empty if it lost no lease, or has not reported yet.
    */
   readonly margin: string;
+  /** The same for programs. */
+  readonly lostLease?: LostLease;
   /** The numbers of the events from which this was reconstructed, in rising order. */
   readonly events: readonly number[];
   /** The group of services whose master changed. Absent for services in no group. */
@@ -142,7 +151,10 @@ export interface FailoverView {
  * A runner as the rules see it, with the rule that rejects it or decides its rank. The rule is empty if there is
  * none.
  */
-export interface CandidateView extends Rejection {
+export interface CandidateView {
+  readonly runner: string;
+  readonly rule: Rejection['rule'] | EventRule;
+  readonly reason: string;
   readonly master: boolean;
   readonly electable: boolean;
   /** When this came to be so, by the leader's wall clock. Undefined if that is not known. */

@@ -123,7 +123,7 @@ for (const [command, before, after] of CARRIED_OUT) {
     t.is(kind, 'answer');
     t.false(held, 'it is new');
     t.like(driver.disk.charter, after);
-    t.is(driver.disk.charter?.decisions.at(-1)?.rule, command.kind, 'with its reason');
+    t.like(driver.disk.charter?.decisions.at(-1), { rule: command.kind }, 'with its reason');
   });
 }
 

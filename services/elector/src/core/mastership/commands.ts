@@ -4,11 +4,14 @@
 import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown, signed } from '../choice/choice-text.ts';
-import { CHOICE_RULES, holdOf, rejectionOf, type Situation } from '../choice/rules.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
+import { holdOf } from '../choice/preferences.ts';
+import type { Situation } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
+import { CHOICE_RULES, type OrderRule } from '../facts/rule-names.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
 import { mayHold } from './assignments.ts';
 import type { LeaderState } from './leader-state.ts';
@@ -188,7 +191,7 @@ function judgeCommand(command: Command, situation: Situation): Verdict {
   }
 }
 
-function change(part: Partial<Charter>, subject: string, rule: string, text: string): Verdict {
+function change(part: Partial<Charter>, subject: string, rule: OrderRule, text: string): Verdict {
   return { kind: 'change', change: part, subject, rule, text };
 }
 

@@ -6,8 +6,8 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { emptySet, nextNumber } from '../choice/sealed-data.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
 import type { Charter } from '../facts/charter.ts';
+import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { mayHold } from './assignments.ts';
 
@@ -134,6 +134,6 @@ export class InSyncKeeper {
       others.length === 0
         ? `${service}: no standby keeps up with ${master}: the next writes exist only there`
         : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'keeps' : 'keep'} up with ${master}`;
-    this.dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text }, now);
+    this.dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text, service }, now);
   }
 }

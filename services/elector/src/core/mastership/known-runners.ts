@@ -1,6 +1,6 @@
 // Keeps the charter's list of runners: adds new ones, and removes those that have been silent for long.
 import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
-import { CHANGE } from '../facts/change-kinds.ts';
+import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
 export function reviewRunners(dependencies: MastershipDependencies, now: Instant): void {

@@ -4,6 +4,7 @@
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, signed } from '../choice/choice-text.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
 import {
   awaitedTarget,
   type Circumstances,
@@ -15,15 +16,17 @@ import {
 } from '../choice/obstacle.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Roster, RosterEntry } from '../choice/roster.ts';
-import { type Choice, choose, rejectionOf, type Situation } from '../choice/rules.ts';
+import type { Situation } from '../choice/rule-input.ts';
+import type { Chosen } from '../choice/rules.ts';
+import { choose } from '../choice/rules.ts';
 import {
   acceptedLoss,
   awaitedSeals,
   setsAfterElection,
   setsAfterRelease,
 } from '../choice/sealed-data.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
 import { type Charter, newestEpoch } from '../facts/charter.ts';
+import { CHANGE, type EndingRule } from '../facts/rule-names.ts';
 import type { Waiting } from '../facts/view.ts';
 import { ChangeWatch } from '../timeline/change-watch.ts';
 import type {
@@ -237,7 +240,7 @@ export class Mastership {
   }
 
   /** Ends the epoch of a master that is down, and elects the next one if possible. */
-  private passOn(holder: string, rule: string, why: string, now: Instant): Waiting | undefined {
+  private passOn(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
     this.assumedLease.freed();
     this.gone.add(holder);
     const { draft } = this.replication;
@@ -277,10 +280,9 @@ export class Mastership {
   }
 
   /** M3: elects a master in a new epoch, above all reported ones. It is committed before its first lease is sent. */
-  private elect(choice: Choice, why: string, given: Circumstances): void {
+  private elect(choice: Chosen, why: string, given: Circumstances): void {
     const { charter: draft, now } = given;
     const { chosen } = choice;
-    if (chosen === undefined) return;
     const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;
     const text = describeChoice(why, chosen.name, epoch, choice.reason);
     this.assumedLease.elected(epoch, now);
@@ -295,7 +297,13 @@ export class Mastership {
         maintenanceAcknowledged: draft.maintenanceChange,
         inSync: setsAfterElection(chosen.name, given),
       },
-      { subject: chosen.name, rule: choice.rule, text, rejected: choice.rejections },
+      {
+        subject: chosen.name,
+        rule: choice.rule,
+        text,
+        rejected: choice.rejections,
+        choiceReason: choice.reason,
+      },
       now,
     );
   }
@@ -325,7 +333,7 @@ export class Mastership {
     this.assumedLease.freed();
     this.gone.add(holder);
     const text = signed(`${holder} is down: an administrator confirmed it`, orderedBy);
-    const note = { subject: holder, rule: 'confirmed-down', text };
+    const note: EventNote = { subject: holder, rule: 'confirmed-down', text };
     this.commit({ master: undefined, masterSession: undefined }, note, now, onCommit);
   }
 

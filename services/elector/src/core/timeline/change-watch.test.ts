@@ -42,6 +42,7 @@ const MARGIN: FailureReport = {
   service: '',
   action: 'lease',
   text: 'epoch 4: down 310 ms after the lease ended, 690 ms before anybody else could be promoted',
+  lostLease: { epoch: 4, margin: 690, late: false, summary: 'down in time' },
 };
 const LIVE = [service({ promotable: false })];
 
@@ -89,6 +90,18 @@ for (const { title, s, tells } of SEEN) {
     t.deepEqual(changes(driver).slice(2), tells);
   });
 }
+
+test('a lost lease is recorded once with its fields, even if a relayed report has rounded them', (t) => {
+  const driver = seen({ r: HOLDING, s: { failures: [MARGIN] } });
+  const lostLease = { epoch: 4, margin: 700, late: false, summary: 'down in time' };
+  const relayed = { failures: [{ ...MARGIN, lostLease }] };
+  settle(driver, SOON + EVENTS_LATEST + 200, { r: HOLDING, s: relayed });
+  const recorded = timeline(driver).filter(({ rule }) => rule === 'lease-lost');
+  t.deepEqual(
+    recorded.map((event) => event.lostLease),
+    [MARGIN.lostLease],
+  );
+});
 
 test('recorded: a release, and the end of a promotion with its duration', (t) => {
   const driver = led();

@@ -1,11 +1,9 @@
 // Records in the timeline what happens to runners (their states with the causes, failures, finished promotions and
 // released epochs), to electors, and what the leader waits for. No decision depends on it.
-import { deepEqual } from '@koi/lib/base/deep-equal';
 import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
 import type { FailureReport, Report } from '@koi/lib/protocol/report';
+import { describeState } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
-import { describeState } from '../choice/rules.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
 import type { Charter } from '../facts/charter.ts';
 import {
   recordedCount,
@@ -13,17 +11,24 @@ import {
   recordedEpoch,
   recordedStage,
 } from '../facts/last-recorded.ts';
+import {
+  CHANGE,
+  type ChangeRule,
+  type EventRule,
+  ruleNamed,
+  type WaitRule,
+} from '../facts/rule-names.ts';
 import type { ElectorView, Waiting } from '../facts/view.ts';
 import { isChoice } from './failovers.ts';
 import { type EventNote, type MastershipDependencies, shorten } from './timeline-writer.ts';
 
 /** Waits that need no event, because an administrator's decision has recorded them already. */
-const SAID: readonly string[] = ['maintenance', 'manual'];
+const SAID: readonly WaitRule[] = ['maintenance', 'manual'];
 
 /** What was last recorded about a runner. */
 interface ToldRunner {
   readonly name: string;
-  stage: string | undefined;
+  stage: EventRule | undefined;
   /** Whether its newest failure was recorded, so that the state `failed` needs no event of its own. */
   failed: boolean;
   /** Undefined until it has reported any failures to this leader. */
@@ -112,7 +117,7 @@ export class ChangeWatch {
   }
 
   /** The runner's state. Undefined while it is changing or not known yet. */
-  private stageOf(entry: RosterEntry | undefined, now: Instant): string | undefined {
+  private stageOf(entry: RosterEntry | undefined, now: Instant): ChangeRule | undefined {
     const { roster, startedAt } = this.dependencies;
     if (!roster.heard(entry, now)) {
       // After a leader's start, runners get some time to report before they are recorded as silent.
@@ -133,7 +138,7 @@ export class ChangeWatch {
     const fresh =
       known === undefined
         ? this.unrecorded(name, failures, now)
-        : failures.slice(failures.findLastIndex((each) => deepEqual(each, known.at(-1))) + 1);
+        : failures.slice(failures.findLastIndex((each) => isSameFailure(each, known.at(-1))) + 1);
     for (const failure of fresh) {
       this.dependencies.timeline.note(failureNote(name, failure), now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
@@ -145,7 +150,7 @@ export class ChangeWatch {
     const texts = failures.map((failure) => shorten(failureNote(name, failure).text));
     const unknown = failures.slice(recordedCount(this.charter.decisions, name, texts));
     const wall = this.dependencies.wallOffset() + now;
-    return unknown.filter(({ at }) => wall - at <= FAILURE_NEWS);
+    return unknown.filter(({ at }) => wall - at <= FAILURE_AGE_MAX);
   }
 
   private lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {
@@ -166,7 +171,7 @@ export class ChangeWatch {
     return `${text}: all services were promoted ${describeDuration(took)} after the decision`;
   }
 
-  private describeStage(name: string, stage: string, holds: boolean, now: Instant): string {
+  private describeStage(name: string, stage: ChangeRule, holds: boolean, now: Instant): string {
     const entry = this.dependencies.roster.get(name);
     const report = entry?.report;
     if (stage === CHANGE.notHeard) {
@@ -209,8 +214,8 @@ export class ChangeWatch {
     told.problem = text;
     told.since = NEVER;
     const rule = text === '' ? CHANGE.electorWell : CHANGE.electorProblem;
-    const words = text === '' ? `elector ${name} takes part again` : text;
-    timeline.note({ subject: name, rule, text: words }, now);
+    const sentence = text === '' ? `elector ${name} takes part again` : text;
+    timeline.note({ subject: name, rule, text: sentence }, now);
   }
 
   /**
@@ -244,16 +249,30 @@ export class ChangeWatch {
  * If a runner reports a failure to a new leader, and the timeline does not have it, it is recorded only if it is at
  * most this old by the wall clocks. Older ones may have been recorded and forgotten.
  */
-const FAILURE_NEWS: Duration = 60_000;
+const FAILURE_AGE_MAX: Duration = 60_000;
+
+/** `lostLease` does not count: it is less exact if an elector of an earlier release has relayed the report. */
+function isSameFailure(a: FailureReport, b: FailureReport | undefined): boolean {
+  return a.at === b?.at && a.service === b.service && a.action === b.action && a.text === b.text;
+}
 
 function failureNote(runner: string, failure: FailureReport): EventNote {
-  const { service, action, text } = failure;
+  const { service, action, text, lostLease } = failure;
   if (service !== '') {
     return { subject: runner, rule: CHANGE.failed, text: `${service} on ${runner}: ${text}` };
   }
   // Not a failure of a service, but a lost lease or another report of the runner.
-  if (action === 'lease') {
-    return { subject: runner, rule: CHANGE.leaseLost, text: `${runner} lost its lease: ${text}` };
+  if (lostLease !== undefined) {
+    return {
+      subject: runner,
+      rule: CHANGE.leaseLost,
+      text: `${runner} lost its lease: ${text}`,
+      lostLease,
+    };
   }
-  return { subject: runner, rule: action, text: `${runner}: ${text}` };
+  return {
+    subject: runner,
+    rule: ruleNamed<typeof CHANGE.unsafeScripts>(action),
+    text: `${runner}: ${text}`,
+  };
 }

@@ -1,14 +1,23 @@
 // Tests how the timeline's events are grouped into failovers, with complete timelines and with ones that have lost
 // events.
+
+import type { LostLease } from '@koi/lib/protocol/report';
 import test from 'ava';
 import type { Decision } from '../facts/charter.ts';
+import type { EventRule } from '../facts/rule-names.ts';
 import type { FailoverView } from '../facts/view.ts';
 import { failovers } from './failovers.ts';
 
-/** The time, the rule, the subject, the current epoch, and the text if it matters. */
-type Line = readonly [at: number, rule: string, subject: string, epoch: number, text?: string];
+/** The time, the rule, the subject, the current epoch, and the lost lease if the event has one. */
+type Line = readonly [
+  at: number,
+  rule: EventRule,
+  subject: string,
+  epoch: number,
+  lostLease?: LostLease,
+];
 
-const DECISIONS: readonly string[] = [
+const DECISIONS: readonly EventRule[] = [
   'leader',
   'promote',
   'demote',
@@ -26,7 +35,7 @@ const DECISIONS: readonly string[] = [
 ];
 
 function listed(lines: readonly Line[]): readonly Decision[] {
-  return lines.map(([at, rule, subject, epoch, text = rule], index) => ({
+  return lines.map(([at, rule, subject, epoch, lostLease], index) => ({
     number: index + 1,
     kind: DECISIONS.includes(rule) ? 'decision' : 'change',
     at,
@@ -34,8 +43,9 @@ function listed(lines: readonly Line[]): readonly Decision[] {
     epoch,
     subject,
     rule,
-    text,
+    text: rule,
     rejected: [],
+    ...(lostLease && { lostLease }),
   }));
 }
 
@@ -65,8 +75,7 @@ const FIRST: Partial<FailoverView> = {
   events: [4, 5, 6, 7],
 };
 
-const MARGIN =
-  'b lost its lease: epoch 1: down 310 ms after the lease ended, 690 ms before anybody else could be promoted';
+const MARGIN: LostLease = { epoch: 1, margin: 690, late: false, summary: 'down in time' };
 
 const CASES: readonly {
   readonly title: string;
@@ -144,7 +153,8 @@ const CASES: readonly {
       FIRST,
       {
         to: 'c',
-        margin: 'down 310 ms after the lease ended, 690 ms before anybody else could be promoted',
+        margin: 'down in time',
+        lostLease: MARGIN,
         events: [8, 9, 10, 12],
       },
       { from: 'c', to: 'a', margin: '' },
@@ -169,7 +179,8 @@ const CASES: readonly {
         epoch: 2,
         demotedAt: 61_910,
         gap: 2_000,
-        margin: 'down 310 ms after the lease ended, 690 ms before anybody else could be promoted',
+        margin: 'down in time',
+        lostLease: MARGIN,
       },
     ],
   },

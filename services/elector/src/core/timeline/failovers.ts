@@ -1,21 +1,28 @@
 // Reconstructs failovers and switchovers from the timeline: when each was detected, who was chosen, when the old master
 // was down and when the new one was promoted. It needs only the events, even if several leaders wrote them and the
 // oldest ones are forgotten.
-import { CHOICE_RULES } from '../choice/rules.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
+
 import type { Decision } from '../facts/charter.ts';
+import { CHANGE, CHOICE_RULES, type EventRule } from '../facts/rule-names.ts';
 import type { ClusterView, FailoverView } from '../facts/view.ts';
 
 /** Events that end a master's epoch without choosing the next master. */
-const ENDINGS: readonly string[] = ['released', 'counted-out', 'confirmed-down', CHANGE.demoted];
+const ENDINGS: readonly EventRule[] = ['released', 'counted-out', 'confirmed-down', CHANGE.demoted];
 
 /** Changes that show that a master is lost. */
-const LOSSES: readonly string[] = [CHANGE.notHeard, CHANGE.failed, CHANGE.stopped];
+const LOSSES: readonly EventRule[] = [CHANGE.notHeard, CHANGE.failed, CHANGE.stopped];
 
 /** Events that belong to a current failover, whatever their subject. */
-const COMPANIONS: readonly string[] = [
-  ...['leader', 'target-lost', 'maintenance', 'recover', 'start', 'elect'],
-  ...[CHANGE.waiting, CHANGE.waited, CHANGE.maintenanceAcknowledged],
+const COMPANIONS: readonly EventRule[] = [
+  'leader',
+  'target-lost',
+  'maintenance',
+  'recover',
+  'start',
+  'elect',
+  CHANGE.waiting,
+  CHANGE.waited,
+  CHANGE.maintenanceAcknowledged,
 ];
 
 type Draft = {
@@ -61,7 +68,7 @@ export function failovers(events: readonly Decision[], master: string | undefine
       draft.events.push(event.number);
       draft.promotedAt = event.at;
     } else if (rule === CHANGE.leaseLost) {
-      readMargin(event);
+      addMargin(event);
     } else if (ENDINGS.includes(rule)) {
       // If the choice of a master is forgotten, the end of its epoch shows who it was.
       if (holder === undefined) {
@@ -124,14 +131,17 @@ export function failovers(events: readonly Decision[], master: string | undefine
   }
 
   /** A master reports its margin when it is heard again, usually long after the next one was promoted. */
-  function readMargin(event: Decision): void {
-    const [, lost, margin = event.text] = /epoch (\d+): (.*)$/s.exec(event.text) ?? [];
+  function addMargin(event: Decision): void {
+    const { lostLease } = event;
+    if (lostLease === undefined) return;
     const isOf = (master: string | undefined, itsEpoch: number) =>
-      master === event.subject && (lost === undefined || Number(lost) === itsEpoch);
+      master === event.subject && (lostLease.epoch === 0 || lostLease.epoch === itsEpoch);
     let draft = found.findLast(({ from, fromEpoch }) => isOf(from, fromEpoch));
     if (draft !== undefined) draft.events.push(event.number);
     else if (isOf(holder, epoch)) draft = begin(event, false);
-    if (draft !== undefined) draft.margin = margin;
+    if (draft === undefined) return;
+    draft.margin = lostLease.summary;
+    draft.lostLease = lostLease;
   }
 
   for (const event of events) read(event);

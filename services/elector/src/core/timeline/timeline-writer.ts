@@ -5,7 +5,6 @@ import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Roster } from '../choice/roster.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
 import {
   CHANGES_MAX,
   type Charter,
@@ -17,6 +16,7 @@ import {
 } from '../facts/charter.ts';
 import type { Outputs } from '../facts/effect.ts';
 import type { ElectorOptions } from '../facts/options.ts';
+import { CHANGE } from '../facts/rule-names.ts';
 import type { ElectorView } from '../facts/view.ts';
 
 /** How long a change waits for another commit before it gets its own. `promoted` does not wait. */
@@ -106,7 +106,7 @@ export class TimelineWriter {
 
 /** The content of an event: its subject, its rule and its text. */
 export type EventNote = Pick<Decision, 'subject' | 'rule' | 'text'> &
-  Partial<Pick<Decision, 'rejected'>>;
+  Partial<Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service'>>;
 
 /** When the event happened, and under which leader. */
 export type EventContext = Pick<Decision, 'kind' | 'term' | 'epoch' | 'at' | 'group'>;
@@ -116,7 +116,15 @@ export type FreshEvent = Omit<Decision, 'number'>;
 export function eventOf(note: EventNote, context: EventContext): FreshEvent {
   const text = shorten(note.text);
   const rejected = fitting(note.rejected ?? [], DECISION_BYTES_MAX - bytesOf(text));
-  return { ...context, ...note, text, rejected };
+  const { choiceReason, lostLease } = note;
+  return {
+    ...context,
+    ...note,
+    text,
+    rejected,
+    ...(choiceReason !== undefined && { choiceReason: shorten(choiceReason) }),
+    ...(lostLease && { lostLease: { ...lostLease, summary: shorten(lostLease.summary) } }),
+  };
 }
 
 /** A charter's timeline with new events added in order, without the oldest events of each kind that has too many. */
@@ -138,7 +146,7 @@ export function withEvents(
 /** The rejections for which there is room. If some are left out, the last one says how many. */
 function fitting(all: readonly Rejection[], room: number): readonly Rejection[] {
   for (let left = 0; left <= all.length; left += 1) {
-    const rest = { runner: '', rule: '', reason: `and ${left} more` };
+    const rest: Rejection = { runner: '', rule: '', reason: `and ${left} more` };
     const some = left === 0 ? all : [...all.slice(0, all.length - left), rest];
     const texts = some.map(({ runner, rule, reason }) => runner + rule + reason);
     if (bytesOf(texts.join('')) <= room) return some;

@@ -11,7 +11,7 @@ function context(kind: EventKind): EventContext {
 
 function grown(charter: Charter, kind: EventKind, count: number): Charter {
   const fresh = Array.from({ length: count }, (_, index) =>
-    eventOf({ subject: 'r', rule: 'some', text: `${kind} ${index}` }, context(kind)),
+    eventOf({ subject: 'r', rule: 'leader', text: `${kind} ${index}` }, context(kind)),
   );
   return { ...charter, decisions: withEvents(charter, fresh) };
 }
@@ -56,7 +56,12 @@ function rejections(count: number): readonly Rejection[] {
 }
 
 test('an event keeps its rejections if there is room', (t) => {
-  const note = { subject: 'r', rule: 'only-one', text: 'r is promoted', rejected: rejections(4) };
+  const note = {
+    subject: 'r',
+    rule: 'only-one',
+    text: 'r is promoted',
+    rejected: rejections(4),
+  } as const;
   t.deepEqual(eventOf(note, context('decision')).rejected, rejections(4));
 });
 

@@ -3,10 +3,10 @@
 
 import { NEVER } from '@koi/lib/base/time';
 import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
-import { rejectionOf } from '../choice/rules.ts';
-import { CHANGE } from '../facts/change-kinds.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
 import { type Charter, foundingCharter } from '../facts/charter.ts';
 import type { ListedElector } from '../facts/options.ts';
+import { CHANGE } from '../facts/rule-names.ts';
 import type {
   ClusterView,
   ElectorView,
@@ -106,10 +106,10 @@ function problemOf({ voter, peers, now }: ViewSource): string {
 export function replicatedServices(charter: Charter | undefined): readonly ReplicatedService[] {
   return (charter?.inSync ?? []).map((set) => {
     const { service, members, number } = set;
-    // The event's text starts with the name of the service. An election may leave its master alone without one.
-    const isChange = ({ rule, subject, text }: Charter['decisions'][number]) =>
+    // An election may leave its master alone in the set without an `in-sync` event.
+    const isChange = ({ rule, subject, service: changed }: Charter['decisions'][number]) =>
       rule === CHANGE.inSync
-        ? text.startsWith(`${service}: `)
+        ? changed === service
         : rule === CHANGE.promoted && members.length === 1 && members[0] === subject;
     const since = charter?.decisions.findLast(isChange)?.at;
     return { service, number, inSync: members, since, text: describeSet(set, charter?.master) };

@@ -5,6 +5,7 @@ import type { Report } from '@koi/lib/protocol/report';
 import test from 'ava';
 import { charterOf, type Driver, LED_AT, lead } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
+import { CHOICE_RULES, type EventRule } from '../facts/rule-names.ts';
 import type { ExplainView } from '../facts/view.ts';
 import { attachAll, HOLDING, reporting } from '../mastership/led-cluster.fixture.ts';
 import { type EventContext, eventOf, withEvents } from '../timeline/timeline-writer.ts';
@@ -15,7 +16,9 @@ const WALL = 1_000_000;
 const CHOSEN: EventContext = { kind: 'decision', term: 1, epoch: 4, at: WALL };
 
 /** The timeline of an earlier leader: r was chosen in epoch 4, after q had gone. */
-const HISTORY: readonly (readonly [string, string, string, Partial<EventContext>])[] = [
+const REASON = 'it has the highest priority (3)';
+
+const HISTORY: readonly (readonly [string, EventRule, string, Partial<EventContext>])[] = [
   ['q', 'only-one', 'q is promoted (epoch 3): it is the only electable runner', { epoch: 3 }],
   ['q', 'promoted', 'q is master (epoch 3)', { epoch: 3, kind: 'change' }],
   ['q', 'not-heard', 'q has not been heard for 600 ms', { epoch: 3, kind: 'change' }],
@@ -35,7 +38,10 @@ function explained(
   const decisions = withEvents(
     charterOf(1),
     HISTORY.map(([subject, rule, text, context]) =>
-      eventOf({ subject, rule, text }, { ...CHOSEN, ...context }),
+      eventOf(
+        { subject, rule, text, ...(CHOICE_RULES.has(rule) && { choiceReason: REASON }) },
+        { ...CHOSEN, ...context },
+      ),
     ),
   );
   const charter = charterOf(1, {

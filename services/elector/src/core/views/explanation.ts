@@ -3,8 +3,11 @@
 // simulation.
 
 import { describeDuration, type WallTime } from '@koi/lib/base/time';
-import { describeUnknown, reasonOfChoice } from '../choice/choice-text.ts';
-import { holdOf, ranking, rejectionOf, type Situation } from '../choice/rules.ts';
+import { describeUnknown } from '../choice/choice-text.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
+import { holdOf } from '../choice/preferences.ts';
+import { type Rank, ranking } from '../choice/ranking.ts';
+import type { Situation } from '../choice/rule-input.ts';
 import { type Charter, type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
 import { recordedStage } from '../facts/last-recorded.ts';
 import type { CandidateView, ExplainRefusal, ExplainView } from '../facts/view.ts';
@@ -97,7 +100,7 @@ function candidatesOf(source: ViewSource, decision: Decision | undefined): Candi
 /** When a reason against a runner came up, if the timeline has it, or when the runner failed. */
 function sinceOf(
   { mastership, charter = foundingCharter(), roster, options, now, wall }: ViewSource,
-  found: Rejection | undefined,
+  found: Rejection | Rank | undefined,
   against: Rejection | undefined,
 ): WallTime | undefined {
   const entry = roster.get(found?.runner);
@@ -127,7 +130,7 @@ function describePresent(
   const who = `${led}${charter.master} is master (epoch ${charter.epoch})`;
   if (decision === undefined) return `${who}: the timeline no longer has the decision`;
   const age = describeDuration(Math.max(0, wall - decision.at));
-  return `${who} for ${age}: ${reasonOfChoice(decision)}`;
+  return `${who} for ${age}: ${decision.choiceReason ?? decision.text}`;
 }
 
 function describeCandidate({ runner, electable, rule, reason, rank }: CandidateView): string {

@@ -1,6 +1,7 @@
 // Finds out whether there would be an automatic failover if the master's host died now, and otherwise why not.
 
-import { rejectionOf, type Situation } from '../choice/rules.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
+import type { Situation } from '../choice/rule-input.ts';
 import { lackWithoutMaster } from '../choice/sealed-data.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ElectorView } from '../facts/view.ts';

@@ -57,7 +57,7 @@ test('getNode returns the elector, the runner or both; the leader refuses an unk
 
 test('events after a number and since a moment', async (t) => {
   const { a, b } = await pair(t);
-  const rejected = [{ runner: 'c', rule: 'not-standby', reason: 'status 93' }];
+  const rejected = [{ runner: 'c', rule: 'not-standby', reason: 'status 93' }] as const;
   const events = [1, 2, 3, 4].map((number) => eventOf(number, number === 4 ? { rejected } : {}));
   a.state.view = { ...emptyView, decisions: events };
   const numbers = async (request: Parameters<typeof b.client.listEvents>[0]) =>

@@ -1,6 +1,7 @@
 // Tests that the failover metric counts correctly with several service groups, and that a client gets its answer only
 // when this elector can know whether the host is master.
 import test from 'ava';
+import type { Decision } from '../../core/facts/charter.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { clock } from '../elector-io.fixture.ts';
@@ -51,6 +52,29 @@ test('each failover of each group counts once, in any order', async (t) => {
   t.is(await counted(), '2');
   t.is(await counted(), '2');
 });
+
+for (const [late, seconds] of [
+  [false, '1.234'],
+  [true, '-1.234'],
+] as const) {
+  test(`the margin of a lease that was lost is ${seconds} s`, async (t) => {
+    const lost: Decision = {
+      number: 40,
+      kind: 'change',
+      at: 5_000,
+      term: 1,
+      epoch: 4,
+      subject: 'b',
+      rule: 'lease-lost',
+      text: '',
+      rejected: [],
+      lostLease: { epoch: 3, margin: 1_234, late, summary: '' },
+    };
+    const view = { ...emptyView, master: 'c', epoch: 4, decisions: [...failover(4), lost] };
+    const { text } = await answersOf({ cluster: () => view })({ path: '/metrics', parameters: [] });
+    t.is(/^koi_lost_lease_margin_seconds\{.*\} (\S+)$/m.exec(text)?.[1], seconds);
+  });
+}
 
 for (const [path, host] of [
   ['/primary', 'a'],

@@ -1,5 +1,4 @@
 // Writes the metrics for Prometheus: the cluster as this host's elector sees it.
-import { readMargin } from '@koi/lib/base/lease-margin';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from '@koi/lib/protocol/report';
@@ -98,7 +97,10 @@ function metricsText(
   gauge('lease_left_seconds', leaseHelp, leases);
   const marginHelp =
     'The time between the last demotion after a lost lease and the next possible promotion.';
-  const margins = failoversOf(view).flatMap(({ margin }) => readMargin(margin) ?? []);
+  const margins = failoversOf(view).flatMap(({ lostLease }) => {
+    if (lostLease?.margin === undefined) return [];
+    return lostLease.late ? -lostLease.margin : lostLease.margin;
+  });
   const lastMargin = margins.slice(-1).map((margin): Sample => [margin / 1_000]);
   gauge('lost_lease_margin_seconds', marginHelp, lastMargin);
   const planned = changes.filter((one) => one).length;

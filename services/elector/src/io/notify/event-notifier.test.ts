@@ -10,7 +10,7 @@ import { createEventNotifier } from './event-notifier.ts';
 import { type Notice, openReceiver } from './receiver.fixture.ts';
 
 function event(number: number, part: Partial<Decision> = {}): Decision {
-  const told = { term: 1, epoch: 1, subject: 'b', rule: 'only-one', rejected: [] };
+  const told = { term: 1, epoch: 1, subject: 'b', rule: 'only-one', rejected: [] } as const;
   return { number, kind: 'decision', at: Date.now(), text: `event ${number}`, ...told, ...part };
 }
 

@@ -7,6 +7,7 @@ import test from 'ava';
 import type { Elector } from '../../core/elector.ts';
 import { foundingCharter } from '../../core/facts/charter.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
+import { eventOf } from '../../core/timeline/timeline-writer.ts';
 import { AHEAD_MAX, COUNT_MAX, FORGOTTEN_EVERY, PeerInputCheck } from './peer-input-check.ts';
 
 const KNOWN: Elector['known'] = { term: 7, epoch: 3, maintenanceChange: 2, masters: ['r'] };
@@ -48,6 +49,16 @@ test('numbers that are known here, or a little higher, are accepted', (t) => {
     hasCharter: true,
     body: { kind: 'heard', round: 1, fewer: false },
   };
+  t.is(inputCheck.message(message), message);
+});
+
+test('a charter is accepted although a master was down days after its lease', (t) => {
+  const { inputCheck } = stage();
+  const lostLease = { epoch: 1, margin: 3 * 86_400_000, late: true, summary: '' };
+  const context = { kind: 'change', term: 7, epoch: 1, at: 0 } as const;
+  const event = eventOf({ subject: 'b', rule: 'lease-lost', text: '', lostLease }, context);
+  const charter = { ...foundingCharter(), decisions: [{ number: 1, ...event }] };
+  const message = { term: 7, hasCharter: true, body: { kind: 'store', charter } } as const;
   t.is(inputCheck.message(message), message);
 });
 

@@ -69,6 +69,8 @@ export class PeerInputCheck {
 /** Throws if a count in this part of a message is too high. `name`: what the part is called. */
 function refuseAbove(most: number, part: object, name: string, isCharter = false): void {
   for (const [key, value] of Object.entries(part)) {
+    // No count continues from it, and a margin may be days long.
+    if (key === 'lostLease') continue;
     if (typeof value === 'object' && value !== null) {
       refuseAbove(most, value, key, isCharter || key === 'charter');
     }

@@ -9,7 +9,13 @@ import type {
   ElectorRecord as WireRecord,
 } from '@koi/gen/koi/election/v1/charter_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
-import { groupFromWire, inSyncSets, keptValues } from '@koi/lib/protocol/wire-report';
+import { choiceReasonIn, lostLeaseIn, serviceIn } from '@koi/lib/protocol/earlier-sentences';
+import {
+  groupFromWire,
+  inSyncSets,
+  keptValues,
+  lostLeaseCodec,
+} from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
 import {
@@ -18,9 +24,17 @@ import {
   DECISIONS_MAX,
   type Decision,
   type EventKind as Kind,
+  type Rejection,
 } from '../../core/facts/charter.ts';
 import type { ElectorRecord } from '../../core/facts/effect.ts';
 import { grantReachOf } from '../../core/facts/lease-lengths.ts';
+import {
+  CHANGE,
+  type EventRule,
+  ruleNamed,
+  type UnknownRule,
+} from '../../core/facts/rule-names.ts';
+import { isChoice } from '../../core/timeline/failovers.ts';
 
 /** How many names each list of a charter may have: also of runners that were forgotten long ago. */
 export const NAMES_MAX = 4_096;
@@ -48,32 +62,65 @@ const eventKind: w.Codec<Kind, EventKind> = {
   fromWire: (kind) => (kind === EventKind.CHANGE ? 'change' : 'decision'),
 };
 
+/** A name that this release does not know passes through unchanged. */
+function ruleCodec<Known extends string>(): w.Codec<Known | UnknownRule, string> {
+  return {
+    toWire: w.text.toWire,
+    fromWire: (wire) => ruleNamed<Known>(w.text.fromWire(wire)),
+  };
+}
+
 const event = w.message('event', {
   number: w.count,
   term: w.count,
   epoch: w.count,
   kind: eventKind,
   subject: w.text,
-  rule: w.text,
+  rule: ruleCodec<EventRule>(),
   text: w.text,
   rejected: w.listOf(
-    w.message('rejection', { runner: w.text, rule: w.text, reason: w.text }),
+    w.message('rejection', {
+      runner: w.text,
+      rule: ruleCodec<Rejection['rule']>(),
+      reason: w.text,
+    }),
     NAMES_MAX,
   ),
 });
+
+/** The fields that only some events have. */
+const details = w.message('event', {
+  lostLease: lostLeaseCodec,
+  service: w.maybe(w.text),
+  choiceReason: w.maybe(w.text),
+});
+
+/** An event from an earlier release has its details only in its text. */
+function withDetails(found: Decision, wire: Event): Decision {
+  const { lostLease, service, choiceReason } = details.fromWire(wire);
+  const { rule, text, subject, epoch } = found;
+  if (rule === CHANGE.leaseLost) return { ...found, lostLease: lostLease ?? lostLeaseIn(text) };
+  if (rule === CHANGE.inSync) return { ...found, service: service ?? serviceIn(text) };
+  if (!isChoice(found)) return found;
+  return { ...found, choiceReason: choiceReason ?? choiceReasonIn(text, subject, epoch) };
+}
 
 /** A decision or a change as an event of the timeline. */
 export const decisionCodec: w.Codec<Decision, Event, MessageInitShape<typeof EventSchema>> = {
   toWire: (told) => ({
     ...event.toWire(told),
+    ...details.toWire(told),
     eventTime: wallToWire(told.at),
     group: told.group ?? '',
   }),
-  fromWire: (wire) => ({
-    ...event.fromWire(wire),
-    at: wallFromWire(wire.eventTime),
-    ...groupFromWire(wire.group, 'event.group'),
-  }),
+  fromWire(wire) {
+    const found = {
+      ...event.fromWire(wire),
+      at: wallFromWire(wire.eventTime),
+      ...groupFromWire(wire.group, 'event.group'),
+    };
+    return withDetails(found, wire);
+  },
 };
 
 export const versionCodec = w.message('version', { term: w.count, index: w.count });

@@ -19,6 +19,7 @@ import type {
   ReplyBody,
   RequestBody,
 } from '../../core/facts/message.ts';
+import { ruleNamed } from '../../core/facts/rule-names.ts';
 import { messageToWire, requestFromWire, responseFromWire } from './wire.ts';
 import { recordCodec } from './wire-charter.ts';
 
@@ -40,16 +41,19 @@ const maybeAbsence = fc.option(fc.record({ longest: roundedDuration, since: roun
 const version: Arbitrary<Version> = fc.record({ term: count, index: count });
 const counters = fc.dictionary(name, count, { noNullPrototype: true });
 
+/** Events with the known rules that have details are tested in `event-details.test.ts`. */
+const unknownRule = fc.string().map((text) => ruleNamed<never>(`x${text}`));
+
 const decision: Arbitrary<Decision> = fc.record({
   number: count,
   at: roundedDuration,
   term: count,
   epoch: count,
   subject: fc.string(),
-  rule: fc.string(),
+  rule: unknownRule,
   text: fc.string({ unit: 'grapheme' }),
   kind: fc.constantFrom('decision', 'change'),
-  rejected: fc.array(fc.record({ runner: fc.string(), rule: fc.string(), reason: fc.string() }), {
+  rejected: fc.array(fc.record({ runner: fc.string(), rule: unknownRule, reason: fc.string() }), {
     maxLength: 3,
   }),
 });

@@ -1,13 +1,10 @@
 // Holds this runner's lease: whether it may be master, and until when. There is one lease of one epoch, never two.
-// Assignments give and renew it. `expire`, which comes first in each step, ends it.
-//
-//   report sent ──lease.duration──▶ leaseEnd: demote ──0.7 demoteGrace──▶ killAt ──0.3 demoteGrace──▶ fenceAt
+// Assignments give and renew it. `expire`, which comes first in each step, ends it. `../lost-lease` has what follows.
 //
 // The lease counts from the sending of the report that it answers (M1). The leader counts from the receipt of that
 // report, which is later. It shortens the lease if the report was delayed, or had predecessors without a reply
 // (`sent-reports.ts`).
 import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
-import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Assignment, Target } from '@koi/lib/protocol/report';
 import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
@@ -48,15 +45,9 @@ export class OwnLease {
     return this.#record.told?.target ?? 'standby';
   }
 
-  /** Promoted services are killed now, and only once. Even after a late kill, the fence hook waits for its effect. */
-  noteKill(now: Instant): void {
-    this.#record.killAt = NEVER;
-    if (now < this.#record.fenceAt) return;
-    this.#record.fenceAt = now + (1 - KILL_SHARE) * this.#record.demoteGrace;
-  }
-
-  noteFence(): void {
-    this.#record.fenceAt = NEVER;
+  /** Stores the times of the steps after a lost lease, so that the next process keeps them. A new lease clears them. */
+  schedule(times: Partial<Pick<LeaseRecord, 'killAt' | 'fenceAt'>>): void {
+    Object.assign(this.#record, times);
   }
 
   /** When services have to be demoted if the lease is not renewed: at its end, or later after maintenance (M8). */
@@ -90,23 +81,18 @@ export class OwnLease {
     return told?.target === 'master' && told.release < this.#record.epoch && this.holding(now);
   }
 
-  /** Ends the lease if its time is over (P10, M4). */
-  expire(now: Instant): void {
-    if (!this.#leaseMatters || now < this.#record.leaseEnd) return;
+  /** Ends the lease if its time is over (P10, M4). True: it has ended with this call. */
+  expire(now: Instant): boolean {
+    if (!this.#leaseMatters || now < this.#record.leaseEnd) return false;
     this.#record.ended = true;
-    if (!this.unreleased) return;
-    this.#record.killAt = this.demoteAt + KILL_SHARE * this.#record.demoteGrace;
-    this.#record.fenceAt = this.demoteAt + this.#record.demoteGrace;
-    const ago = describeDuration(now - this.#record.leaseEnd);
-    this.#say('warn', `the lease of epoch ${this.#record.epoch} ended ${ago} ago`);
+    return true;
   }
 
   /** Ends the lease now, even if time remains. False: it was over already, or there is maintenance. */
   cutOff(now: Instant): boolean {
     if (!this.#leaseMatters) return false;
     this.#record.leaseEnd = Math.min(this.#record.leaseEnd, now);
-    this.expire(now);
-    return true;
+    return this.expire(now);
   }
 
   /**

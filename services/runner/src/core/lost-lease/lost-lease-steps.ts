@@ -1,13 +1,15 @@
 // Takes this host's services down after its lease has ended, in steps that get harder as time runs out (M4): take the
 // lock, demote, SIGKILL, the self-fence hook. At the end it logs how much time was left. koi-deadman can do the same if
 // koi-runner is stuck. The first of them to take the lock of the epoch does it, and the other one starts no scripts.
+// README.md in this directory leads through all steps.
 
-import { describeMargin } from '@koi/lib/base/lease-margin';
 import { describeDuration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
+import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { Input } from '../facts/input.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { ServiceFailure, Supervision } from '../service/supervision.ts';
+import { type MarginReport, Margins } from './margins.ts';
 
 /** Demotes, kills or fences services that are promoted without a lease. */
 export class LostLeaseSteps {
@@ -20,11 +22,7 @@ export class LostLeaseSteps {
   #owner: 'nobody' | 'asked' | 'runner' | 'deadman' = 'nobody';
   /** When this process takes over from a deadman that has the lock and has not finished. */
   #takeoverAt: Instant = NEVER;
-  /** When the deadman had finished; never, if it has done nothing. */
-  #downAt: Instant = NEVER;
-  /** The last epoch whose lease ended with services promoted, and the last one whose margin was logged. */
-  #lostEpoch = 0;
-  #toldEpoch = 0;
+  readonly #margins = new Margins();
 
   constructor(ownLease: OwnLease, supervision: Supervision, emit: (effect: Effect) => void) {
     this.#ownLease = ownLease;
@@ -61,9 +59,7 @@ export class LostLeaseSteps {
   /** Does the steps that are due. Returns the services that have failed because they were killed. */
   expire(now: Instant): readonly ServiceFailure[] {
     const { record: lease } = this.#ownLease;
-    const before = lease.ended;
-    this.#ownLease.expire(now);
-    if (lease.ended && !before) this.#supervision.goDown();
+    if (this.#ownLease.expire(now)) this.#begin(now);
     if (this.#losing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch) {
       this.#claim(lease.epoch, false);
     }
@@ -78,6 +74,17 @@ export class LostLeaseSteps {
     const failures = now < lease.killAt ? [] : this.#kill(now);
     if (now >= lease.fenceAt) this.#fence(now);
     return failures;
+  }
+
+  /** The lease has just ended: starts the demotion, and sets the times of the later steps. */
+  #begin(now: Instant): void {
+    this.#supervision.goDown();
+    if (!this.#ownLease.unreleased) return;
+    const { demoteAt, record: lease } = this.#ownLease;
+    const killAt = demoteAt + KILL_SHARE * lease.demoteGrace;
+    this.#ownLease.schedule({ killAt, fenceAt: demoteAt + lease.demoteGrace });
+    const ago = describeDuration(now - lease.leaseEnd);
+    this.#say('warn', `the lease of epoch ${lease.epoch} ended ${ago} ago`);
   }
 
   /** Asks for the lock of an epoch. `onClaimed` receives the answer. */
@@ -116,60 +123,40 @@ export class LostLeaseSteps {
     );
     // This process demotes the services that the deadman has left promoted. Only a status can tell their state.
     if (this.#supervision.promoted) this.#supervision.doubt();
-    else this.#downAt = this.#ownLease.demoteAt + after;
+    else this.#margins.deadmanFinished(this.#ownLease.demoteAt + after);
     return failures;
   }
 
-  /** Once for each lost lease, when everything is down: logs and returns a sentence about the time that was left. */
-  margin(now: Instant): string | undefined {
+  /** Once for each lost lease, when everything is down: logs and returns how much time was left. */
+  margin(now: Instant): MarginReport | undefined {
     if (!this.#losing) return undefined;
-    const { demoteAt, record: lease } = this.#ownLease;
-    const { epoch, demoteGrace } = lease;
-    if (this.#supervision.promoted) {
-      this.#lostEpoch = epoch;
-      return undefined;
-    }
-    const down = Math.min(now, this.#downAt) - demoteAt;
-    this.#downAt = NEVER;
-    if (this.#lostEpoch !== epoch || this.#toldEpoch === epoch) return undefined;
-    this.#toldEpoch = epoch;
-    const left = demoteGrace - down;
-    const how = `down ${describeDuration(down)} after the lease ended`;
-    const text = `epoch ${epoch}: ${how}, ${describeMargin(left)}${describeUnseen(this.#supervision.unseen)}`;
-    this.#say(left >= 0 ? 'warn' : 'error', text);
-    return text;
+    const report = this.#margins.measure(this.#ownLease, this.#supervision, now);
+    if (report !== undefined) this.#say(report.lostLease.late ? 'error' : 'warn', report.text);
+    return report;
   }
 
   /** Ends the lease because it is over by the deadman's clock, whose coarser steps can make it end a little earlier. */
   #cutOff(epoch: number, now: Instant): void {
-    if (epoch !== this.#ownLease.record.epoch || !this.#ownLease.cutOff(now)) return;
-    this.#supervision.goDown();
+    if (epoch === this.#ownLease.record.epoch && this.#ownLease.cutOff(now)) this.#begin(now);
   }
 
+  /** Promoted services are killed only once. Even after a late kill, the fence hook waits for its effect. */
   #kill(now: Instant): readonly ServiceFailure[] {
-    this.#ownLease.noteKill(now);
-    const ago = describeDuration(now - this.#ownLease.record.leaseEnd);
+    const { leaseEnd, demoteGrace, fenceAt } = this.#ownLease.record;
+    this.#ownLease.schedule({ killAt: NEVER });
+    if (now >= fenceAt) this.#ownLease.schedule({ fenceAt: now + (1 - KILL_SHARE) * demoteGrace });
+    const ago = describeDuration(now - leaseEnd);
     return this.#supervision.killPromoted(`it is still promoted ${ago} after the end of its lease`);
   }
 
   #fence(now: Instant): void {
     const { demoteAt, record: lease } = this.#ownLease;
     const { epoch } = lease;
-    this.#ownLease.noteFence();
+    this.#ownLease.schedule({ fenceAt: NEVER });
     if (!this.#supervision.promoted) return;
     const late = describeDuration(now - demoteAt);
     const reason = `something is still promoted ${late} after the lease of epoch ${epoch} ended`;
     this.#say('error', reason);
     this.#emit({ kind: 'fence', epoch, reason });
   }
-}
-
-/**
- * Names the services that may not be down. A kill ends processes only, and a missing script counts as a success, so an
- * address or a systemd unit may still be active.
- */
-function describeUnseen(names: readonly string[]): string {
-  if (names.length === 0) return '';
-  const [are, they] = names.length === 1 ? ['is', 'it has'] : ['are', 'they have'];
-  return `; whether ${names.join(', ')} ${are} down is not known: ${they} no script that takes it down`;
 }

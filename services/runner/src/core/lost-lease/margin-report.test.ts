@@ -1,4 +1,6 @@
-// Tests that the log claims a service to be down only if one of its scripts has checked that (M4).
+// M4: tests the report of a lost lease. It has the margin as fields, and claims a service to be down only if one of its
+// scripts has checked that.
+import { lostLeaseIn } from '@koi/lib/protocol/earlier-sentences';
 import test from 'ava';
 import { definition, killed, logged, Trial } from '../runner-core.fixture.ts';
 
@@ -35,3 +37,20 @@ test('M4: the margin is reported although the epoch is released as soon as the s
   t.regex(logged(effects), /down 310 ms after the lease ended/);
   t.is(trial.report?.released, 1);
 });
+
+for (const [down, margin, late] of [
+  [310, 690, false],
+  [1_040, 40, true],
+] as const) {
+  test(`M4: down after ${down} ms: the fields and the sentence for earlier releases agree`, (t) => {
+    const trial = Trial.master({ ...definition('web'), missing: ['stop'] });
+    trial.pass(1_600 + down);
+    trial.end('web');
+    trial.feed({ kind: 'killed', service: 'web' });
+    trial.finish();
+    const { lostLease, text = '' } =
+      trial.report?.failures.find(({ action }) => action === 'lease') ?? {};
+    t.like(lostLease, { epoch: 1, margin, late });
+    t.deepEqual(lostLeaseIn(text), lostLease);
+  });
+}

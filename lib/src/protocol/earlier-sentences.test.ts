@@ -1,0 +1,44 @@
+// Tests that a lost lease is read from the sentence of an earlier release, and only if the report has no fields for it.
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { ReportSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
+import test from 'ava';
+import { reportOf } from './report.fixture.ts';
+import type { LostLease } from './report.ts';
+import { reportFromWire, reportToWire } from './wire-report.ts';
+
+/** The lost lease that an elector finds in a report with this failure. */
+function received(text: string, lostLease?: LostLease): LostLease | undefined {
+  const failure = { at: 5, service: '', action: 'lease', text, ...(lostLease && { lostLease }) };
+  const wire = create(ReportSchema, reportToWire(reportOf(1, { failures: [failure] }), 'r'));
+  const report = reportFromWire(fromBinary(ReportSchema, toBinary(ReportSchema, wire)));
+  return report.failures[0]?.lostLease;
+}
+
+for (const [left, margin, late] of [
+  ['0 ms before anybody else could be promoted', 0, false],
+  ['963 ms before anybody else could be promoted; whether web is down is not known', 963, false],
+  ['40 ms after somebody else could be promoted', 40, true],
+  ['16.1 s after somebody else could be promoted', 16_100, true],
+  ['3 min after somebody else could be promoted', 180_000, true],
+  ['2.5 h after somebody else could be promoted', 9_000_000, true],
+  ['for ever after somebody else could be promoted', undefined, false],
+] as const) {
+  test(`from an earlier release: ${left}`, (t) => {
+    const summary = `down 37 ms after the lease ended, ${left}`;
+    t.deepEqual(received(`epoch 12: ${summary}`), { epoch: 12, margin, late, summary });
+  });
+}
+
+test('an epoch that is missing or too high is not known', (t) => {
+  const unknown = { epoch: 0, margin: undefined, late: false, summary: 'down' };
+  t.deepEqual(received('down'), unknown);
+  t.deepEqual(received(`epoch ${2 ** 52 + 1}: down`), unknown);
+});
+
+test('the fields count, whatever the sentence says', (t) => {
+  const lostLease = { epoch: 3, margin: 1_234, late: true, summary: 'too late' };
+  t.deepEqual(
+    received('epoch 9: 1 ms before anybody else could be promoted', lostLease),
+    lostLease,
+  );
+});

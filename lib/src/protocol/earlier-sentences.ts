@@ -1,0 +1,38 @@
+// Reads facts from the sentences of earlier releases, which have no fields for them. Their runners send such sentences,
+// and their electors drop the fields from every report that they relay and from every timeline that they store. So
+// today's sentences keep this wording. Only the translation from protobuf uses this file: the cores see the fields.
+import type { Duration } from '../base/time.ts';
+import type { LostLease } from './report.ts';
+
+const UNITS: Readonly<Record<string, Duration>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
+
+/** A longer number would be refused as a count when the timeline is read again. */
+const EPOCH_DIGITS_MAX = 15;
+
+const MARGIN = /([\d.]+) (\w+) (before anybody|after somebody) else could be promoted/;
+
+/** From "epoch 4: down 310 ms after the lease ended, 690 ms before anybody else could be promoted". */
+export function lostLeaseIn(text: string): LostLease {
+  const [, digits = '0', summary = text] = /epoch (\d+): (.*)$/s.exec(text) ?? [];
+  const [, number, unit = '', side] = MARGIN.exec(summary) ?? [];
+  const margin = Math.round(Number(number) * (UNITS[unit] ?? Number.NaN));
+  return {
+    epoch: digits.length <= EPOCH_DIGITS_MAX ? Number(digits) : 0,
+    margin: Number.isFinite(margin) ? margin : undefined,
+    late: side === 'after somebody',
+    summary,
+  };
+}
+
+/** From "db: b keeps up with a". */
+export function serviceIn(text: string): string {
+  const end = text.indexOf(': ');
+  return end < 0 ? '' : text.slice(0, end);
+}
+
+/** From "a has stepped down; b is promoted (epoch 4): it has the highest priority (2)". */
+export function choiceReasonIn(text: string, chosen: string, epoch: number): string {
+  const opening = `${chosen} is promoted (epoch ${epoch}): `;
+  const at = text.indexOf(opening);
+  return at < 0 ? text : text.slice(at + opening.length);
+}

@@ -1,0 +1,122 @@
+// The rules that decide whether a runner can be master. The first rule that has a reason against it rejects it. The
+// log, the timeline and `koi-admin` show these reasons.
+import { describeDuration } from '@koi/lib/base/time';
+import type { Report, RunnerState } from '@koi/lib/protocol/report';
+import { lackOfData, type Rejection } from '../facts/charter.ts';
+import { isLeasable } from '../facts/lease-lengths.ts';
+import type { RejectionRule } from '../facts/rule-names.ts';
+import type { RosterEntry } from './roster.ts';
+import type { Situation } from './rule-input.ts';
+
+interface ElectableRule {
+  readonly name: RejectionRule;
+  /** A reason against the runner, or undefined. `report` is its last one, however old. */
+  readonly against: (
+    entry: RosterEntry,
+    report: Report,
+    situation: Situation,
+  ) => string | undefined;
+}
+
+const STATES_ABOVE_LIVE: readonly RunnerState[] = ['standby', 'master'];
+
+/** The reasons against a runner, in order. */
+const ELECTABLE: readonly ElectableRule[] = [
+  {
+    name: 'not-heard',
+    against: (entry, _report, { roster, now }) =>
+      roster.fresh(entry, now)
+        ? undefined
+        : `not heard for ${describeDuration(now - entry.heardAt)}`,
+  },
+  {
+    name: 'not-connected',
+    against: (entry, _report, { roster }) =>
+      roster.reaches(entry) ? undefined : 'its stream to the leader is broken',
+  },
+  {
+    // M2: a runner that would get no lease must not be elected.
+    name: 'late-reports',
+    against: (entry, report, { options, now }) =>
+      isLeasable({ ...entry, report }, options.times, now)
+        ? undefined
+        : describeLateness(entry, report),
+  },
+  {
+    name: 'other-times',
+    against: (entry, _report, { options }) =>
+      entry.digest === options.timesDigest
+        ? undefined
+        : "its protocol times differ from the electors'",
+  },
+  {
+    name: 'in-maintenance',
+    against: (_entry, report) => (report.maintenance ? 'still in maintenance' : undefined),
+  },
+  {
+    name: 'declined',
+    against: (_entry, { declined }) => declined && `it has declined: ${declined}`,
+  },
+  {
+    name: 'passive',
+    against: (_entry, report) =>
+      report.mode === 'passive' ? 'passive by configuration' : undefined,
+  },
+  {
+    name: 'stopped',
+    against: (entry, _report, { charter }) =>
+      charter.stopped.includes(entry.name) ? 'stopped by an administrator' : undefined,
+  },
+  {
+    // D4, D6: a promoted runner must be a member of every in-sync set.
+    name: 'not-in-sync',
+    against: (entry, _report, { charter }) => lackOfData(entry.name, charter),
+  },
+  {
+    name: 'not-standby',
+    against: (_entry, report) =>
+      STATES_ABOVE_LIVE.includes(report.state) ? undefined : describeState(report),
+  },
+];
+
+function describeLateness({ delay }: RosterEntry, { unanswered }: Report): string {
+  if (unanswered >= delay) return `it has had no reply for ${describeDuration(unanswered)}`;
+  return `its reports arrive ${describeDuration(delay)} late`;
+}
+
+/** A state with its cause, as in "live: web is not promotable". */
+export function describeState(report: Report): string {
+  const failed = report.services.find((service) => service.failure !== '');
+  if (report.state === 'failed') {
+    return failed === undefined ? 'failed' : `failed: ${failed.name}: ${failed.failure}`;
+  }
+  const waiting = report.services.find((service) => !service.promotable);
+  if (report.state === 'live') {
+    if (waiting === undefined) return 'live, not standby';
+    if (waiting.failure !== '') return `live: ${waiting.name}: ${waiting.failure}`;
+    return `live: ${waiting.name} is not promotable`;
+  }
+  return `${report.state}, not standby`;
+}
+
+/** The first rule that rejects a runner. Undefined if the runner can be elected. */
+export function rejection(entry: RosterEntry, situation: Situation): Rejection | undefined {
+  const { report } = entry;
+  if (report === undefined) return unheard(entry.name);
+  for (const rule of ELECTABLE) {
+    const reason = rule.against(entry, report, situation);
+    if (reason !== undefined) return { runner: entry.name, rule: rule.name, reason };
+  }
+  return undefined;
+}
+
+/** The rejection of a runner that has never reported to this elector. */
+export function unheard(runner: string): Rejection {
+  return { runner, rule: 'not-heard', reason: 'has not reported yet' };
+}
+
+/** The rejection for a runner's name, even if the runner has never reported. */
+export function rejectionOf(name: string, situation: Situation): Rejection | undefined {
+  const entry = situation.roster.get(name);
+  return entry === undefined ? unheard(name) : rejection(entry, situation);
+}

@@ -1,0 +1,93 @@
+// The rules that order the electable runners. A runner that failed recently comes last. Among the others, the first
+// preference that distinguishes two runners decides.
+import { type Duration, describeDuration } from '@koi/lib/base/time';
+import type { Report } from '@koi/lib/protocol/report';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
+import type { PreferenceRule } from '../facts/rule-names.ts';
+import type { ReportedEntry } from './roster.ts';
+
+/** How long ago a runner failed, if it is held back for that. Otherwise undefined. */
+export function holdOf(report: Report | undefined, promotionHold: Duration): Duration | undefined {
+  const ago = report?.sinceFailure;
+  return ago !== undefined && ago < promotionHold ? ago : undefined;
+}
+
+/** A reason to prefer other runners. It does not count if there are no others. */
+export function heldBack(report: Report, promotionHold: Duration): string | undefined {
+  const ago = holdOf(report, promotionHold);
+  if (ago === undefined) return undefined;
+  return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
+}
+
+/** A candidate, with the number of other groups of which it is master. */
+export type Candidate = ReportedEntry & { readonly roles: number };
+
+interface Preference {
+  readonly name: PreferenceRule;
+  readonly reason: (report: Report) => string;
+  /** Why another runner ranks below the preferred one. */
+  readonly behind: (report: Report) => string;
+  /** Positive if `a` is preferred to `b`. */
+  readonly compare: (a: Candidate, b: Candidate) => number;
+}
+
+export const PREFERENCES: readonly Preference[] = [
+  {
+    // If all runners have declined, they are asked again, the one that declined longest ago first.
+    name: 'not-declined',
+    reason: () => 'none of its services has declined recently',
+    behind: ({ sinceDeclined = 0 }) => `it declined ${describeDuration(sinceDeclined)} ago`,
+    compare: (a, b) => ageOf(a.report.sinceDeclined) - ageOf(b.report.sinceDeclined),
+  },
+  {
+    name: 'most-data',
+    reason: (report) => `it has the most data (${describeData(report)})`,
+    behind: (report) => `it has less data (${describeData(report)})`,
+    compare: (a, b) => compareData(a.report, b.report),
+  },
+  {
+    name: 'highest-priority',
+    reason: (report) => `it has the highest priority (${report.priority})`,
+    behind: (report) => `its priority is ${report.priority}`,
+    compare: (a, b) => a.report.priority - b.report.priority,
+  },
+  {
+    // This spreads groups over the hosts. With a single group it never decides.
+    name: 'fewest-roles',
+    reason: () => 'it is master of fewer other groups',
+    behind: () => 'it is master of more other groups',
+    compare: (a, b) => b.roles - a.roles,
+  },
+  {
+    name: 'longest-uptime',
+    reason: (report) => `it is up longest (${describeDuration(report.uptime)})`,
+    behind: (report) => `it is up for ${describeDuration(report.uptime)}`,
+    compare: (a, b) => a.report.uptime - b.report.uptime,
+  },
+  {
+    name: 'greatest-name',
+    reason: () => 'its name is the greatest',
+    behind: () => 'its name is smaller',
+    compare: (a, b) => (a.name > b.name ? 1 : -1),
+  },
+];
+
+/** An event that never happened counts as the oldest. */
+function ageOf(since: Duration | undefined): Duration {
+  return since ?? Number.MAX_SAFE_INTEGER;
+}
+
+/** Compares the first service whose data differs, in the order in which services start. */
+function compareData(a: Report, b: Report): number {
+  for (const { name, data = '' } of a.services) {
+    const other = b.services.find((service) => service.name === name);
+    const difference = compareServiceData(data, other?.data ?? '');
+    if (difference !== 0) return difference;
+  }
+  return 0;
+}
+
+function describeData({ services }: Report): string {
+  const told = services.filter(({ data }) => data !== undefined);
+  return told.map(({ name, data }) => `${name} ${data}`).join(', ') || 'none';
+}

@@ -1,0 +1,12 @@
+// What the rules about the master decide by.
+import type { Instant } from '@koi/lib/base/time';
+import type { Charter } from '../facts/charter.ts';
+import type { ElectorOptions } from '../facts/options.ts';
+import type { Roster } from './roster.ts';
+
+export interface Situation {
+  readonly charter: Charter;
+  readonly roster: Roster;
+  readonly options: ElectorOptions;
+  readonly now: Instant;
+}

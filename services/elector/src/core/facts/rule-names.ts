@@ -1,0 +1,114 @@
+// The names in the `rule` of events, rejections and waits. Programs read them, so a name never gets another meaning.
+
+/** The changes that a leader records in the timeline. */
+export const CHANGE = {
+  /** A runner's state changed. Each state has a name of its own. */
+  notHeard: 'not-heard',
+  failed: 'failed',
+  stopped: 'stopped',
+  live: 'live',
+  standby: 'standby',
+  /** The runner is still master. */
+  master: 'master',
+  /** All services of the master are promoted for the first time in its epoch. */
+  promoted: 'promoted',
+  /** The master has given its epoch back. */
+  demoted: 'demoted',
+  /** A runner has lost its lease, and reports by what margin its services were down in time. */
+  leaseLost: 'lease-lost',
+  /** A runner has found a problem with the scripts of a service. */
+  unsafeScripts: 'unsafe-scripts',
+  /** A runner has been silent for so long that the cluster no longer expects it. */
+  forgotten: 'forgotten',
+  electorHeard: 'elector-heard',
+  electorNotHeard: 'elector-not-heard',
+  electorProblem: 'elector-problem',
+  electorWell: 'elector-well',
+  /** The leader starts or stops waiting for something before it can choose a master. */
+  waiting: 'waiting',
+  waited: 'waited',
+  maintenanceAcknowledged: 'maintenance-acknowledged',
+  /** A service of the master now replicates to other hosts than before (D2). */
+  inSync: 'in-sync',
+} as const;
+
+export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];
+
+const PREFERENCE_RULES = [
+  'not-declined',
+  'most-data',
+  'highest-priority',
+  'fewest-roles',
+  'longest-uptime',
+  'greatest-name',
+] as const;
+
+/** Why one electable runner is preferred to another. */
+export type PreferenceRule = (typeof PREFERENCE_RULES)[number];
+
+/** Why a runner is chosen as master. */
+export type ChoiceRule = 'target' | 'only-one' | PreferenceRule;
+
+export const CHOICE_RULES: ReadonlySet<EventRule> = new Set<ChoiceRule>([
+  'target',
+  'only-one',
+  ...PREFERENCE_RULES,
+]);
+
+/** Why a runner is not chosen. */
+export type RejectionRule =
+  | 'not-heard'
+  | 'not-connected'
+  | 'late-reports'
+  | 'other-times'
+  | 'in-maintenance'
+  | 'declined'
+  | 'passive'
+  | 'stopped'
+  | 'not-in-sync'
+  | 'not-standby'
+  | 'recently-failed';
+
+/** An administrator's order. */
+export type OrderRule =
+  | 'promote'
+  | 'demote'
+  | 'elect'
+  | 'maintenance'
+  | 'start'
+  | 'stop'
+  | 'recover'
+  | 'reconfigure';
+
+/** How the epoch of a master ends. */
+export type EndingRule = 'released' | 'counted-out' | 'confirmed-down';
+
+type DecisionRule = ChoiceRule | OrderRule | EndingRule | 'leader' | 'target-lost' | 'accept-loss';
+
+export type EventRule = DecisionRule | ChangeRule | UnknownRule;
+
+/** What a leader waits for before it chooses a master. */
+export type WaitRule =
+  | 'maintenance'
+  | 'manual'
+  | 'unconfirmed'
+  | 'holder-silent'
+  | 'unknown-holder'
+  | 'elected-in-vain'
+  | 'first-start'
+  | 'target-awaited'
+  | 'still-promoted'
+  | 'data-awaited'
+  | 'data-missing'
+  | 'nobody';
+
+/**
+ * Stands for any name that only another release knows. Such a name is stored and shown unchanged, and equals no known
+ * one. The type is a literal because `string` in a union would let a misspelt name compile.
+ */
+export type UnknownRule = '(unknown)';
+
+/** A name that came from another daemon or from disk. It may be any text. */
+export function ruleNamed<Known extends string>(name: string): Known | UnknownRule {
+  return name as Known | UnknownRule;
+}

@@ -1,0 +1,59 @@
+// M4: measures how much time was left when all services were down after a lost lease.
+import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+import { type FailureReport, LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
+import type { OwnLease } from '../lease/own-lease.ts';
+import type { Supervision } from '../service/supervision.ts';
+
+/** The entry for a lost lease in the runner's list of failures. */
+export type MarginReport = Required<Omit<FailureReport, 'at'>>;
+
+export class Margins {
+  /** When the deadman had finished; never, if it has done nothing. */
+  #downAt: Instant = NEVER;
+  /** The last epoch whose lease ended with services promoted. */
+  #lostEpoch = 0;
+  #reportedEpoch = 0;
+
+  deadmanFinished(at: Instant): void {
+    this.#downAt = at;
+  }
+
+  /** Called in each step while a lease is over and not released. Returns a report once, when everything is down. */
+  measure(
+    { demoteAt, record: { epoch, demoteGrace } }: OwnLease,
+    services: Pick<Supervision, 'promoted' | 'unseen'>,
+    now: Instant,
+  ): MarginReport | undefined {
+    if (services.promoted) {
+      this.#lostEpoch = epoch;
+      return undefined;
+    }
+    const down = Math.min(now, this.#downAt) - demoteAt;
+    this.#downAt = NEVER;
+    if (this.#lostEpoch !== epoch || this.#reportedEpoch === epoch) return undefined;
+    this.#reportedEpoch = epoch;
+    const late = down > demoteGrace;
+    const margin = Math.abs(demoteGrace - down);
+    // Electors of earlier releases read the epoch and the margin from this wording.
+    const took = `down ${describeDuration(down)} after the lease ended`;
+    const side = late ? 'after somebody' : 'before anybody';
+    const left = `${describeDuration(margin)} ${side} else could be promoted`;
+    const summary = `${took}, ${left}${describeUnseen(services.unseen)}`;
+    return {
+      service: '',
+      action: LOST_LEASE_ACTION,
+      text: `epoch ${epoch}: ${summary}`,
+      lostLease: { epoch, margin: Math.round(margin), late, summary },
+    };
+  }
+}
+
+/**
+ * Names the services that may not be down. A kill ends processes only, and a missing script counts as a success, so an
+ * address or a systemd unit may still be active.
+ */
+function describeUnseen(names: readonly string[]): string {
+  if (names.length === 0) return '';
+  const [are, they] = names.length === 1 ? ['is', 'it has'] : ['are', 'they have'];
+  return `; whether ${names.join(', ')} ${are} down is not known: ${they} no script that takes it down`;
+}
