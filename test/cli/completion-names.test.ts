@@ -1,9 +1,12 @@
 // Tests the names that shell completion offers: they come from the cluster, quickly, without errors, and are safe to
 // type.
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { freePort, koiAdmin, writeConfig, writeElectors } from './koi-admin.ts';
 import { SHOP } from './shop.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 test('completion offers each name of the cluster once', async (t) => {
   const { address } = await startFake(t, { cluster: SHOP });

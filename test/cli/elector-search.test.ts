@@ -1,10 +1,13 @@
 // Tests how koi-admin finds an elector: the order of the addresses, and the error if none answers.
 import { createServer as createTcpServer } from 'node:net';
 import { koiError } from '@koi/lib/rpc/errors';
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { freePort, koiAdmin, portOf, writeConfig } from './koi-admin.ts';
 import { SHOP } from './shop.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 test('if no elector listens, it exits with 3 and lists the addresses', async (t) => {
   const port = await freePort();

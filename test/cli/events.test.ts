@@ -1,9 +1,12 @@
 // Tests `koi-admin events`: a line for each event, a summary of each failover, and --follow when electors die or the
 // leader changes.
 import { EventKind } from '@koi/gen/koi/cluster/v1/event_pb';
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 const BASE = 1_700_000_000n;
 

@@ -2,9 +2,12 @@
 // own, and connections that break during a command.
 import { createServer as createHttp2Server, type OutgoingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import test, { type ExecutionContext } from 'ava';
+import anyTest, { type ExecutionContext } from 'ava';
 import { type FakeElector, startFake } from './fake-elector.ts';
 import { koiAdmin, writeConfig } from './koi-admin.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 /** Starts a server with the same answer to every call. */
 async function startProxy(t: ExecutionContext, headers: OutgoingHttpHeaders, body = '') {

@@ -18,13 +18,16 @@ import {
 } from '@koi/gen/koi/local/v1/local_service_pb';
 import { isHarmless } from '@koi/lib/base/escape-control-characters';
 import { koiError } from '@koi/lib/rpc/errors';
-import test, { type ExecutionContext } from 'ava';
+import anyTest, { type ExecutionContext } from 'ava';
 import type { AdminCommand } from '../../services/admin-cli/src/command-line/admin-command.ts';
 import type { Screen } from '../../services/admin-cli/src/terminal/terminal.ts';
 import { type Answers, type FakeElector, startFake } from './fake-elector.ts';
 import { type Filling, HARM, hostile } from './hostile-message.ts';
 import { argumentsFor, COMMANDS, koiAdmin, startKoiAdmin, writeConfig } from './koi-admin.ts';
 import { ESCAPE } from './screen-reader.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 const FILLINGS: readonly Filling[] = [
   { enums: 'known', times: 'sane' },

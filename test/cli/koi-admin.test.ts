@@ -1,9 +1,12 @@
 // Tests the output, errors and exit codes of koi-admin with a fake elector.
 import { koiError } from '@koi/lib/rpc/errors';
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin } from './koi-admin.ts';
 import { SHOP } from './shop.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 const TREE = `cluster shop, revision 41, as a sees it
 leader: b (term 3)

@@ -3,9 +3,12 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 type ClusterInit = MessageInitShape<typeof ClusterSchema>;
 
@@ -138,7 +141,7 @@ test('after Ctrl-C before the answer it reports that the command may have taken 
   );
 });
 
-test.serial('after --timeout it exits with 1, and reports that the change continues', async (t) => {
+test('after --timeout it exits with 1, and reports that the change continues', async (t) => {
   const fake = await startFake(t, { cluster: seen(BEFORE) });
   fake.views.write(seen(DEMOTES));
   const { exit, err } = await koiAdmin([

@@ -1,10 +1,13 @@
 // Tests `koi-admin watch`: its output, updates of changed parts only, the change to another elector, and the state of
 // the terminal afterwards.
-import test from 'ava';
+import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
 import { ScreenReader } from './screen-reader.ts';
 import { SHOP } from './shop.ts';
+
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
 
 const WALL = Date.parse('2026-11-23T12:03:11Z');
 
