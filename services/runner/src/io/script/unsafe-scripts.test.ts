@@ -1,5 +1,6 @@
 // Tests scripts that other users could change. They are not run, other services continue, running services stay
 // up, and the message contains the command that repairs it.
+
 import {
   chmodSync,
   chownSync,
@@ -12,6 +13,7 @@ import {
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import test, { type ExecutionContext } from 'ava';
 import { definition } from '../../core/runner-core.fixture.ts';
@@ -25,7 +27,7 @@ const OWN = { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => ''
 
 const STRANGER = 54_321;
 
-const asRoot = process.geteuid?.() === 0 ? test : test.skip;
+const asRoot = skipIfMissing(test, missingRoot());
 
 function traceOf(stage: RunnerStage, service: string): readonly string[] {
   return stage.trace.filter((line) => line.startsWith(`${service} `));
