@@ -11,10 +11,12 @@ const bundles = await Promise.all(BUNDLES.map((bundle) => makeBundle(bundle, tru
 await demo;
 for (const { path, bytes } of bundles) console.log(`${path} ${(bytes / 1024).toFixed(0)} KiB`);
 
-// The deadman, its helper and the elector's page are not bundled. The daemons look for them next to their bundles.
+// These files are not bundled. The daemons look for them next to their bundles.
 for (const [from, to] of [
   ['runner/deadman/koi-deadman', 'runner/dist/koi-deadman'],
   ['runner/deadman/koi-priority', 'runner/dist/koi-priority'],
+  ['runner/wrapper/koi-script', 'runner/dist/koi-script'],
+  ['runner/wrapper/koi-fresh-start', 'runner/dist/koi-fresh-start'],
   ['elector/src/io/http/page.html', 'elector/dist/page.html'],
 ]) {
   copyFileSync(`${ROOT}/services/${from}`, `${ROOT}/services/${to}`);

@@ -30,6 +30,8 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: '
 const FILES: readonly (readonly [string, string])[] = [
   ['services/runner/dist/koi-deadman', 'payload/usr/lib/koi/'],
   ['services/runner/dist/koi-priority', 'payload/usr/lib/koi/'],
+  ['services/runner/dist/koi-script', 'payload/usr/lib/koi/'],
+  ['services/runner/dist/koi-fresh-start', 'payload/usr/lib/koi/'],
   ['services/elector/dist/page.html', 'payload/usr/lib/koi/'],
   ['packaging/koi-daemon', 'payload/usr/lib/koi/'],
   ['packaging/koi-runner-stop', 'payload/usr/lib/koi/'],

@@ -1,7 +1,7 @@
 // Builds a koi-runner with a deliberate fault: its leases do not end during a test, so there are two masters
 // when it is cut off. One line of the sources is replaced; if that line is missing, the build fails.
 import { mkdtempSync, rmSync } from 'node:fs';
-import { copyFile, readFile } from 'node:fs/promises';
+import { copyFile, cp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -45,6 +45,7 @@ export async function bundleEndlessRunner(): Promise<{ program: string; remove: 
     ],
   });
   await copyFile(join(service, 'deadman/koi-deadman'), join(directory, 'koi-deadman'));
+  await cp(join(service, 'wrapper'), directory, { recursive: true });
   const remove = () => rmSync(directory, { recursive: true, force: true });
   if (replaced === 1) return { program, remove };
   remove();

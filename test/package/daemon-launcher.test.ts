@@ -40,7 +40,9 @@ async function install(t: ExecutionContext): Promise<string> {
     copyFileSync(bundle, join(home, `koi-${daemon}.js`));
     symlinkSync('../lib/koi-daemon', join(folder, 'sbin', `koi-${daemon}`));
   }
-  copyFileSync(join(root, 'services/runner/dist/koi-deadman'), join(home, 'koi-deadman'));
+  for (const name of ['koi-deadman', 'koi-script', 'koi-fresh-start']) {
+    copyFileSync(join(root, 'services/runner/dist', name), join(home, name));
+  }
   const [port = 0] = await freePorts(1);
   writeFileSync(
     join(folder, 'koi.yaml'),

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
+import { findWrapperDirectory } from '../script/wrapper-files.ts';
 import { findDeadmanProgram } from './deadman-program.ts';
 
 // CommonJS dependencies call `require`, which an ES module must create.
@@ -16,9 +17,12 @@ const require = makeRequire(import.meta.url);`;
 export function bundled(source: URL): string {
   const directory = mkdtempSync(join(tmpdir(), 'koi-program-'));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
-  const shipped = dirname(findDeadmanProgram());
   // koi-runner expects these files in its own directory.
-  for (const name of readdirSync(shipped)) symlinkSync(join(shipped, name), join(directory, name));
+  for (const shipped of [dirname(findDeadmanProgram()), findWrapperDirectory()]) {
+    for (const name of readdirSync(shipped)) {
+      symlinkSync(join(shipped, name), join(directory, name));
+    }
+  }
   const outfile = join(directory, 'program.mjs');
   buildSync({
     entryPoints: [fileURLToPath(source)],

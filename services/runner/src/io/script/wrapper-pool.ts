@@ -10,26 +10,10 @@ import {
   readProcess,
 } from '../process/living-process.ts';
 import type { ProcessTrees } from '../process/process-tree.ts';
+import { wrapperTexts } from './wrapper-files.ts';
 
 /** The pause between two wrappers that are started in advance, because each blocks the event loop for milliseconds. */
 const SPACING: Duration = 20;
-
-/**
- * Starts a program without what koi-runner has and scripts must not inherit: open files, the limit of open files, which
- * Node raises, a priority, and protection from the out-of-memory killer. Other shells cannot close every descriptor.
- */
-const FRESH_START = `
-for file in /proc/self/fd/*; do
-  file=\${file##*/}
-  ((file <= 2)) || exec {file}>&-
-done
-[[ -z $KOI_OPEN_FILES ]] || ulimit -S -n "$KOI_OPEN_FILES"
-unset KOI_OPEN_FILES
-read -r score </proc/self/oom_score_adj
-((score >= 0)) || echo 0 >/proc/self/oom_score_adj
-read -r -a stat </proc/self/stat
-((stat[18] == 0)) || renice -n 0 -p $$ >/dev/null
-exec "$0" "$@"`;
 
 /** Gets the exit code or the signal of the wrapper, if that has ended. */
 type Report = (code?: number | null, signal?: NodeJS.Signals | null) => void;
@@ -54,7 +38,7 @@ export class Wrapper {
   constructor(file: string, entrance: string, service: string, isUrgent: boolean) {
     this.isUrgent = isUrgent;
     // If its input is a socket, bash reads .bashrc unless told otherwise.
-    const words = ['--norc', '-c', FRESH_START, '/bin/sh', file, entrance, service];
+    const words = ['--norc', '-c', wrapperTexts().freshStart, '/bin/sh', file, entrance, service];
     this.#child = spawn('/bin/bash', words, {
       // The script's environment is in its order.
       env: { KOI_OPEN_FILES: process.env['KOI_OPEN_FILES'] },

@@ -1,0 +1,35 @@
+// Reads the shell files of the wrapper, once for each process. An upgrade replaces them while koi-runner runs, and a
+// group that starts after that still needs the wrapper that understands the orders of this koi-runner.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+
+interface WrapperTexts {
+  readonly wrapper: string;
+  readonly freshStart: string;
+}
+
+let texts: WrapperTexts | undefined;
+
+/** The directory of the bundle, or the one in the sources. */
+export function findWrapperDirectory(): string {
+  const sources = join(import.meta.dirname, '../../../wrapper');
+  return import.meta.filename.endsWith('.ts') ? sources : import.meta.dirname;
+}
+
+/** Throws if a file cannot be read. */
+export function wrapperTexts(): WrapperTexts {
+  texts ??= { wrapper: read('koi-script'), freshStart: read('koi-fresh-start') };
+  return texts;
+}
+
+function read(name: string): string {
+  try {
+    return readFileSync(join(findWrapperDirectory(), name), 'utf8');
+  } catch (error) {
+    throw new Error(
+      `a file of koi-runner cannot be read, so no script can run: ${messageOf(error)}. Install koi again`,
+      { cause: error },
+    );
+  }
+}
