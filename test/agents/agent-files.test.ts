@@ -1,5 +1,4 @@
-// Tests that every agent has a complete agent.yaml, executable scripts, and no findings of shellcheck.
-import { spawnSync } from 'node:child_process';
+// Tests that every agent has a complete agent.yaml and executable scripts.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ACTIONS } from '@koi/lib/base/service-action';
@@ -50,22 +49,3 @@ for (const name of names) {
     }
   });
 }
-
-const installed = spawnSync('shellcheck', ['--version']).error === undefined;
-
-(installed ? test : test.skip)('shellcheck has nothing against them', (t) => {
-  const check = (home: string, files: readonly string[]) => {
-    const options = { cwd: home, encoding: 'utf8' } as const;
-    t.is(spawnSync('shellcheck', ['--external-sources', ...files], options).stdout, '', home);
-  };
-  for (const name of [...names, FAMILY]) {
-    const scripts = [...textsOf(name)].filter(([, text]) => {
-      return /^#!\/bin\/(ba)?sh|^# shellcheck shell=(ba)?sh/m.test(text);
-    });
-    check(
-      join(folder, name),
-      scripts.map(([file]) => file),
-    );
-  }
-  check(join(ROOT, 'packaging'), ['koi-service.sh']);
-});

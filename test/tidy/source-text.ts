@@ -1,7 +1,6 @@
 // Reads the source files of the project for the style rules: path, text, and the code without comments and
 // strings, so that a rule for code does not match prose.
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -29,18 +28,17 @@ export function describeFinding(finding: Finding): string {
   return `${place}: ${finding.message}`;
 }
 
-/** Reads all files that git tracks or would add, except generated code and the lockfile. */
-export function readProject(): readonly SourceFile[] {
-  const listed = execFileSync(
-    'git',
-    ['ls-files', '-z', '--cached', '--others', '--exclude-standard'],
-    { cwd: projectRoot, encoding: 'utf8', timeout: 20_000 },
-  );
-  return listed
-    .split('\0')
-    .filter((path) => path !== '' && !path.startsWith('gen/src/') && path !== 'package-lock.json')
-    .filter((path) => existsSync(join(projectRoot, path)))
-    .map((path) => ({ path, text: readFileSync(join(projectRoot, path), 'utf8') }));
+/** What tools make or install. A source archive has no git that could tell. */
+const GENERATED = /(^|\/)(\.git|node_modules|dist)$|\.log$|^gen\/src$|^package-lock\.json$/;
+
+/** Reads all files of the project that people have written. */
+export function readProject(directory = ''): readonly SourceFile[] {
+  return readdirSync(join(projectRoot, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (GENERATED.test(path)) return [];
+    if (entry.isDirectory()) return readProject(path);
+    return entry.isFile() ? [{ path, text: readFileSync(join(projectRoot, path), 'utf8') }] : [];
+  });
 }
 
 /** Whether a file is TypeScript. */

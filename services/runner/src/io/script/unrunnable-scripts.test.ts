@@ -78,6 +78,12 @@ for (const [what, text, outcome] of [
   ['does not begin with #!', 'exit 0\n', 'killed-and-stopped'],
   ['has a byte-order mark', '\ufeff#!/bin/sh\nexit 0\n', 'killed-and-stopped'],
   ['names what is not there', '#!/nowhere/sh\nexit 0\n', 'killed-and-stopped'],
+  [
+    'names what is too long for the kernel',
+    `#!${'/'.repeat(250)}bin/sh\nexit 0\n`,
+    'killed-and-stopped',
+  ],
+  ['names what is just short enough', `#!${'/'.repeat(247)}bin/sh\nexit 0\n`, 'demoted'],
   ['has a blank before #!', ' #!/usr/bin/perl -w\nuse strict;\nexit 0;\n', 'demoted'],
 ] as const) {
   test.serial(`koi-deadman finds a demote that ${what}: ${outcome}`, async (t) => {
