@@ -1,44 +1,18 @@
-// The style rules for single lines: they must not contain words that make a core impure, unexplained escapes
-// from the type checker, or notes to oneself, and must not be too long. Each finding says what to write
-// instead.
-import { blankedCode, type Finding, isTypeScript, type SourceFile } from './source-text.ts';
+// The style rules for single lines that Biome does not have. Each finding says what to write instead.
+import { type Finding, isTypeScript, type SourceFile } from './source-text.ts';
 
 /** The longest permitted line, even if the formatter cannot break it. */
 export const lineLengthMax = 120;
 
-const bannedInCore: ReadonlyMap<string, string> = new Map([
-  ['Date', 'take `now` as a parameter of step(); wall-clock time comes with the input `wall`'],
-  ['Math.random', 'take random values with the options'],
-  ['performance', 'take `now` as a parameter of step()'],
-  ['async', 'return an effect, and take its outcome as an input'],
-  ['await', 'return an effect, and take its outcome as an input'],
-  ['Promise', 'return an effect, and take its outcome as an input'],
-  ['setTimeout', 'name the moment in `deadline`: the loop owns the only timer'],
-  ['setInterval', 'name the moment in `deadline`: the loop owns the only timer'],
-  ['setImmediate', 'return an effect: the rest happens in the same step'],
-  ['queueMicrotask', 'return an effect: the rest happens in the same step'],
-  ['process', 'take it with the options, or return an effect'],
-  ['console', 'return the effect `log`'],
-]);
-
-/** Finds words that a core must not use, with their replacements. */
-export function bannedWordFindings(file: SourceFile): readonly Finding[] {
-  if (!isTypeScript(file) || !/\/core\//.test(file.path)) return [];
-  if (/\.(test|fixture)\.ts$/.test(file.path)) return [];
-  return blankedCode(file.text)
-    .split('\n')
-    .flatMap((code, index) =>
-      [...bannedInCore]
-        // A property with the same name is permitted: `report.process` does not use `process`.
-        .filter(([word]) =>
-          new RegExp(`(?<![.\\w$])${word.replace('.', '\\.')}(?![\\w$:])`).test(code),
-        )
-        .map(([word, instead]) => ({
-          path: file.path,
-          line: index + 1,
-          message: `\`${word}\` in a core: ${instead}`,
-        })),
-    );
+/** Finds asynchronous code in a core. Biome finds the globals that a core must not use. */
+export function asyncFindings(file: SourceFile): readonly Finding[] {
+  if (!/\/core\/.*(?<!\.test|\.fixture)\.ts$/.test(file.path)) return [];
+  return file.text.split('\n').flatMap((text, index) => {
+    const code = text.replace(/^\s*\/?\*.*|\/\/.*/, '');
+    if (!/\b(async|await)\b/.test(code)) return [];
+    const message = 'a core does not wait: return an effect, and take its outcome as an input';
+    return [{ path: file.path, line: index + 1, message }];
+  });
 }
 
 // Split, so that the rule does not find this file.
@@ -56,38 +30,19 @@ export function noteFindings(file: SourceFile): readonly Finding[] {
   });
 }
 
-const escapes = [/\bas any\b/, /:\s*any\b/, /<any\b/, /\bany\[\]/];
-const silencer = new RegExp(
-  `(@ts-(?:ignore|expect-error|nocheck)|${'biome' + '-ignore'}[^:]*)(.*)$`,
-);
+const silencer = /^\s*\/[/*]+\s*(@ts-(?:ignore|expect-error|nocheck)|biome-ignore[^:]*)(.*)$/;
 const reasonLengthMin = 15;
 
-/** Finds escapes from the type checker and the linter without a reason next to them. */
+/** Finds comments that silence the type checker or the linter without a reason. */
 export function escapeFindings(file: SourceFile): readonly Finding[] {
   if (!isTypeScript(file)) return [];
-  const code = blankedCode(file.text).split('\n');
-  const lines = file.text.split('\n');
-  return lines.flatMap((text, index) => {
-    const found = (message: string) => [{ path: file.path, line: index + 1, message }];
-    const silenced = commentPart(text, code[index] ?? '');
-    const [, name, rest] = silencer.exec(silenced) ?? [];
-    if (
-      name !== undefined &&
-      (rest ?? '').replace(/[^a-z ]/gi, '').trim().length < reasonLengthMin
-    ) {
-      return found(`${name} has no reason: add a comment that says why it cannot be avoided`);
-    }
-    if (!escapes.some((pattern) => pattern.test(code[index] ?? ''))) return [];
-    const explained = silenced !== '' || /^\s*(\/\/|\*)/.test(lines[index - 1] ?? '');
-    return explained ? [] : found('`any` without its reason: use `unknown` and narrow it');
+  return file.text.split('\n').flatMap((text, index) => {
+    const [, name, rest = ''] = silencer.exec(text) ?? [];
+    const reason = rest.replace(/[^a-z ]/gi, '').trim();
+    if (name === undefined || reason.length >= reasonLengthMin) return [];
+    const message = `${name} has no reason: say in its comment why it cannot be avoided`;
+    return [{ path: file.path, line: index + 1, message }];
   });
-}
-
-/** The comment in a line: the part that is blanked in the code and starts with a comment mark. */
-function commentPart(text: string, code: string): string {
-  const mark = /\/\/|\/\*|^\s*\*/.exec(text);
-  if (mark === null) return '';
-  return code.slice(mark.index).trim() === '' ? text.slice(mark.index) : '';
 }
 
 /** Finds lines that are too long for two windows next to each other. */
