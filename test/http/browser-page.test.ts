@@ -2,12 +2,13 @@
 // mouse, and with enough contrast.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
+import type { Browser, Page } from 'playwright-core';
 import { TestCluster } from '../cluster/test-cluster.ts';
-import { Browser, hasChromium } from './browser.ts';
+import { launchChromium } from './browser.ts';
 
-const test = hasChromium ? anyTest.serial : anyTest.serial.skip;
+const test = skipIfMissing(anyTest.serial, missingProgram('chromium'));
 
 /** A service name that would run a script if the page used it as markup. */
 const HOSTILE = '<img src=x onerror=alert(1)>';
@@ -16,57 +17,55 @@ let cluster: TestCluster | undefined;
 let browser: Browser | undefined;
 
 anyTest.before('start', async () => {
-  if (!hasChromium) return;
   cluster = await TestCluster.start({
     http: true,
     addServices: (_host, services) => {
       mkdirSync(join(services, `30-${HOSTILE}`));
     },
   });
-  browser = await Browser.open();
+  browser = await launchChromium();
 });
 anyTest.after.always('remove', async () => {
   await browser?.close();
   await cluster?.close();
 });
 
-/** Waits until the text of the page matches, and returns the whole text. */
-async function untilSays(what: RegExp): Promise<string> {
-  const deadline = performance.now() + 20_000;
-  for (;;) {
-    const text = String(await browser?.ask('document.body?.innerText'));
-    if (what.test(text)) return text;
-    if (performance.now() > deadline) throw new Error(`it never said ${what}:\n${text}`);
-    await sleep(100);
-  }
+/** Waits until one element of the page has this text, and returns the text of the whole page. */
+async function untilSays(page: Page, what: RegExp): Promise<string> {
+  await page.getByText(what).filter({ visible: true }).first().waitFor();
+  return page.innerText('body');
 }
 
-const visit = async (t: ExecutionContext) => {
+async function visit(t: ExecutionContext) {
   if (cluster === undefined || browser === undefined) throw new Error('nothing has started');
   const { master } = await cluster.untilSettled();
   const [asked = ''] = cluster.others(master);
-  await browser.resize(1_000, 900);
-  await browser.goTo(`http://${cluster.httpAddress(asked)}/ui`);
-  t.teardown(() => browser?.resize(1_000, 900));
-  return { cluster, browser, master, asked };
-};
+  const page = await browser.newPage({ viewport: { width: 1_000, height: 900 } });
+  page.setDefaultTimeout(20_000);
+  t.teardown(async () => {
+    if (!t.passed) t.log(await page.innerText('body'));
+    await page.close();
+  });
+  await page.goto(`http://${cluster.httpAddress(asked)}/ui`);
+  return { cluster, page, master, asked };
+}
 
 test('it shows the master, and updates during a failover', async (t) => {
-  const { cluster, browser, master, asked } = await visit(t);
-  const before = await untilSays(new RegExp(`^${master} is master$`, 'm'));
+  const { cluster, page, master, asked } = await visit(t);
+  const before = await untilSays(page, new RegExp(`^${master} is master$`));
   t.true(before.includes(`If ${master} fails, another host takes over`));
   t.true(before.includes(`As ${asked} sees it`));
   t.true(before.includes(HOSTILE), 'names are text');
-  t.false(await browser.ask('document.querySelector("img") !== null'));
+  t.is(await page.locator('img').count(), 0);
   cluster.host(master).kill();
-  await untilSays(/No contact with \w, the last master/);
-  const after = await untilSays(/Failover from \w to \w: nobody was master for \d/);
+  await untilSays(page, /No contact with \w, the last master/);
+  const after = await untilSays(page, /Failover from \w to \w: nobody was master for \d/);
   const next = (await cluster.untilSettled()).master;
   t.true(after.includes(`${next} is master`));
   t.regex(after, /No other host can take over now: 1 of 3 electors would be left/);
-  t.is(await browser.ask('document.title'), `${next} is master · ${cluster.name}`);
+  t.is(await page.title(), `${next} is master · ${cluster.name}`);
   cluster.host(master).start();
-  await untilSays(/another host takes over/);
+  await untilSays(page, /another host takes over/);
 });
 
 /** The lowest contrast between a text and its background, by the formula of WCAG. */
@@ -92,18 +91,17 @@ const CONTRAST = `(() => {
 })()`;
 
 test('it is readable on a phone, in dark colours, by keyboard and by screen reader', async (t) => {
-  const { browser } = await visit(t);
-  await untilSays(/is master/);
+  const { page } = await visit(t);
+  await untilSays(page, /is master/);
+  await page.setViewportSize({ width: 340, height: 700 });
   for (const colours of ['light', 'dark'] as const) {
-    await browser.resize(340, 700, colours);
-    t.true(Number(await browser.ask(CONTRAST)) >= 4.5, colours);
-    const width = await browser.ask('document.documentElement.scrollWidth');
+    await page.emulateMedia({ colorScheme: colours });
+    t.true(Number(await page.evaluate(CONTRAST)) >= 4.5, colours);
+    const width = await page.evaluate('document.documentElement.scrollWidth');
     t.true(Number(width) <= 340, 'no horizontal scrolling');
   }
-  const titles =
-    'Array.from(document.querySelectorAll("h1, h2"), ({ innerText }) => innerText).length';
-  t.is(await browser.ask(titles), 3);
-  t.is(await browser.ask('document.getElementById("headline").getAttribute("role")'), 'status');
-  await browser.press('Tab');
-  t.is(await browser.ask('document.activeElement.innerText'), 'This data as JSON');
+  t.is(await page.locator('h1, h2').count(), 3);
+  t.is(await page.locator('#headline').getAttribute('role'), 'status');
+  await page.keyboard.press('Tab');
+  t.is(await page.locator(':focus').innerText(), 'This data as JSON');
 });
