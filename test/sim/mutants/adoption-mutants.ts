@@ -8,10 +8,13 @@ const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
 const lostRecord = editorOf(`${CORE}/lease/lost-record.ts`);
 const service = editorOf(`${CORE}/service/service.ts`);
 const runner = editorOf(`${CORE}/runner.ts`);
+const inputHandler = editorOf(`${CORE}/input-handler.ts`);
+const recordKeeper = editorOf(`${CORE}/record-keeper.ts`);
 const runnerOrders = editorOf(`${CORE}/orders.ts`);
 const record = editorOf(`${CORE}/facts/record.ts`);
 const transition = editorOf(`${CORE}/service/transition.ts`);
 const supervision = editorOf(`${CORE}/service/supervision.ts`);
+const scheduler = editorOf(`${CORE}/service/script-scheduler.ts`);
 const permission = editorOf(`${CORE}/service/permission.ts`);
 const orders = editorOf('services/elector/src/core/mastership/assignments.ts');
 
@@ -74,7 +77,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a new process does not know of an unfinished demotion',
     rule: 'M6',
-    edits: [supervision('this.goingDown = found?.goingDown ?? false;', 'this.goingDown = false;')],
+    edits: [scheduler('this.goingDown = found?.goingDown ?? false;', 'this.goingDown = false;')],
     trap: { scenario: 'a-demotion-outlives-its-daemon' },
     promise: { mustHold: 'nobody is master at the end' },
   },
@@ -177,8 +180,8 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     rule: 'M6',
     edits: [
       runner(
-        'this.#effects = [...kept, ...this.#effects];',
-        'this.#effects = [...this.#effects, ...kept];',
+        'return [...kept, ...this.#effects];',
+        'return [...this.#effects, ...kept];',
       ),
     ],
     trap: { scenario: 'killed-before-its-record' },
@@ -189,8 +192,8 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     rule: 'M6',
     edits: [
       runner(
-        'this.#effects = [...kept, ...this.#effects];',
-        `this.#effects = [
+        'return [...kept, ...this.#effects];',
+        `return [
       ...kept.filter(({ kind }) => kind !== 'lease'),
       ...this.#effects,
       ...kept.filter(({ kind }) => kind === 'lease'),
@@ -204,7 +207,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     name: 'a renewal is not recorded',
     rule: 'M6',
     edits: [
-      runner(
+      recordKeeper(
         'if (!deepEqual(update, this.#keptLease)',
         "if (!deepEqual(update, this.#keptLease, new Set(['end']))",
       ),
@@ -234,14 +237,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner that is told to detach stops everything',
     rule: 'M6',
-    edits: [runner('    this.#detached = true;\n', '    this.#onStop(this.#now);\n')],
+    edits: [inputHandler('    detach: () => {\n', '    detach: (_input, now) => {\n      if (now >= 0) return this.#onStop(now);\n')],
     trap: { scenario: 'detached-and-back' },
     promise: 'who was told to detach touches nothing',
   },
   {
     name: 'a runner that is told to detach continues to work',
     rule: 'M6',
-    edits: [runner('    if (this.#detached) {\n', '    if (this.#detached && this.#exited) {\n')],
+    edits: [runner('    if (shutdown.detached) {\n', '    if (shutdown.detached && this.#exited) {\n')],
     trap: { scenario: 'detached-and-not-back' },
     promise: 'who was told to detach touches nothing',
     cover: {
@@ -250,7 +253,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'that is missing from the record of that step.',
       edits: [
         runnerOrders(
-          "if (detached || lostLease.yieldsToDeadman) return 'none';",
+          "if (shutdown.detached || lostLease.yieldsToDeadman) return 'none';",
           "if (lostLease.yieldsToDeadman) return 'none';",
         ),
       ],

@@ -6,13 +6,15 @@ const RUNNER = 'services/runner/src/core';
 const ELECTOR = 'services/elector/src/core';
 
 const runner = editorOf(`${RUNNER}/runner.ts`);
+const inputHandler = editorOf(`${RUNNER}/input-handler.ts`);
 const options = editorOf(`${RUNNER}/facts/options.ts`);
 const declining = editorOf(`${RUNNER}/lease/declining.ts`);
 const permission = editorOf(`${RUNNER}/service/permission.ts`);
 const scriptOutcome = editorOf(`${RUNNER}/service/script-outcome.ts`);
 const service = editorOf(`${RUNNER}/service/service.ts`);
+const scriptTransitions = editorOf(`${RUNNER}/service/script-transitions.ts`);
 const statusSchedule = editorOf(`${RUNNER}/service/status-schedule.ts`);
-const supervision = editorOf(`${RUNNER}/service/supervision.ts`);
+const scheduler = editorOf(`${RUNNER}/service/script-scheduler.ts`);
 const preferences = editorOf(`${ELECTOR}/choice/preferences.ts`);
 const obstacle = editorOf(`${ELECTOR}/choice/obstacle.ts`);
 const dataQuestion = editorOf(`${ELECTOR}/choice/data-question.ts`);
@@ -21,7 +23,7 @@ const mastership = editorOf(`${ELECTOR}/mastership/mastership.ts`);
 const publisher = editorOf(`${ELECTOR}/mastership/bulletin-publisher.ts`);
 
 /** A former master continues to report the value that it asked the cluster to keep. */
-const HANDS_NOTHING_OVER = runner('if (!this.promoted) this.#subscriber.handOver();', '');
+const HANDS_NOTHING_OVER = runner('if (!this.promoted) subscriber.handOver();', '');
 
 const DECLINING_MUTANTS: readonly Mutant[] = [
   {
@@ -109,7 +111,7 @@ const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [
       obstacle(
-        'if (promoted === undefined) return awaitedData(given);',
+        'if (promoted === undefined) return awaitedData(input);',
         'if (promoted === undefined) return undefined;',
       ),
     ],
@@ -144,7 +146,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
         'A backup does not report a value. Kept because the leader knows better which host is master now.',
       edits: [
         HANDS_NOTHING_OVER,
-        runner('else if (this.promoted) this.#subscriber', 'else this.#subscriber'),
+        inputHandler('else if (this.#parts.promoted) subscriber', 'else subscriber'),
       ],
     },
   },
@@ -191,14 +193,14 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
   {
     name: 'after a restart of koi-runner a backup needs new good statuses',
     rule: 'M11',
-    edits: [service('isProved || wasPromotable ||', 'isProved ||')],
+    edits: [scriptTransitions('isProved || wasPromotable ||', 'isProved ||')],
     trap: { scenario: 'a-restart-needs-no-new-proof' },
     promise: { mustHold: 'the gap is at most 2950 ms' },
   },
   {
     name: 'a status that a service requests waits for the next round',
     rule: 'M11',
-    edits: [runner('=> this.#supervision.demandStatusOf(service)', '=> void service')],
+    edits: [inputHandler('=> this.#parts.supervision.demandStatusOf(service)', '=> void service')],
     trap: { scenario: 'a-status-that-is-asked-for' },
     promise: { mustHold: 'r-b is master at the end' },
   },
@@ -246,7 +248,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     name: 'master-changed runs again for the same master',
     rule: 'M11',
     edits: [
-      supervision(
+      scheduler(
         "    if (action === 'master-changed') service.knownMaster = orders.follows;\n",
         '',
       ),

@@ -112,8 +112,8 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'D5',
     edits: [
       sealed(
-        'return { ...set, ...NOTHING, number: nextNumber(given.charter), members, needed };',
-        'return { ...set, ...NOTHING, end: set.end, number: nextNumber(given.charter), members, needed };',
+        'return { ...set, ...NOTHING, number: nextNumber(input.charter), members, needed };',
+        'return { ...set, ...NOTHING, end: set.end, number: nextNumber(input.charter), members, needed };',
       ),
     ],
     trap: storms(81, 1),

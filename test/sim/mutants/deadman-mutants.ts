@@ -5,6 +5,8 @@ import { editorOf, type Mutant } from './mutant.ts';
 const CORE = 'services/runner/src/core';
 
 const runner = editorOf(`${CORE}/runner.ts`);
+const runnerParts = editorOf(`${CORE}/runner-parts.ts`);
+const recordKeeper = editorOf(`${CORE}/record-keeper.ts`);
 const supervision = editorOf(`${CORE}/service/supervision.ts`);
 const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
 
@@ -72,7 +74,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     name: 'the deadman is not told of maintenance',
     rule: 'M8',
     edits: [
-      runner(
+      recordKeeper(
         'end: demoteAt, demoteGrace, maintenance }',
         'end: demoteAt, demoteGrace, maintenance: maintenance && epoch === 0 }',
       ),
@@ -83,7 +85,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner kills the remains of a script while the deadman acts',
     rule: 'M4',
-    edits: [supervision("if (orders.scripts !== 'none') this.#killDue();", 'this.#killDue();')],
+    edits: [supervision("if (orders.scripts !== 'none') this.kills.killDue();", 'this.kills.killDue();')],
     trap: { scenario: 'a-stop-that-the-deadman-kills' },
     promise: 'nothing runs beside a deadman that acts',
   },
@@ -91,9 +93,9 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     name: 'a runner that is told twice to stop kills services while the deadman acts',
     rule: 'M4',
     edits: [
-      runner(
-        'const keepsServices = maintenance || this.#lostLease.yieldsToDeadman;',
-        'const keepsServices = maintenance;',
+      runnerParts(
+        'return this.maintenance || this.lostLease.yieldsToDeadman;',
+        'return this.maintenance;',
       ),
     ],
     trap: { scenario: 'the-end-leaves-the-deadman-alone' },
@@ -102,7 +104,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner that is told twice to stop ends the deadman too',
     rule: 'M4',
-    edits: [runner('detached: frozen || this.#lostLease.yieldsToDeadman', 'detached: frozen')],
+    edits: [runner('detached: frozen || lostLease.yieldsToDeadman', 'detached: frozen')],
     trap: { scenario: 'the-end-leaves-the-deadman-alone' },
     promise: 'at most one promoted runner',
   },

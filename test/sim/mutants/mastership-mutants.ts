@@ -6,12 +6,13 @@ const CORE = 'services/elector/src/core';
 
 const assumedLease = editorOf(`${CORE}/choice/assumed-lease.ts`);
 const leaseLengths = editorOf(`${CORE}/facts/lease-lengths.ts`);
-const mastership = editorOf(`${CORE}/mastership/mastership.ts`);
+const maintenanceChanges = editorOf(`${CORE}/mastership/maintenance-changes.ts`);
+const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
 const publicRole = editorOf(`${CORE}/choice/public-role.ts`);
 const orders = editorOf(`${CORE}/mastership/assignments.ts`);
 
 /** M8 without the wait for a holder that has not acknowledged the end of maintenance. */
-const OWES_NOTHING = mastership(
+const OWES_NOTHING = selection(
   `    if (draft.maintenanceAcknowledged < draft.maintenanceChange) {
       const anew`,
   `    if (draft.maintenanceAcknowledged < 0) {
@@ -58,9 +59,9 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'the holder is counted out at once',
     rule: 'M2',
     edits: [
-      mastership(
-        'if (unleased || (now >= this.assumedLease.countedOutAt && !this.orders.renewable(entry, now))) {',
-        'if (unleased || !this.orders.renewable(entry, now)) {',
+      selection(
+        'if (isOver && !this.assignments.renewable(entry, now)) {',
+        'if (!this.assignments.renewable(entry, now)) {',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -169,8 +170,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/choice/obstacle.ts`,
-        text: 'if (given.now < given.countedOutAt) {',
-        instead: 'if (given.now < 0) {',
+        text: 'if (input.now < input.countedOutAt) {',
+        instead: 'if (input.now < 0) {',
       },
     ],
     trap: { scenario: 'all-disks-are-replaced' },
@@ -194,7 +195,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'a new holder gets the old epoch',
     rule: 'M3',
     edits: [
-      mastership(
+      selection(
         'const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;',
         'const epoch = Math.max(draft.epoch, this.roster.highestEpoch(), 1);',
       ),
@@ -206,7 +207,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'a new epoch may be below one that a runner reports',
     rule: 'M3',
     edits: [
-      mastership(
+      selection(
         'const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;',
         'const epoch = draft.epoch + 1;',
       ),
@@ -229,7 +230,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'a target is given up at the first objection',
     rule: 'M5',
-    edits: [mastership(' && now < this.targetGivenUpAt) return;', ' && now < 0) return;')],
+    edits: [selection(' && now < this.targetGivenUpAt) return;', ' && now < 0) return;')],
     trap: { scenario: 'switchover-target-silent-for-a-moment' },
     promise: { mustHold: 'r-d is master at the end' },
   },
@@ -262,7 +263,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'the holder is counted out in maintenance',
     rule: 'M8',
     edits: [
-      mastership(
+      selection(
         '    if (draft.maintenance) {\n',
         '    if (draft.manual && draft.maintenance) {\n',
       ),
@@ -286,7 +287,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'demoteGrace is not counted from the acknowledgement',
     rule: 'M8',
-    edits: [mastership('    this.assumedLease.acknowledged(now);\n', '')],
+    edits: [maintenanceChanges('  assumedLease.acknowledged(now);\n', '')],
     trap: { scenario: 'the-end-of-maintenance-comes-late' },
     promise: 'at most one promoted runner',
   },

@@ -92,7 +92,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         'and starts later.',
       edits: [
         {
-          file: `${CORE}/runner.ts`,
+          file: `${CORE}/record-keeper.ts`,
           text: '{ epoch, end: demoteAt, demoteGrace, maintenance }',
           instead: '{ epoch, end: demoteAt, demoteGrace, maintenance: maintenance || epoch > 0 }',
         },

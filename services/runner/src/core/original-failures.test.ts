@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Action } from './facts/service-definition.ts';
 import { answer, DEFAULTS, DISK, type Row, SITE, WEB } from './original.fixture.ts';
 import { begun, cut, killed, type OPTIONS, reports, Trial } from './runner-core.fixture.ts';
-import { DESCENT_MAX } from './shutdown.ts';
+import { TAKEDOWN_MAX } from './shutdown.ts';
 
 function fail(trial: Trial): void {
   answer(trial, 1);
@@ -155,16 +155,16 @@ const shutdown: readonly Row[] = [
   {
     row: 'shutting the daemon down: to demote and to stop are each bounded at 360 s',
     holds: (t) => {
-      t.is(DESCENT_MAX, 360_000);
+      t.is(TAKEDOWN_MAX, 360_000);
       const trial = Trial.master(DISK, SITE);
       trial.promote(1, 10_000_000);
       trial.feed({ kind: 'stop' });
-      t.deepEqual(killed(trial.pass(DESCENT_MAX - 1)), []);
+      t.deepEqual(killed(trial.pass(TAKEDOWN_MAX - 1)), []);
       t.deepEqual(killed(trial.pass(1)), ['disk', 'site']);
       for (const service of ['disk', 'site']) trial.feed({ kind: 'killed', service });
       trial.endAs('site', { kind: 'signalled', signal: 'SIGKILL' });
       t.true(trial.scripts.some((run) => run.endsWith('stop')));
-      const effects = trial.pass(DESCENT_MAX);
+      const effects = trial.pass(TAKEDOWN_MAX);
       t.true(killed(effects).length > 0);
       t.is(effects.at(-1)?.kind, 'exit');
     },
@@ -174,7 +174,7 @@ const shutdown: readonly Row[] = [
     holds: (t) => {
       const trial = Trial.standby(DISK, SITE);
       trial.feed({ kind: 'stop' });
-      trial.pass(DESCENT_MAX - 1);
+      trial.pass(TAKEDOWN_MAX - 1);
       trial.end('site');
       t.deepEqual(trial.scripts, ['disk stop']);
       t.is(reports(trial.effects).at(-1)?.state, 'stopped');

@@ -2,16 +2,19 @@
 // moment for permission to release the role, so that its successor need not wait for the end of the lease.
 import { type Duration, describeDuration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
 import type { Say } from './facts/effect.ts';
-import type { ServiceFailure, Supervision } from './service/supervision.ts';
+import type { ServiceFailure } from './service/failure-recovery.ts';
+import type { Supervision } from './service/supervision.ts';
 
 /** How many heartbeats a runner waits for permission to release the role after all its services are down. */
 export const RELEASE_HEARTBEATS = 5;
 
 /** The time limit for demoting all services, and again for stopping them. */
-export const DESCENT_MAX: Duration = 360_000;
+export const TAKEDOWN_MAX: Duration = 360_000;
 
 export class Shutdown {
   begun = false;
+  /** Whether the daemon ends at once, and leaves the services to the next process. */
+  detached = false;
   readonly #longest: Duration;
   readonly #say: Say;
   #demoting = false;
@@ -32,7 +35,7 @@ export class Shutdown {
   begin(why: string, now: Instant): void {
     this.begun = true;
     this.#demoting = true;
-    this.#timeLimit = now + DESCENT_MAX;
+    this.#timeLimit = now + TAKEDOWN_MAX;
     this.#say('info', `told to end: ${why}`);
   }
 
@@ -40,29 +43,29 @@ export class Shutdown {
    * Ends the daemon at once. Kills running services unless `keepsServices`: in maintenance, or if the deadman is
    * active.
    */
-  hurry(why: string, supervision: Pick<Supervision, 'killAll'>, keepsServices: boolean): void {
-    if (!keepsServices) supervision.killAll(why);
+  hurry(why: string, supervision: Pick<Supervision, 'kills'>, keepsServices: boolean): void {
+    if (!keepsServices) supervision.kills.killAll(why);
     this.#hurried = true;
     this.#timeLimit = NEVER;
   }
 
   /** Kills the services that are not down when their time is over. Returns those that have failed because of that. */
   expire(
-    supervision: Pick<Supervision, 'promoted' | 'killPromoted' | 'killAll'>,
+    supervision: Pick<Supervision, 'promoted' | 'kills'>,
     keepsServices: boolean,
     now: Instant,
   ): readonly ServiceFailure[] {
     const late = now >= this.#timeLimit;
     if (!late && (!this.#demoting || supervision.promoted)) return [];
     const what = this.#demoting ? 'demoted' : 'stopped';
-    const why = `the daemon ends, and not all services were ${what} within ${describeDuration(DESCENT_MAX)}`;
+    const why = `the daemon ends, and not all services were ${what} within ${describeDuration(TAKEDOWN_MAX)}`;
     if (!this.#demoting) {
       this.hurry(why, supervision, keepsServices);
       return [];
     }
     this.#demoting = false;
-    this.#timeLimit = now + DESCENT_MAX;
-    return late && !keepsServices ? supervision.killPromoted(why) : [];
+    this.#timeLimit = now + TAKEDOWN_MAX;
+    return late && !keepsServices ? supervision.kills.killPromoted(why) : [];
   }
 
   /**

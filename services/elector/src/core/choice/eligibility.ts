@@ -6,16 +6,12 @@ import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
 import type { RosterEntry } from './roster.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 
 interface ElectableRule {
   readonly name: RejectionRule;
   /** A reason against the runner, or undefined. `report` is its last one, however old. */
-  readonly against: (
-    entry: RosterEntry,
-    report: Report,
-    situation: Situation,
-  ) => string | undefined;
+  readonly against: (entry: RosterEntry, report: Report, input: RuleInput) => string | undefined;
 }
 
 const STATES_ABOVE_LIVE: readonly RunnerState[] = ['standby', 'master'];
@@ -100,11 +96,11 @@ export function describeState(report: Report): string {
 }
 
 /** The first rule that rejects a runner. Undefined if the runner can be elected. */
-export function rejection(entry: RosterEntry, situation: Situation): Rejection | undefined {
+export function rejection(entry: RosterEntry, input: RuleInput): Rejection | undefined {
   const { report } = entry;
   if (report === undefined) return unheard(entry.name);
   for (const rule of ELECTABLE) {
-    const reason = rule.against(entry, report, situation);
+    const reason = rule.against(entry, report, input);
     if (reason !== undefined) return { runner: entry.name, rule: rule.name, reason };
   }
   return undefined;
@@ -116,7 +112,7 @@ export function unheard(runner: string): Rejection {
 }
 
 /** The rejection for a runner's name, even if the runner has never reported. */
-export function rejectionOf(name: string, situation: Situation): Rejection | undefined {
-  const entry = situation.roster.get(name);
-  return entry === undefined ? unheard(name) : rejection(entry, situation);
+export function rejectionOf(name: string, input: RuleInput): Rejection | undefined {
+  const entry = input.roster.get(name);
+  return entry === undefined ? unheard(name) : rejection(entry, input);
 }

@@ -7,12 +7,12 @@ import type { ElectorOptions } from '../facts/options.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { DataQuestion } from './data-question.ts';
 import { rejection } from './eligibility.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
 import { mayReplicate } from './sealed-data.ts';
 
-export interface Circumstances extends Situation {
+export interface ObstacleInput extends RuleInput {
   readonly startedAt: Instant;
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
   readonly knewRunners: boolean;
@@ -30,25 +30,25 @@ export interface Circumstances extends Situation {
 export const TARGET_LEASES = 2;
 
 /** Why nobody may be chosen yet. Undefined if the rules may choose now. */
-export function obstacle(given: Circumstances): Waiting | undefined {
-  if (given.charter.manual) {
-    const [elect, promote] = ['elect', 'promote NAME'].map((one) => commandFor(given.charter, one));
+export function obstacle(input: ObstacleInput): Waiting | undefined {
+  if (input.charter.manual) {
+    const [elect, promote] = ['elect', 'promote NAME'].map((one) => commandFor(input.charter, one));
     const text = `an administrator demoted the master: ${elect} or ${promote} resumes elections`;
     return { rule: 'manual', text, until: NEVER };
   }
   // M2: even if the charter names no master, there may be one that this leader cannot know.
-  if (given.now < given.countedOutAt) {
+  if (input.now < input.countedOutAt) {
     const text = 'a master unknown to this leader may still hold a lease';
-    return { rule: 'unknown-holder', text, until: given.countedOutAt };
+    return { rule: 'unknown-holder', text, until: input.countedOutAt };
   }
-  if (given.now < given.restsUntil) {
+  if (input.now < input.restsUntil) {
     const text = 'the last elected runners got no lease: the next election waits a moment';
-    return { rule: 'elected-in-vain', text, until: given.restsUntil };
+    return { rule: 'elected-in-vain', text, until: input.restsUntil };
   }
-  const waited = firstStart(given) ?? awaitedTarget(given);
+  const waited = firstStart(input) ?? awaitedTarget(input);
   if (waited !== undefined) return waited;
-  const promoted = stillPromoted(given, given.gone);
-  if (promoted === undefined) return awaitedData(given);
+  const promoted = stillPromoted(input, input.gone);
+  if (promoted === undefined) return awaitedData(input);
   const text = `${promoted} still has a promoted service`;
   return { rule: 'still-promoted', text, until: NEVER };
 }
@@ -57,11 +57,8 @@ export function obstacle(given: Circumstances): Waiting | undefined {
  * Finds a runner that still reports something promoted, which blocks any choice. Runners that were released or counted
  * out do not block it.
  */
-export function stillPromoted(
-  situation: Situation,
-  except: ReadonlySet<string>,
-): string | undefined {
-  const { roster, now } = situation;
+export function stillPromoted(input: RuleInput, except: ReadonlySet<string>): string | undefined {
+  const { roster, now } = input;
   return roster
     .all()
     .find((entry) => !except.has(entry.name) && roster.heard(entry, now) && entry.report.promoted)
@@ -69,10 +66,10 @@ export function stillPromoted(
 }
 
 /** Runners with the most data are preferred, so all candidates must report their data first. */
-function awaitedData(given: Circumstances): Waiting | undefined {
-  const { roster, question, seal, charter, now } = given;
-  const electable = roster.all().filter((entry) => rejection(entry, given) === undefined);
-  const unsure = electable.find((entry) => mayReplicate(entry, given));
+function awaitedData(input: ObstacleInput): Waiting | undefined {
+  const { roster, question, seal, charter, now } = input;
+  const electable = roster.all().filter((entry) => rejection(entry, input) === undefined);
+  const unsure = electable.find((entry) => mayReplicate(entry, input));
   if (unsure !== undefined) {
     const text = `${unsure.name} has not reported yet whether it replicates its data`;
     return { rule: 'data-awaited', text, until: charter.epoch > 0 ? seal.patientUntil : NEVER };
@@ -82,13 +79,13 @@ function awaitedData(given: Circumstances): Waiting | undefined {
 }
 
 /** The first leader of a cluster gives all runners time to start. */
-function firstStart(given: Circumstances): Waiting | undefined {
-  const { charter, roster, now } = given;
+function firstStart(input: ObstacleInput): Waiting | undefined {
+  const { charter, roster, now } = input;
   if (charter.epoch > 0 || charter.target !== undefined) return undefined;
-  const until = given.startedAt + given.options.initialPromotion;
+  const until = input.startedAt + input.options.initialPromotion;
   if (now >= until) return undefined;
   const rule = 'first-start';
-  if (!given.knewRunners) return { rule, text: 'first start: runners may still come up', until };
+  if (!input.knewRunners) return { rule, text: 'first start: runners may still come up', until };
   const missing = charter.runners.filter((name) => !roster.heard(roster.get(name), now));
   if (missing.length === 0) return undefined;
   return { rule, text: `first start: ${missing.join(', ')} has not reported yet`, until };
@@ -103,30 +100,30 @@ export function targetAwaitedUntil({ times }: ElectorOptions, startedAt: Instant
  * An answered `promote` must not be lost because its target is reconnecting. So a new leader gives the target time to
  * report, and a broken stream may be replaced before the target counts as silent.
  */
-export function awaitedTarget(given: Circumstances): Waiting | undefined {
-  const { roster, now } = given;
-  const { target } = given.charter;
+export function awaitedTarget(input: ObstacleInput): Waiting | undefined {
+  const { roster, now } = input;
+  const { target } = input.charter;
   if (target === undefined) return undefined;
   const entry = roster.get(target);
   const fresh = roster.fresh(entry, now);
   if (fresh && roster.reaches(entry)) return undefined;
-  const until = fresh ? NEVER : targetAwaitedUntil(given.options, given.startedAt);
+  const until = fresh ? NEVER : targetAwaitedUntil(input.options, input.startedAt);
   if (now >= until) return undefined;
   const text = `${target}, which is wanted as master, is not heard yet`;
   return { rule: 'target-awaited', text, until };
 }
 
 /**
- * Why a master is counted out (M2), as in "b has not answered for 2.7 s: its lease and grace are over". `given` is its
- * last lease, or undefined if another leader gave it.
+ * Why a master is counted out (M2), as in "b has not answered for 2.7 s: its lease and grace are over". `lastLease` is
+ * its last lease, or undefined if another leader gave it.
  */
 export function describeLostHolder(
   holder: string,
-  given: Duration | undefined,
-  { roster, options, now }: Situation,
+  lastLease: Duration | undefined,
+  { roster, options, now }: RuleInput,
 ): string {
   const { masterLease, demoteGrace } = options.times;
-  const lease = `${given === undefined ? 'at most ' : ''}${describeDuration(given ?? masterLease)}`;
+  const lease = `${lastLease === undefined ? 'at most ' : ''}${describeDuration(lastLease ?? masterLease)}`;
   const over = `its lease (${lease}) and grace (${describeDuration(demoteGrace)}) are over`;
   const entry = roster.get(holder);
   if (entry?.report === undefined) {

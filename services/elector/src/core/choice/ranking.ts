@@ -1,7 +1,7 @@
 // Ranks the electable runners for `koi-admin why`: the order in which they would be chosen.
 import type { ChoiceRule } from '../facts/rule-names.ts';
 import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 import { choose, electable, prefer, withoutRecentFailures } from './rules.ts';
 
 /** A runner's place in the ranking, with the rule that puts it there. */
@@ -12,23 +12,23 @@ export interface Rank {
 }
 
 /** The electable runners, the next master first. */
-export function ranking(situation: Situation): readonly Rank[] {
-  const first = choose(situation);
+export function ranking(input: RuleInput): readonly Rank[] {
+  const first = choose(input);
   if (first.chosen === undefined) return [];
   const places: Rank[] = [{ runner: first.chosen.name, rule: first.rule, reason: first.reason }];
   let before = first.chosen;
-  let left = electable(situation);
+  let left = electable(input);
   while (true) {
     left = left.filter(({ name }) => name !== before.name);
-    const { preferred } = withoutRecentFailures(left, situation.options.promotionHold);
+    const { preferred } = withoutRecentFailures(left, input.options.promotionHold);
     const next = prefer(preferred)?.chosen;
     if (next === undefined) return places;
-    places.push(laterPlace(next, before, situation));
+    places.push(laterPlace(next, before, input));
     before = next;
   }
 }
 
-function laterPlace(entry: Candidate, before: Candidate, { charter, options }: Situation): Rank {
+function laterPlace(entry: Candidate, before: Candidate, { charter, options }: RuleInput): Rank {
   const runner = entry.name;
   if (before.name === charter.target) {
     return { runner, rule: 'target', reason: `an administrator wants ${before.name}` };

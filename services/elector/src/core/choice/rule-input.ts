@@ -4,7 +4,7 @@ import type { Charter } from '../facts/charter.ts';
 import type { ElectorOptions } from '../facts/options.ts';
 import type { Roster } from './roster.ts';
 
-export interface Situation {
+export interface RuleInput {
   readonly charter: Charter;
   readonly roster: Roster;
   readonly options: ElectorOptions;

@@ -9,7 +9,7 @@ import type { RejectionRule } from '../facts/rule-names.ts';
 import { rejection } from './eligibility.ts';
 import { stillPromoted } from './obstacle.ts';
 import { Roster } from './roster.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 import { choose } from './rules.ts';
 
 const NOW = 10_000;
@@ -18,7 +18,7 @@ function situation(
   runners: Readonly<Record<string, Partial<Report> | undefined>>,
   charter: Partial<Charter> = {},
   age = 0,
-): Situation {
+): RuleInput {
   const options = optionsFor('a');
   const roster = new Roster(options.times);
   for (const [name, part] of Object.entries(runners)) {

@@ -6,7 +6,7 @@ import type { ChoiceRule } from '../facts/rule-names.ts';
 import { rejection, unheard } from './eligibility.ts';
 import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -23,31 +23,31 @@ export type Choice =
 /**
  * The runners that no rule rejects. Their uptimes are brought up to now: a later report does not mean a longer uptime.
  */
-export function electable(situation: Situation): readonly Candidate[] {
-  const { roster, now, charter } = situation;
+export function electable(input: RuleInput): readonly Candidate[] {
+  const { roster, now, charter } = input;
   const rolesOf = (name: string) =>
     (charter.otherMasters ?? []).filter((master) => master === name).length;
   return roster
     .all()
-    .filter((entry): entry is ReportedEntry => rejection(entry, situation) === undefined)
+    .filter((entry): entry is ReportedEntry => rejection(entry, input) === undefined)
     .map((entry) => {
       const report = { ...entry.report, uptime: uptimeNow(entry, now) };
       return { ...entry, report, roles: rolesOf(entry.name) };
     });
 }
 
-export function choose(situation: Situation): Choice {
-  const { charter, roster } = situation;
+export function choose(input: RuleInput): Choice {
+  const { charter, roster } = input;
   const rejections = [
     ...charter.runners.filter((name) => roster.get(name) === undefined).map(unheard),
-    ...roster.all().flatMap((entry) => rejection(entry, situation) ?? []),
+    ...roster.all().flatMap((entry) => rejection(entry, input) ?? []),
   ];
-  const candidates = electable(situation);
+  const candidates = electable(input);
   const target = candidates.find((entry) => entry.name === charter.target);
   if (target !== undefined) {
     return { chosen: target, rule: 'target', reason: 'an administrator wants it', rejections };
   }
-  const { preferred, held } = withoutRecentFailures(candidates, situation.options.promotionHold);
+  const { preferred, held } = withoutRecentFailures(candidates, input.options.promotionHold);
   const best = prefer(preferred);
   if (best === undefined) return { chosen: undefined, rejections };
   return { ...best, rejections: [...rejections, ...held] };

@@ -12,10 +12,10 @@ import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { Roster, RosterEntry } from './roster.ts';
-import type { Situation } from './rule-input.ts';
+import type { RuleInput } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
 
-interface Sealing extends Situation {
+interface SealInput extends RuleInput {
   readonly seal: Pick<SealRequest, 'number' | 'patientUntil'>;
 }
 
@@ -34,17 +34,18 @@ const NOTHING = { next: [], needed: undefined, end: undefined };
 const NO_DATA = '0';
 
 /** Whether any service replicates its data, or may do so: it reports how much it has. */
-export function isReplicating({ charter, roster }: Situation): boolean {
+export function isReplicating({ charter, roster }: RuleInput): boolean {
   const { inSync } = charter;
   return inSync.length > 0 || roster.all().some((entry) => replicating(entry).length > 0);
 }
 
 /** D4: which members have yet to seal; undefined: enough have. */
-export function awaitedSeals(given: Sealing): Waiting | undefined {
-  const { seal, charter, now } = given;
-  for (const { set, seals } of wantedSeals(given)) {
-    const points = sealedOf(set, given);
-    if (set.end !== undefined || (points.length >= seals && !mayLackMuch(set, points))) continue;
+export function awaitedSeals(input: SealInput): Waiting | undefined {
+  const { seal, charter, now } = input;
+  for (const { set, seals } of wantedSeals(input)) {
+    const points = sealedOf(set, input);
+    if (set.end !== undefined || (points.length >= seals && !lacksRecentCopy(set, points)))
+      continue;
     const sealed = points.map(({ host }) => host);
     const silent = set.members.filter((name) => !sealed.includes(name));
     const awaited = silent.length > 0 ? silent : set.members;
@@ -56,7 +57,7 @@ export function awaitedSeals(given: Sealing): Waiting | undefined {
       return { rule: 'data-awaited', text, until };
     }
     const order = commandFor(charter, 'promote HOST --accept-loss');
-    const lost = silent.filter((name) => isEmpty(serviceOf(given.roster.get(name), set.service)));
+    const lost = silent.filter((name) => isEmpty(serviceOf(input.roster.get(name), set.service)));
     const why =
       lost.length === 0 || lost.length < silent.length
         ? `${set.service} waits for ${missing}: the last ${losableIn(set)} may exist only there`
@@ -71,7 +72,7 @@ export function awaitedSeals(given: Sealing): Waiting | undefined {
  * With `off`, whether none of those that have sealed has followed the last master until now. Epoch 0: it has what a
  * restart has left on its disk, and others may have much more. Position 0: it has nothing.
  */
-function mayLackMuch({ members, commits }: InSyncSet, sealed: readonly DataPoint[]): boolean {
+function lacksRecentCopy({ members, commits }: InSyncSet, sealed: readonly DataPoint[]): boolean {
   const best = most(sealed)?.data ?? '0';
   if (commits !== 'off' || compareServiceData(best, '1') >= 0) return false;
   return best === '0' || sealed.length < members.length;
@@ -81,7 +82,7 @@ function mayLackMuch({ members, commits }: InSyncSet, sealed: readonly DataPoint
  * Whether a service of this host may replicate although the charter has no set of it. Its answer to the request to seal
  * shows that.
  */
-export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Sealing): boolean {
+export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: SealInput): boolean {
   // A cluster's first master waits for that. A later one waits only for a moment, since a status may hang.
   if (seal.number === undefined || (charter.epoch > 0 && now >= seal.patientUntil)) return false;
   const known = charter.inSync.map(({ service }) => service);
@@ -91,7 +92,7 @@ export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Se
 }
 
 /** For which hosts a choice would wait if the present master died now, a sentence for each service. */
-export function lackWithoutMaster({ charter, roster, now }: Situation): readonly string[] {
+export function dataBlockingFailover({ charter, roster, now }: RuleInput): readonly string[] {
   return charter.inSync.flatMap((set) => {
     const others = set.members.filter((name) => name !== charter.master);
     const missing = others.filter((name) => !roster.heard(roster.get(name), now));
@@ -102,24 +103,24 @@ export function lackWithoutMaster({ charter, roster, now }: Situation): readonly
 }
 
 /** The sets after an election: they name the record that the new master needs. */
-export function setsAfterElection(chosen: string, given: Sealing): readonly InSyncSet[] {
-  return wantedSeals(given).map(({ set }) => {
-    const sealed = sealedOf(set, given);
+export function setsAfterElection(chosen: string, input: SealInput): readonly InSyncSet[] {
+  return wantedSeals(input).map(({ set }) => {
+    const sealed = sealedOf(set, input);
     // With `off` nothing is guaranteed, so a host need not wait for one that it cannot reach.
     const needed = set.end ?? (set.commits === 'off' ? undefined : most(sealed));
     // If no other member is there to confirm commits, it may be the only one: it has all of `needed`.
     const hasAll = needed?.host === chosen && set.commits === 'available';
-    const isAlone = hasAll && !set.members.some((name) => name !== chosen && isHeard(name, given));
+    const isAlone = hasAll && !set.members.some((name) => name !== chosen && isHeard(name, input));
     // With `off`, a member that is away now would be enough for the next choice, without what is written meanwhile.
     const isFree = set.commits === 'off' && set.end === undefined;
     const stays = (name: string) => !isFree || sealed.some(({ host }) => host === name);
     const left = set.members.filter((name) => name === chosen || stays(name));
     const members = isAlone || !set.members.includes(chosen) ? [chosen] : left;
-    return { ...set, ...NOTHING, number: nextNumber(given.charter), members, needed };
+    return { ...set, ...NOTHING, number: nextNumber(input.charter), members, needed };
   });
 }
 
-function isHeard(runner: string, { roster, now }: Situation): boolean {
+function isHeard(runner: string, { roster, now }: RuleInput): boolean {
   return roster.heard(roster.get(runner), now);
 }
 
@@ -140,7 +141,7 @@ export function setsAfterRelease(
 /** D7: the sets if a runner becomes master with the data that it has, although others may have more. */
 export function setsAfterLoss(
   runner: string,
-  { charter, roster }: Situation,
+  { charter, roster }: RuleInput,
 ): readonly InSyncSet[] {
   const known = new Map(charter.inSync.map((set) => [set.service, set]));
   for (const { name, replication } of replicating(roster.get(runner))) {
@@ -155,8 +156,8 @@ export function setsAfterLoss(
 }
 
 /** D7: a host's own settings accept the loss for which the choice waits: the sets then, and the decision. */
-export function acceptedLoss(given: Sealing, blocked: Waiting | undefined) {
-  const { roster, now, seal } = given;
+export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
+  const { roster, now, seal } = input;
   // A member may only be slow to seal, and have everything.
   if (blocked?.rule !== 'data-missing' || now < seal.patientUntil + LOSS_AFTER) return undefined;
   const accepts = (entry: RosterEntry) =>
@@ -165,7 +166,7 @@ export function acceptedLoss(given: Sealing, blocked: Waiting | undefined) {
   const subject = roster.all().find(accepts)?.name;
   if (subject === undefined) return undefined;
   const text = `the settings of ${subject} accept the loss of data`;
-  return { inSync: setsAfterLoss(subject, given), subject, rule: 'accept-loss', text } as const;
+  return { inSync: setsAfterLoss(subject, input), subject, rule: 'accept-loss', text } as const;
 }
 
 /** Of a service that the charter does not know. */
@@ -180,9 +181,9 @@ export function nextNumber({ revision }: Charter): number {
   return revision + 1;
 }
 
-function wantedSeals(given: Sealing): readonly Wanted[] {
-  const known = given.charter.inSync.map((set) => ({ set, seals: sealsNeeded(set) }));
-  return [...known, ...forgottenSets(given)];
+function wantedSeals(input: SealInput): readonly Wanted[] {
+  const known = input.charter.inSync.map((set) => ({ set, seals: sealsNeeded(set) }));
+  return [...known, ...unrecordedSets(input)];
 }
 
 /**
@@ -190,11 +191,11 @@ function wantedSeals(given: Sealing): readonly Wanted[] {
  * may have left the members. Otherwise all hosts with the service have to seal. If a host still runs that release, its
  * services decide by themselves.
  */
-function forgottenSets(given: Sealing): readonly Wanted[] {
-  const { charter, roster, now } = given;
+function unrecordedSets(input: SealInput): readonly Wanted[] {
+  const { charter, roster, now } = input;
   const heard = roster.all().filter((entry) => roster.heard(entry, now));
   const services = heard.flatMap(({ report }) => report?.services ?? []);
-  const sealed = services.filter((service) => isSealed(given)(service) && !isEmpty(service));
+  const sealed = services.filter((service) => isSealed(input)(service) && !isEmpty(service));
   const names = new Set(sealed.map(({ name }) => name));
   for (const { service } of charter.inSync) names.delete(service);
   const isEarlier = ({ name, data, replication }: ServiceReport) =>
@@ -220,23 +221,26 @@ function hostsOf(service: string, { runners }: Charter, roster: Roster, now: num
 }
 
 /** D3: what the members that have sealed have on disk. D8: with `off`, an empty disk is an answer, too. */
-function sealedOf({ service, members, commits }: InSyncSet, given: Sealing): readonly DataPoint[] {
-  const { roster, now } = given;
+function sealedOf(
+  { service, members, commits }: InSyncSet,
+  input: SealInput,
+): readonly DataPoint[] {
+  const { roster, now } = input;
   return members.flatMap((host) => {
     const entry = roster.get(host);
     const found = serviceOf(entry, service);
-    if (found === undefined || !roster.heard(entry, now) || !isSealed(given)(found)) return [];
+    if (found === undefined || !roster.heard(entry, now) || !isSealed(input)(found)) return [];
     if (commits !== 'off' && isEmpty(found)) return [];
     return [{ host, data: found.replication?.position ?? '' }];
   });
 }
 
-function isSealed({ seal }: Sealing): (service: ServiceReport) => boolean {
+function isSealed({ seal }: SealInput): (service: ServiceReport) => boolean {
   return ({ replication }) =>
     seal.number !== undefined && replication?.sealed === seal.number && replication.position !== '';
 }
 
-/** D8: whether a service reports that its disk has no data. With `off`, `mayLackMuch` decides what follows. */
+/** D8: whether a service reports that its disk has no data. With `off`, `lacksRecentCopy` decides what follows. */
 function isEmpty(service: ServiceReport | undefined): boolean {
   const { position, commits } = service?.replication ?? {};
   return position === NO_DATA && commits !== 'off';

@@ -3,6 +3,7 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Instant } from '@koi/lib/base/time';
 import type { Assignment, Lease, Report, RunnerState, Target } from '@koi/lib/protocol/report';
+import type { DataQuestion } from '../choice/data-question.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
@@ -32,6 +33,7 @@ type StandingOrders = Omit<
 export class Assignments {
   private readonly dependencies: MastershipDependencies;
   private readonly publisher: BulletinPublisher;
+  private readonly question: DataQuestion;
   private readonly seal: SealRequest;
   private sequence = 0;
   private readonly told = new Map<string, Told>();
@@ -39,10 +41,12 @@ export class Assignments {
   constructor(
     dependencies: MastershipDependencies,
     publisher: BulletinPublisher,
+    question: DataQuestion,
     seal: SealRequest,
   ) {
     this.dependencies = dependencies;
     this.publisher = publisher;
+    this.question = question;
     this.seal = seal;
   }
 
@@ -89,8 +93,7 @@ export class Assignments {
     // This runs in every step. Except for the master, the orders follow from the charter alone, so they need no
     // comparison.
     const asked =
-      told?.orders.dataRound !== this.publisher.question.number ||
-      told.orders.seal !== this.seal.number;
+      told?.orders.dataRound !== this.question.number || told.orders.seal !== this.seal.number;
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
     if (same && deepEqual(told.orders, this.ordersFor(entry, charter))) return;
     this.assign(entry, now);
@@ -119,7 +122,7 @@ export class Assignments {
       recovery: countOf(charter.recovery, entry.name),
       reconfigure: countOf(charter.reconfigure, entry.name),
       maintenanceChange: charter.maintenanceChange,
-      dataRound: this.publisher.question.number,
+      dataRound: this.question.number,
       seal: this.seal.number,
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };

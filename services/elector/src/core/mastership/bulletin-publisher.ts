@@ -1,19 +1,16 @@
-// Passes information between services through the leader: the runners and their addresses, the values that a master's
-// service has stored, and how much data each host has before a master is chosen.
+// Publishes the bulletin for the runners' services: the runners with their addresses, the in-sync sets, and the values
+// that the master's services have stored.
 import type { Instant } from '@koi/lib/base/time';
 import { type Bulletin, bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulletin';
-import { DataQuestion } from '../choice/data-question.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
 export class BulletinPublisher {
-  readonly question: DataQuestion;
   private readonly dependencies: MastershipDependencies;
 
   constructor(dependencies: MastershipDependencies) {
     this.dependencies = dependencies;
-    this.question = new DataQuestion(dependencies.replication.term, dependencies.roster);
   }
 
   /** The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. */

@@ -6,7 +6,7 @@ import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown, signed } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
-import type { Situation } from '../choice/rule-input.ts';
+import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import type { CommandRefusal, Outputs } from '../facts/effect.ts';
@@ -81,7 +81,7 @@ export class PendingOrders {
     }
     const isForAll = group === undefined && OF_HOSTS.has(command.kind);
     const judged = (isForAll ? leaderState.all : [named]).map((mastership) => {
-      return { mastership, verdict: judgeCommand(command, mastership.situation(now)) };
+      return { mastership, verdict: judgeCommand(command, mastership.selection.ruleInput(now)) };
     });
     const accepted = judged.filter(({ verdict }) => verdict.kind !== 'refused');
     const [refusal] = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
@@ -122,7 +122,7 @@ export class PendingOrders {
         mastership.timeline.propose({}, undefined, now, onCommit);
         return;
       case 'confirm-down':
-        mastership.confirmDown(verdict.runner, orderedBy, now, onCommit);
+        mastership.selection.confirmDown(verdict.runner, orderedBy, now, onCommit);
         return;
       case 'change': {
         const { change, subject, rule } = verdict;
@@ -153,15 +153,15 @@ type Verdict =
 const HOLDS: Verdict = { kind: 'holds' };
 
 /** Checks an order against the newest charter, committed or not. */
-function judgeCommand(command: Command, situation: Situation): Verdict {
-  const { charter } = situation;
+function judgeCommand(command: Command, input: RuleInput): Verdict {
+  const { charter } = input;
   const { runners } = charter;
   if ('runner' in command && command.runner !== undefined && !runners.includes(command.runner)) {
     return refused('RUNNER_UNKNOWN', describeUnknown(command.runner, runners));
   }
   switch (command.kind) {
     case 'promote':
-      return weighPromote(command, situation);
+      return weighPromote(command, input);
     case 'demote':
       return weighDemote(charter);
     case 'elect': {
@@ -180,7 +180,7 @@ function judgeCommand(command: Command, situation: Situation): Verdict {
       return change({ recovery }, command.runner ?? '', 'recover', text);
     }
     case 'confirm-down':
-      return weighConfirmDown(command.runner, situation);
+      return weighConfirmDown(command.runner, input);
     case 'reconfigure': {
       const reconfigure = counted(charter.reconfigure, command.runner, charter);
       const text = `an administrator told ${command.runner ?? 'all runners'} to read the configuration again`;
@@ -208,9 +208,9 @@ function inMaintenance(what: string): Verdict {
 
 function weighPromote(
   { runner, force, acceptLoss }: Extract<Command, { kind: 'promote' }>,
-  given: Situation,
+  input: RuleInput,
 ): Verdict {
-  const { charter, roster } = given;
+  const { charter, roster } = input;
   if (charter.maintenance) return inMaintenance(`promoting ${runner}`);
   if (charter.master === runner) {
     if (charter.target === undefined && !charter.manual) return HOLDS;
@@ -220,14 +220,14 @@ function weighPromote(
   if (charter.target === runner && !charter.manual && acceptLoss !== true) return HOLDS;
   // D7: commits can be lost only if no master that has them is left.
   const isLossy = acceptLoss === true && charter.master === undefined;
-  const inSync = isLossy ? setsAfterLoss(runner, given) : charter.inSync;
-  const situation = { ...given, charter: { ...charter, inSync } };
-  const against = rejectionOf(runner, situation);
+  const inSync = isLossy ? setsAfterLoss(runner, input) : charter.inSync;
+  const afterLoss = { ...input, charter: { ...charter, inSync } };
+  const against = rejectionOf(runner, afterLoss);
   if (against !== undefined) {
     return refused('RUNNER_NOT_ELECTABLE', `${runner} cannot be master: ${against.reason}`);
   }
   // `force` overrides this objection only: a runner that failed recently might fail again, but nothing worse.
-  const { promotionHold } = situation.options;
+  const { promotionHold } = input.options;
   const ago = holdOf(roster.get(runner)?.report, promotionHold);
   if (ago !== undefined && force !== true) {
     const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
@@ -282,7 +282,7 @@ function confirmedDown(runner: string, { decisions }: Charter): boolean {
   return last?.rule === 'confirmed-down';
 }
 
-function weighConfirmDown(runner: string, { charter, roster, now }: Situation): Verdict {
+function weighConfirmDown(runner: string, { charter, roster, now }: RuleInput): Verdict {
   if (charter.maintenance) return inMaintenance(`confirming that ${runner} is down`);
   if (charter.master !== runner) {
     if (confirmedDown(runner, charter)) return HOLDS;

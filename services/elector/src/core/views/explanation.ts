@@ -7,7 +7,7 @@ import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
 import { type Rank, ranking } from '../choice/ranking.ts';
-import type { Situation } from '../choice/rule-input.ts';
+import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
 import { recordedStage } from '../facts/last-recorded.ts';
 import type { CandidateView, ExplainRefusal, ExplainView } from '../facts/view.ts';
@@ -78,10 +78,10 @@ function eventsOf(all: readonly Decision[], epoch: number) {
 function candidatesOf(source: ViewSource, decision: Decision | undefined): CandidateView[] {
   const { charter, roster, options, now } = source;
   if (charter === undefined) return [];
-  const situation: Situation = { charter, roster, options, now };
-  const places = ranking(situation);
+  const input: RuleInput = { charter, roster, options, now };
+  const places = ranking(input);
   const candidates = charter.runners.map((name): CandidateView => {
-    const against = rejectionOf(name, situation);
+    const against = rejectionOf(name, input);
     const rank = places.findIndex((place) => place.runner === name) + 1;
     const master = name === charter.master;
     const common = { runner: name, master, electable: against === undefined, rank };

@@ -1,8 +1,8 @@
 // Finds out whether there would be an automatic failover if the master's host died now, and otherwise why not.
 
 import { rejectionOf } from '../choice/eligibility.ts';
-import type { Situation } from '../choice/rule-input.ts';
-import { lackWithoutMaster } from '../choice/sealed-data.ts';
+import type { RuleInput } from '../choice/rule-input.ts';
+import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ElectorView } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
@@ -16,7 +16,7 @@ export function blockedBy(source: ViewSource, electors: readonly ElectorView[]):
   return [
     ...masterFindings(charter, source),
     ...successorFindings({ ...source, charter }),
-    ...lackWithoutMaster({ ...source, charter }),
+    ...dataBlockingFailover({ ...source, charter }),
     ...electorFindings(source, electors),
   ];
 }
@@ -34,17 +34,17 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
   } else if (charter.maintenanceAcknowledged < charter.maintenanceChange) {
     found.push(`${charter.master} has not confirmed the end of maintenance: it is not counted out`);
   }
-  const obstacle = mastership?.successionObstacle(now);
+  const obstacle = mastership?.selection.successionObstacle(now);
   if (obstacle !== undefined && obstacle.rule !== waiting?.rule) found.push(obstacle.text);
   return found;
 }
 
 /** The reasons of all other runners, if none of them can be master. */
-function successorFindings(situation: Situation): readonly string[] {
-  const { charter } = situation;
+function successorFindings(input: RuleInput): readonly string[] {
+  const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
-  const rejections = others.flatMap((name) => rejectionOf(name, situation) ?? []);
+  const rejections = others.flatMap((name) => rejectionOf(name, input) ?? []);
   if (rejections.length < others.length) return [];
   const reasons = rejections.map(({ runner, reason }) => `${runner}: ${reason}`);
   return [`no other runner can be master: ${reasons.join('; ')}`];

@@ -15,7 +15,7 @@ export type Level = 'stopped' | 'started' | 'promoted';
  * service is demoted, or stopped if it has no demote script or that has failed. Then it is started, since nobody knows
  * whether it runs. `promote`: the only unknown is whether its last promote script had started.
  */
-export type Doubt = 'status' | 'demote' | 'stop' | 'start' | 'promote';
+export type InDoubtStep = 'status' | 'demote' | 'stop' | 'start' | 'promote';
 
 /** A runner's lease, and the last assignment that it received. */
 export interface LeaseRecord {
@@ -64,7 +64,7 @@ export interface ServiceRecord {
   readonly killing: boolean;
   readonly running: RunRecord | undefined;
   /** Set while the state of the service is unknown. */
-  readonly doubt?: Doubt | undefined;
+  readonly doubt?: InDoubtStep | undefined;
   /** The last master that its scripts were told about. Absent: none. */
   readonly knownMaster?: string | undefined;
 }

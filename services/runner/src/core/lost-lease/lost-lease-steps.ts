@@ -8,7 +8,8 @@ import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { Input } from '../facts/input.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
-import type { ServiceFailure, Supervision } from '../service/supervision.ts';
+import type { ServiceFailure } from '../service/failure-recovery.ts';
+import type { Supervision } from '../service/supervision.ts';
 import { type MarginReport, Margins } from './margins.ts';
 
 /** Demotes, kills or fences services that are promoted without a lease. */
@@ -67,7 +68,7 @@ export class LostLeaseSteps {
       this.#say('error', 'the deadman has not reported in time: taking over from it');
       this.#claim(this.#lockedEpoch, true);
       // Nobody knows what the deadman had done by then.
-      this.#supervision.doubt();
+      this.#supervision.requireProof();
     }
     // The deadman may have demoted the services already. The answer about the lock arrives in a moment.
     if (this.yieldsToDeadman) return [];
@@ -122,7 +123,7 @@ export class LostLeaseSteps {
       ({ name, outcome }) => this.#supervision.takenDown(name, outcome) ?? [],
     );
     // This process demotes the services that the deadman has left promoted. Only a status can tell their state.
-    if (this.#supervision.promoted) this.#supervision.doubt();
+    if (this.#supervision.promoted) this.#supervision.requireProof();
     else this.#margins.deadmanFinished(this.#ownLease.demoteAt + after);
     return failures;
   }
@@ -146,7 +147,9 @@ export class LostLeaseSteps {
     this.#ownLease.schedule({ killAt: NEVER });
     if (now >= fenceAt) this.#ownLease.schedule({ fenceAt: now + (1 - KILL_SHARE) * demoteGrace });
     const ago = describeDuration(now - leaseEnd);
-    return this.#supervision.killPromoted(`it is still promoted ${ago} after the end of its lease`);
+    return this.#supervision.kills.killPromoted(
+      `it is still promoted ${ago} after the end of its lease`,
+    );
   }
 
   #fence(now: Instant): void {

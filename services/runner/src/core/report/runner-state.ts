@@ -5,7 +5,7 @@ import type { LeaseRecord } from '../facts/record.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { Supervision } from '../service/supervision.ts';
 
-export interface Circumstances {
+export interface StateInput {
   readonly supervision: Pick<Supervision, 'failed' | 'promotable' | 'up'>;
   readonly ownLease: Pick<OwnLease, 'heard' | 'target'>;
   /** Whether the runner has a lease and the target master. */
@@ -14,8 +14,8 @@ export interface Circumstances {
   readonly inTouch: boolean;
 }
 
-export function stateOf(circumstances: Circumstances): RunnerState {
-  const { supervision, ownLease, master, leaving, inTouch } = circumstances;
+export function stateOf(input: StateInput): RunnerState {
+  const { supervision, ownLease, master, leaving, inTouch } = input;
   if (supervision.failed) return 'failed';
   if (leaving) return 'stopped';
   // A new master is `live` until all its services have started.

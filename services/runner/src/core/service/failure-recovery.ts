@@ -14,6 +14,8 @@ import { LOST_RECORD, type RecoveryRecord, type Writable } from '../facts/record
 
 export const FAILURES_REMEMBERED = 10;
 
+export type ServiceFailure = Omit<FailureReport, 'at'>;
+
 export class Recovery {
   readonly #options: Pick<RunnerOptions, 'recovery'>;
   /** The part that the next process continues with. */
@@ -46,7 +48,7 @@ export class Recovery {
   }
 
   /** Remembers a failure, and decides when it is forgotten. Returns the consequence as a sentence. */
-  fail(now: Instant, at: WallTime, failed: Omit<FailureReport, 'at'>): string {
+  fail(now: Instant, at: WallTime, failed: ServiceFailure): string {
     if (now - this.#kept.last >= this.#options.recovery.reset) this.#kept.count = 0;
     this.#kept.last = now;
     this.#kept.remembered = true;
@@ -69,7 +71,7 @@ export class Recovery {
   }
 
   /** Adds an event to the list that administrators see. It does not keep this runner from anything. */
-  note(at: WallTime, event: Omit<FailureReport, 'at'>): void {
+  note(at: WallTime, event: ServiceFailure): void {
     this.#kept.failures = [...this.#kept.failures, { at, ...event }].slice(-FAILURES_REMEMBERED);
   }
 

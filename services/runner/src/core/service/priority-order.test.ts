@@ -6,6 +6,7 @@ import type { Level } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import { begun, definition, Trial } from '../runner-core.fixture.ts';
 import { byStartOrder, mayAct } from './priority-order.ts';
+import { beginScript, endScript } from './script-transitions.ts';
 import { Service } from './service.ts';
 
 interface Sketch {
@@ -18,9 +19,9 @@ interface Sketch {
 
 function sketch({ priority, state, wanted, promoted = false, doubted = false }: Sketch): Service {
   const service = new Service(definition(`s${priority ?? ''}`, priority));
-  service.begin({ action: 'status', during: 'stopped', reason: '' }, 1, 0, 0);
-  service.end({ kind: 'exited', code: 92 }, false);
-  if (doubted) service.doubt();
+  beginScript(service, { action: 'status', during: 'stopped', reason: '' }, 1, 0, 0);
+  endScript(service, { kind: 'exited', code: 92 }, false);
+  if (doubted) service.requireProof();
   Object.assign(service, { state, promoted, wanted });
   return service;
 }

@@ -1,64 +1,53 @@
-// Runs the services of this host: decides which script starts, which one ends early, and which service is killed.
-// `Orders` limits how far the services may go, and priority-order.ts defines which of them wait for others.
+// The services of this host as a whole: it takes in what has happened to them, and answers for all of them. Its
+// `ScriptScheduler` starts and ends their scripts, and `Kills` kills them.
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
-import type { FailureReport, ServiceReport } from '@koi/lib/protocol/report';
+import type { ServiceReport } from '@koi/lib/protocol/report';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
-import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
-import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
+import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { DataRound } from './data-round.ts';
-import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from './permission.ts';
+import type { ServiceFailure } from './failure-recovery.ts';
+import { applyDeadmanOutcome } from './kill-transitions.ts';
+import { Kills } from './kills.ts';
+import type { Orders } from './permission.ts';
 import { Replicas } from './replicas.ts';
+import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
+import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
 import { judgeDemote, reportOf, sayResult } from './service-report.ts';
-import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
-import type { Step } from './transition.ts';
 import { isDownUnseen } from './unproven-state.ts';
 
-export type ServiceFailure = Omit<FailureReport, 'at'>;
-
-export type SupervisionOptions = Pick<
-  RunnerOptions,
-  'demoteGrace' | 'processors' | 'timeouts' | 'setTimeouts'
->;
-
 export class Supervision {
-  /** M8: whether a demotion has started. It is finished even in maintenance. */
-  goingDown = false;
   readonly data = new DataRound();
   readonly replicas = new Replicas();
+  readonly kills: Kills;
   readonly #list: ServiceList;
-  readonly #options: SupervisionOptions;
-  readonly #emit: (effect: Effect) => void;
+  readonly #scheduler: ScriptScheduler;
+  readonly #options: SchedulerOptions;
   readonly #say: Say;
-  readonly #startLimits: StartLimits;
-  /** The services that are not promoted because enough others are. */
-  #waiting: ReadonlySet<string> = new Set();
-  #run = 0;
-  readonly #firstRun: number;
-  /** The services to kill, with the reason, as soon as the deadman has finished (M4). */
-  readonly #killsDue = new Map<string, string>();
 
   /** `found`: the services of the previous process, with their states (M6). */
   constructor(
-    options: SupervisionOptions,
+    options: SchedulerOptions,
     emit: (effect: Effect) => void,
     found?: Pick<RunnerRecord, 'goingDown' | 'run' | 'services'>,
   ) {
     this.#options = options;
-    this.#emit = emit;
     this.#say = (level, text) => emit({ kind: 'log', level, text });
-    this.#startLimits = new StartLimits(options);
     this.#list = new ServiceList(this.#say, found?.services);
-    this.#run = found?.run ?? 0;
-    this.#firstRun = this.#run;
-    this.goingDown = found?.goingDown ?? false;
-    // The previous process may have ended before a kill had finished.
-    for (const { name, killing } of this.services) {
-      if (killing) this.#killsDue.set(name, 'the previous process had not finished that');
-    }
+    this.kills = new Kills(this.#list, emit);
+    const { data, replicas } = this;
+    this.#scheduler = new ScriptScheduler(
+      { options, emit, list: this.#list, data, replicas },
+      found,
+    );
+  }
+
+  /** M8: whether a demotion has started. It is finished even in maintenance. */
+  get goingDown(): boolean {
+    return this.#scheduler.goingDown;
   }
 
   get services(): readonly Service[] {
@@ -68,18 +57,19 @@ export class Supervision {
   /** The record for the next process (M6). */
   get record(): Pick<RunnerRecord, 'goingDown' | 'run' | 'services'> {
     const services = this.services.map((service) => service.record);
-    return { goingDown: this.goingDown, run: this.#run, services };
+    return { ...this.#scheduler.record, services };
   }
 
   get reports(): readonly ServiceReport[] {
-    const waits = ({ name }: Service) => this.#waiting.has(name);
-    return this.services.map((one) => reportOf(one, waits(one), this.replicas.reportOf(one)));
+    return this.services.map((one) =>
+      reportOf(one, this.#scheduler.waits(one), this.replicas.reportOf(one)),
+    );
   }
 
   /** When a waiting script may start, or a status is due. */
   get deadline(): Instant {
     const statuses = this.services.map(({ status }) => status.deadline);
-    return earliest(this.#startLimits.deadline, ...statuses);
+    return earliest(this.#scheduler.deadline, ...statuses);
   }
 
   /** M2: whether anything is or may be promoted. */
@@ -127,8 +117,7 @@ export class Supervision {
     const running = this.whose(run)?.running;
     if (running === undefined) return;
     running.processId = processId;
-    // The scripts of a previous process are not measured: nobody knows how long they took to start.
-    if (run > this.#firstRun) this.#startLimits.started(running.since, now);
+    this.#scheduler.onStarted(running, now);
   }
 
   /** The service whose script has this number. Undefined: no service waits for that script any more. */
@@ -151,13 +140,13 @@ export class Supervision {
     if (action === 'demote') judgeDemote(this.#say, service, took, this.#options.demoteGrace);
     // If the service's directory was removed just before the script started, the service has not failed.
     if (end.kind === 'gone') this.#list.lose(service);
-    const result = service.end(end, maintenance, reported);
+    const result = endScript(service, end, maintenance, reported);
     this.replicas.ended(name, reported?.replication);
     service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     sayResult(this.#say, service, result, describeDuration(took));
-    if (result.kill) this.#killsDue.set(name, result.text);
+    if (result.kill) this.kills.request(name, result.text);
     return result.failed ? { service: name, action, text: result.text } : undefined;
   }
 
@@ -165,30 +154,16 @@ export class Supervision {
   takenDown(name: string, outcome: TakenDown): ServiceFailure | undefined {
     const service = this.#list.find(name);
     if (service === undefined || !service.promoted) return undefined;
-    service.takenDown(outcome);
+    applyDeadmanOutcome(service, outcome);
     this.#say('warn', `${name}: the deadman has ${outcome} it, it is ${service.state}`);
     if (outcome !== 'killed') return undefined;
     return { service: name, action: 'demote', text: service.failure };
   }
 
-  onKilled(name: string): void {
-    const service = this.#list.find(name);
-    if (service === undefined) return;
-    const { promoted } = service;
-    service.killed();
-    if (!promoted) return;
-    const left = service.promoted ? 'its stop script must succeed too' : 'it is not promoted';
-    this.#say('info', `${name}: no process of it is left, ${left}`);
-  }
-
   /** Asks every service for its status as soon as it has nothing else to do. */
   demandStatus(now: Instant): void {
     for (const service of this.services) service.status.demandRound(now);
-    // A kill that has not finished is repeated: the processes may be gone now, or it may succeed now.
-    for (const service of this.services) {
-      if (!service.unfinishedKill) continue;
-      this.#killsDue.set(service.name, 'the last kill has not ended it');
-    }
+    this.kills.repeatUnfinished();
   }
 
   demandStatusOf(name: string): void {
@@ -197,34 +172,13 @@ export class Supervision {
   }
 
   /** After maintenance, services start only when their status is known, since they may have been changed by hand. */
-  doubt(): void {
-    for (const service of this.services) service.doubt();
+  requireProof(): void {
+    for (const service of this.services) service.requireProof();
   }
 
   /** Demotes all promoted services from now on, even in maintenance. */
   goDown(): void {
-    if (this.promoted) this.goingDown = true;
-  }
-
-  /** M4: kills all services that may be promoted. Returns those that have failed because of that. */
-  killPromoted(reason: string): readonly ServiceFailure[] {
-    const failures: ServiceFailure[] = [];
-    for (const service of this.services) {
-      if (!service.promoted) continue;
-      const action = service.running?.action ?? 'demote';
-      const text = `${service.name} had to be killed: ${reason}`;
-      if (service.kill(text)) failures.push({ service: service.name, action, text });
-      this.#kill(service, reason);
-    }
-    return failures;
-  }
-
-  killAll(reason: string): void {
-    for (const service of this.services) {
-      if (service.state === 'stopped' && service.running === undefined) continue;
-      service.kill(reason);
-      this.#kill(service, reason);
-    }
+    if (this.promoted) this.#scheduler.goingDown = true;
   }
 
   /** Whether there are failures, and all scripts and kills because of them have ended. */
@@ -239,111 +193,10 @@ export class Supervision {
     for (const service of this.services) service.forget();
   }
 
-  /** Lets each service start or end one script. True: a script has started, so other services may act now. */
+  /** Runs the kills that are due, and starts or ends scripts. True: a script has started, so others may start now. */
   settle(orders: Orders, now: Instant): boolean {
-    if (orders.scripts !== 'none') this.#killDue();
+    if (orders.scripts !== 'none') this.kills.killDue();
     this.#list.dismiss();
-    if (!this.promoted || orders.level === 'promoted') this.goingDown = false;
-    this.#setWanted(orders);
-    this.#startLimits.look(this.services, now);
-    this.replicas.look(orders.inSync, this.services);
-    for (const service of this.services) service.status.look(service.definition.status, now);
-    let changed = false;
-    for (const direction of DIRECTIONS) {
-      for (const service of this.services) {
-        changed = this.#act(service, direction, orders, now) || changed;
-      }
-    }
-    return changed;
-  }
-
-  #setWanted({ level, environment }: Orders): void {
-    const waiting = new Set<string>();
-    let room =
-      this.#startLimits.promotedMax - this.services.filter(({ promoted }) => promoted).length;
-    for (const service of this.services) {
-      const barred = service.removed || service.definition.disabled;
-      const rises = !barred && level === 'promoted' && !service.promoted;
-      if (rises) room -= 1;
-      if (rises && room < 0) waiting.add(service.name);
-      const highest = rises && room < 0 ? 'started' : level;
-      service.want(barred ? 'stopped' : highest, environment.epoch);
-    }
-    if (waiting.size > 0 && this.#waiting.size === 0) {
-      const why = 'this host could not demote more services within demoteGrace';
-      this.#say('warn', `${waiting.size} services wait to be promoted: ${why}`);
-    }
-    this.#waiting = waiting;
-  }
-
-  #killDue(): void {
-    for (const [name, reason] of this.#killsDue) {
-      const service = this.#list.find(name);
-      if (service?.killing === true) this.#kill(service, reason);
-    }
-    this.#killsDue.clear();
-  }
-
-  #act(service: Service, direction: Direction, orders: Orders, now: Instant): boolean {
-    if (service.running !== undefined) {
-      if (direction !== 'down') return false;
-      const reason =
-        reasonToCut(service, this.services, orders, this.goingDown) ?? this.replicas.cut(service);
-      if (reason !== undefined) this.#cutShort(service, reason);
-      return false;
-    }
-    const step =
-      permittedStep(service, this.services, orders, this.goingDown) ??
-      masterStep(service, orders) ??
-      statusStep(service, orders);
-    if (step === undefined || directionOf(step.action) !== direction) return false;
-    if (!this.#startLimits.admit(direction, now)) return false;
-    this.#begin(service, step, orders, now);
-    return true;
-  }
-
-  #begin(service: Service, step: Step, orders: Orders, now: Instant): void {
-    const { action } = step;
-    this.#run += 1;
-    service.begin(step, this.#run, orders.environment.epoch, now);
-    if (action === 'demote') this.goingDown = true;
-    if (action === 'status') this.data.begins(service.name);
-    if (action === 'master-changed') service.knownMaster = orders.follows;
-    if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
-    const timeout = timeoutOf(action, service.definition, this.#options);
-    const reason = FALLS.has(action) ? orders.reason : undefined;
-    const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;
-    this.#emit({
-      kind: 'run',
-      ...{ run: this.#run, service: service.name, action, timeout },
-      environment: {
-        ...orders.environment,
-        time,
-        ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
-        promoted: service.promoted,
-        reason,
-        ...this.replicas.begins(service, action, orders),
-        ...(orders.values.get(service.name) ?? NOTHING_KEPT),
-      },
-    });
-  }
-
-  #cutShort(service: Service, reason: string): void {
-    const { running } = service;
-    if (running === undefined) return;
-    running.cutting = true;
-    this.#say('info', `${service.name}: ${running.action} is cut short: ${reason}`);
-    this.#emit({ kind: 'cut-short', run: running.run });
-  }
-
-  #kill(service: Service, reason: string): void {
-    this.#say('error', `${service.name} is killed: ${reason}`);
-    this.#emit({ kind: 'kill', service: service.name, reason });
-    // If the service survives this, the self-fence hook runs at the end of demoteGrace (M4).
+    return this.#scheduler.schedule(orders, now);
   }
 }
-
-const NOTHING_KEPT = { value: '', kept: false };
-
-/** The scripts that take a service down, or prepare that. */
-const FALLS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);

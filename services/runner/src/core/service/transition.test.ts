@@ -7,6 +7,7 @@ import type { Level } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import { definition } from '../runner-core.fixture.ts';
 import { describeEnd, type Outcome, outcomeOf } from './script-outcome.ts';
+import { beginScript, endScript } from './script-transitions.ts';
 import { Service } from './service.ts';
 import { lowerLevel, STEPS, TRANSITIONS } from './transition.ts';
 
@@ -123,7 +124,7 @@ test('a service is asked for its status before it is started for the first time'
   service.want('started', 0);
   t.is(service.next, undefined);
   t.true(service.wantsStatus);
-  service.begin({ action: 'status', during: 'stopped', reason: '' }, 1, 0, 0);
-  service.end(exited(92), false);
+  beginScript(service, { action: 'status', during: 'stopped', reason: '' }, 1, 0, 0);
+  endScript(service, exited(92), false);
   t.is(service.next?.action, 'start');
 });

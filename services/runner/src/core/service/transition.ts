@@ -2,7 +2,7 @@
 // the service nearer to the wanted state.
 
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { Doubt, Level } from '../facts/record.ts';
+import type { InDoubtStep, Level } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { Outcome } from './script-outcome.ts';
 
@@ -38,7 +38,7 @@ export interface Transition {
   readonly statusDue?: true;
   readonly kill?: true;
   /** What is still unknown (M6). Absent: nothing, if `promoted` is set. */
-  readonly doubt?: Doubt | 'none';
+  readonly doubt?: InDoubtStep | 'none';
   /** The scripts that a failing service still has to run, in order. */
   readonly remaining?: readonly Action[];
   readonly reason: string;

@@ -2,7 +2,7 @@
 // is lost (M6). The service counts as promoted until one of its own scripts has proved that it is not.
 
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { Doubt, Level } from '../facts/record.ts';
+import type { InDoubtStep, Level } from '../facts/record.ts';
 import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
 import type { Outcome } from './script-outcome.ts';
 import { DEMOTE, type Row, START, STOP, type Step, type Transition } from './transition.ts';
@@ -31,7 +31,7 @@ export function isDownUnseen(state: ServiceState, definition: ServiceDefinition)
 
 /** The next script for a service whose state is unknown. Undefined: its status script. */
 export function stepInDoubt(
-  doubt: Doubt,
+  doubt: InDoubtStep,
   aim: Level,
   definition: ServiceDefinition,
 ): Step | undefined {
@@ -82,7 +82,7 @@ const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
 
 /** The transition after the end of a script, if it differs from the usual one because the state was unknown. */
 export function rowInDoubt(
-  doubt: Doubt | undefined,
+  doubt: InDoubtStep | undefined,
   before: ServiceState,
   outcome: Outcome,
 ): Transition | undefined {

@@ -1,0 +1,41 @@
+// M8: keeps the charter's counts of maintenance changes in step with what the runners report.
+import type { Instant } from '@koi/lib/base/time';
+import type { RosterEntry } from '../choice/roster.ts';
+import { CHANGE } from '../facts/rule-names.ts';
+import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
+import { mayHold } from './assignments.ts';
+
+/** Notes if the master has acknowledged the end of maintenance. From then on it can be counted out by time again. */
+export function noteAcknowledgement(
+  { options, replication, assumedLease, timeline }: MastershipDependencies,
+  entry: RosterEntry,
+  now: Instant,
+): void {
+  const { draft } = replication;
+  const { report } = entry;
+  if (report === undefined || entry.name !== draft.master || draft.maintenance) return;
+  // M7: a new session may not know which services are promoted. P1: with other times, demoteGrace differs.
+  if (!mayHold(entry, draft) || entry.digest !== options.timesDigest) return;
+  if (draft.maintenanceAcknowledged >= draft.maintenanceChange) return;
+  if (report.maintenance || report.maintenanceChange < draft.maintenanceChange) return;
+  assumedLease.acknowledged(now);
+  const text = `${entry.name} has confirmed the end of maintenance`;
+  const rule = CHANGE.maintenanceAcknowledged;
+  timeline.note({ subject: entry.name, rule, text }, now);
+  const acknowledged = { maintenanceAcknowledged: draft.maintenanceChange };
+  timeline.propose(acknowledged, undefined, now);
+}
+
+/**
+ * A lost majority may have forgotten changes of maintenance that runners know. The count then continues above
+ * theirs, because runners ignore lower ones.
+ */
+export function noteForgottenMaintenance(
+  { replication, roster, timeline }: MastershipDependencies,
+  now: Instant,
+): void {
+  const { draft } = replication;
+  const highest = roster.highestMaintenanceChange();
+  if (highest <= draft.maintenanceChange) return;
+  timeline.propose({ maintenanceChange: highest + 1 }, undefined, now);
+}

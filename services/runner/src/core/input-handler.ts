@@ -1,0 +1,122 @@
+import { actByKind, type ByKind } from '@koi/lib/base/by-kind';
+import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
+import type { Assignment } from '@koi/lib/protocol/report';
+import type { Input } from './facts/input.ts';
+import type { RunnerParts } from './runner-parts.ts';
+import { hasDeclined } from './service/script-outcome.ts';
+
+export class InputHandler {
+  readonly #parts: RunnerParts;
+  /** The leader's count of `reconfigure` commands. Undefined before the first assignment. */
+  #reconfigure: number | undefined;
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
+  }
+
+  handle(input: Input, now: Instant): void {
+    actByKind(this.#inputs, input, now);
+  }
+
+  readonly #inputs: ByKind<Input, [now: Instant]> = {
+    time: () => {},
+    folder: ({ services }, now) => {
+      for (const text of this.#parts.supervision.onFolder(services, now)) {
+        this.#parts.noteProblem({ service: '', action: 'unsafe-scripts', text }, now);
+      }
+      this.#parts.lostRecord.onFolder();
+    },
+    'folder-failed': ({ reason }, now) => {
+      this.#parts.say('error', `the services directory cannot be read: ${reason}`);
+      this.#parts.supervision.demandStatus(now);
+    },
+    'elector-connected': ({ elector, address }, now) => {
+      this.#parts.electorContact.hear(elector, false, now);
+      this.#parts.reporting.connected(address);
+    },
+    'elector-lost': ({ elector }) => this.#parts.electorContact.lose(elector),
+    'elector-heard': ({ elector, fewer }, now) =>
+      this.#parts.electorContact.hear(elector, fewer, now),
+    assignment: ({ elector, assignment }, now) => {
+      this.#parts.electorContact.hear(elector, assignment.fewer, now);
+      this.#onAssignment(elector, assignment, now);
+    },
+    wall: ({ offset }) => {
+      this.#parts.reporting.wallOffset = offset;
+    },
+    late: ({ away }, now) => {
+      if (!this.#parts.reporting.late(away, now)) return;
+      this.#parts.say('warn', `this daemon was away for ${describeDuration(away)}`);
+    },
+    options: ({ options }, now) => {
+      // Running scripts keep their time limit, and a remembered failure keeps its delay.
+      Object.assign(this.#parts.options, options);
+      this.#parts.roundAt = earliest(this.#parts.roundAt, now + options.statusInterval);
+    },
+    stop: (_input, now) => this.#onStop(now),
+    detach: () => {
+      this.#parts.say('info', 'told to detach: everything stays as it is for the next runner');
+      this.#parts.shutdown.detached = true;
+    },
+    'demotion-claimed': ({ epoch, by }, now) => this.#parts.lostLease.onClaimed(epoch, by, now),
+    'deadman-acted': (input, now) => {
+      this.#parts.fail(this.#parts.lostLease.onActed(input, now), now);
+    },
+    'script-started': ({ run, processId }, now) =>
+      this.#parts.supervision.onStarted(run, processId, now),
+    'script-ended': (input, now) => this.#onScriptEnd(input, now),
+    killed: ({ service }) => this.#parts.supervision.kills.onKilled(service),
+    'status-wanted': ({ service }) => this.#parts.supervision.demandStatusOf(service),
+  };
+
+  #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {
+    const { supervision, reporting, declining, ownLease, subscriber } = this.#parts;
+    const { run, end, reported = {} } = input;
+    const { name = '', running } = supervision.whose(run) ?? {};
+    const failure = supervision.onEnded(run, input, this.#parts.maintenance, now);
+    if (failure !== undefined) this.#parts.fail([failure], now);
+    if (running === undefined) return;
+    if (end.kind === 'exited') {
+      reporting.scriptClock.note(name, running.action, now - running.since);
+    }
+    if (hasDeclined(running.action, end, reported)) {
+      declining.note(`${name}: ${reported.declined}`, ownLease.record.epoch, now);
+    }
+    if (reported.value === undefined) return;
+    if (running.action === 'demote') subscriber.keepLast(name, reported.value);
+    // Only the master's services can store values in the cluster.
+    else if (this.#parts.promoted) subscriber.keep(name, reported.value);
+  }
+
+  #onAssignment(elector: string, assignment: Assignment, now: Instant): void {
+    const { ownLease, reporting, subscriber, supervision, recovery, say } = this.#parts;
+    const wasInMaintenance = this.#parts.maintenance;
+    const sentAt = reporting.sentAt(assignment.number);
+    if (!ownLease.accept(assignment, sentAt, now)) return;
+    reporting.answered(assignment.number, elector, now);
+    subscriber.hear(assignment.bulletin);
+    const { data, replicas, services } = supervision;
+    replicas.ask(assignment.seal ?? 0, services);
+    data.ask(assignment.dataRound ?? 0, services);
+    if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();
+    if (recovery.hear(assignment.recovery)) {
+      say('info', 'told to forget failures');
+      if (!supervision.failed) recovery.settle();
+    }
+    const before = this.#reconfigure;
+    this.#reconfigure = assignment.reconfigure;
+    if (before === undefined || assignment.reconfigure <= before) return;
+    say('info', 'told to read the configuration again');
+    this.#parts.emit({ kind: 'reconfigure' });
+  }
+
+  #onStop(now: Instant): void {
+    const { shutdown, supervision, maintenance, keepsServices } = this.#parts;
+    if (!shutdown.begun) {
+      const services = maintenance ? 'stay as they are: maintenance' : 'are taken down first';
+      shutdown.begin(`services ${services}`, now);
+      return;
+    }
+    shutdown.hurry('the daemon was told twice to end', supervision, keepsServices);
+  }
+}

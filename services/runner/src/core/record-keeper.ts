@@ -1,0 +1,32 @@
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Effect, LeaseUpdate } from './facts/effect.ts';
+import type { RunnerRecord } from './facts/record.ts';
+import type { RunnerParts } from './runner-parts.ts';
+
+export class RecordKeeper {
+  #keptLease: LeaseUpdate | undefined;
+  #keptRecord: RunnerRecord | undefined;
+
+  /** The effects that store what has changed since the last call. */
+  changes(parts: RunnerParts): readonly Effect[] {
+    const { ownLease, recovery, supervision, lostRecord, maintenance } = parts;
+    const { demoteAt, record: lease } = ownLease;
+    const { epoch, demoteGrace } = lease;
+    const update = { epoch, end: demoteAt, demoteGrace, maintenance };
+    const record = {
+      lease: { ...lease },
+      recovery: recovery.record,
+      ...supervision.record,
+      ...lostRecord.record,
+    };
+    // The end of the lease is stored by an effect of its own, since it changes with each renewal.
+    const lasting = { ...record, lease: { ...lease, leaseEnd: 0 } };
+    const kept: Effect[] = [];
+    // The lease comes first, so that no stored promotion is without its lease.
+    if (!deepEqual(update, this.#keptLease) && epoch > 0) kept.push({ kind: 'lease', ...update });
+    if (!deepEqual(lasting, this.#keptRecord)) kept.push({ kind: 'record', record });
+    this.#keptLease = update;
+    this.#keptRecord = lasting;
+    return kept;
+  }
+}

@@ -1,0 +1,94 @@
+import type { Instant } from '@koi/lib/base/time';
+import type { RunnerState } from '@koi/lib/protocol/report';
+import type { Effect, Say } from './facts/effect.ts';
+import type { RunnerOptions } from './facts/options.ts';
+import type { RunnerRecord } from './facts/record.ts';
+import { Declining } from './lease/declining.ts';
+import { LostRecord } from './lease/lost-record.ts';
+import { OwnLease } from './lease/own-lease.ts';
+import { LostLeaseSteps } from './lost-lease/lost-lease-steps.ts';
+import { BulletinSubscriber } from './report/bulletin-subscriber.ts';
+import { ElectorContact } from './report/elector-contact.ts';
+import { Reporting } from './report/reporting.ts';
+import { stateOf } from './report/runner-state.ts';
+import { Recovery, type ServiceFailure } from './service/failure-recovery.ts';
+import { Supervision } from './service/supervision.ts';
+import { Shutdown } from './shutdown.ts';
+
+export class RunnerParts {
+  /** All parts use this object, so that they see the options that a reload changes. */
+  readonly options: RunnerOptions;
+  readonly emit: (effect: Effect) => void;
+  readonly say: Say;
+  readonly ownLease: OwnLease;
+  readonly supervision: Supervision;
+  readonly recovery: Recovery;
+  readonly lostRecord: LostRecord;
+  readonly lostLease: LostLeaseSteps;
+  readonly electorContact: ElectorContact;
+  readonly reporting: Reporting;
+  readonly shutdown: Shutdown;
+  readonly declining = new Declining();
+  readonly subscriber = new BulletinSubscriber();
+  /** When the services directory is read next, which starts a round of statuses. */
+  roundAt: Instant;
+
+  /** `found`: the record of the previous process (M6). */
+  constructor(
+    options: RunnerOptions,
+    emit: (effect: Effect) => void,
+    now: Instant,
+    found: RunnerRecord | undefined,
+  ) {
+    this.options = { ...options };
+    this.emit = emit;
+    this.say = (level, text) => emit({ kind: 'log', level, text });
+    this.roundAt = now;
+    this.ownLease = new OwnLease(this.options, this.say, found?.lease);
+    this.supervision = new Supervision(this.options, emit, found);
+    this.recovery = new Recovery(this.options, found?.recovery);
+    this.lostRecord = new LostRecord(options.heartbeat, this.supervision, now, found);
+    this.lostLease = new LostLeaseSteps(this.ownLease, this.supervision, emit);
+    this.electorContact = new ElectorContact(options.heartbeat, this.say);
+    const { ownLease, recovery, electorContact: electors } = this;
+    this.reporting = new Reporting(this.options, { ownLease, recovery, electors }, now);
+    this.shutdown = new Shutdown(options.heartbeat, this.say);
+    if (this.supervision.failed) this.recovery.resume(now);
+  }
+
+  /** M2: whether anything is or may be promoted. */
+  get promoted(): boolean {
+    return this.supervision.promoted || this.lostRecord.unread;
+  }
+
+  get maintenance(): boolean {
+    return this.ownLease.record.maintenance.on;
+  }
+
+  /** Whether the end of the daemon must not kill services. */
+  get keepsServices(): boolean {
+    return this.maintenance || this.lostLease.yieldsToDeadman;
+  }
+
+  state(now: Instant): RunnerState {
+    return stateOf({
+      supervision: this.supervision,
+      ownLease: this.ownLease,
+      master: this.ownLease.mayBeMaster(now),
+      leaving: this.shutdown.begun,
+      inTouch: this.electorContact.open,
+    });
+  }
+
+  /** Adds a problem to the list that administrators see. This runner does not fail because of it. */
+  noteProblem(problem: ServiceFailure, now: Instant): void {
+    this.recovery.note(now + this.reporting.wallOffset, problem);
+  }
+
+  /** Lets this runner fail because these services have failed. */
+  fail(failures: readonly ServiceFailure[], now: Instant): void {
+    for (const failure of failures) {
+      this.say('warn', this.recovery.fail(now, now + this.reporting.wallOffset, failure));
+    }
+  }
+}

@@ -1,0 +1,73 @@
+// Changes the state of a service that goes down without koi-runner's scripts: by a kill, or by koi-deadman (M4).
+import type { TakenDown } from '../facts/input.ts';
+import type { Service } from './service.ts';
+
+/** Takes in that the deadman has taken a service down, while this process could not. */
+export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
+  // The deadman has ended the running script, or has waited for it without reporting the result.
+  const stopping = service.running?.action === 'stop' && outcome === 'demoted';
+  service.running = undefined;
+  service.promoted = false;
+  // A promoted service is now as after our own demote script. Otherwise nobody knows what our script had done.
+  if (outcome === 'demoted' && service.state === 'promoted') service.status.due = true;
+  else service.requireProof();
+  // A demoted service still runs. If its stop had failed, it still has to be killed.
+  if (outcome !== 'demoted') service.killing = false;
+  service.ceiling = 'promoted';
+  if (outcome !== 'demoted') service.begun = false;
+  if (outcome === 'killed') {
+    service.state = 'failed';
+    service.promotable = false;
+    service.remaining = [];
+    service.failure = `${service.name} had to be killed by the deadman`;
+  } else if (service.state === 'failing') {
+    // It had failed before, and still runs.
+    const left = service.remaining.filter((action) => action !== 'stop' || service.begun);
+    service.remaining = stopping ? ['stop', ...left] : left;
+    if (service.remaining.length === 0) service.state = 'failed';
+  } else if (service.state !== 'failed') {
+    service.state = outcome === 'demoted' ? 'started' : 'stopped';
+  }
+}
+
+/** M4: notes that a service is killed because it did not go down in time. True: it has failed because of that. */
+export function beginKill(service: Service, text: string): boolean {
+  service.killing = true;
+  // A killed stop script may not have finished its work, so it runs again.
+  const stops = service.state === 'failing' && service.running?.action === 'stop';
+  if (stops) service.remaining = ['stop', ...service.remaining];
+  if (service.state === 'failing' || service.state === 'failed') return false;
+  service.state = 'failing';
+  service.promotable = false;
+  // Stop runs before failed, because a kill does not remove an IP address, for example, and that is urgent.
+  service.fail(text, ['stop', 'failed']);
+  return true;
+}
+
+/** Takes in that no process of a service is left. */
+export function endKill(service: Service): void {
+  if (!service.killing) return;
+  service.killing = false;
+  // M2: an address or a mount has no process to kill, so the result of its stop script decides.
+  // M6: if the record was lost, nobody knows which processes belonged to it.
+  if (isStopAhead(service) || (service.inDoubt && !service.removed)) return;
+  service.promoted = false;
+  // It was killed because it had left the services directory, not because it had failed. It may be back since.
+  if (service.state !== 'failing' || service.failure !== '') return;
+  service.state = 'stopped';
+  service.begun = false;
+  service.ceiling = 'promoted';
+}
+
+/** Whether a failing service still has to run its stop script, or is running it. */
+function isStopAhead(service: Service): boolean {
+  if (service.state !== 'failing') return false;
+  return service.remaining.includes('stop') || service.running?.action === 'stop';
+}
+
+/** Whether a kill has not finished, or its end was not reported, so that it should be repeated. */
+export function isKillUnfinished(service: Service): boolean {
+  return (
+    service.killing && service.running === undefined && service.state !== 'stopped' && service.down
+  );
+}

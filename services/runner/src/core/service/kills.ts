@@ -1,0 +1,80 @@
+import type { Effect, Say } from '../facts/effect.ts';
+import type { ServiceFailure } from './failure-recovery.ts';
+import { beginKill, endKill, isKillUnfinished } from './kill-transitions.ts';
+import type { Service } from './service.ts';
+import type { ServiceList } from './service-list.ts';
+
+export class Kills {
+  readonly #list: ServiceList;
+  readonly #emit: (effect: Effect) => void;
+  readonly #say: Say;
+  /** The services to kill, with the reason, as soon as the deadman has finished. */
+  readonly #due = new Map<string, string>();
+
+  constructor(list: ServiceList, emit: (effect: Effect) => void) {
+    this.#list = list;
+    this.#emit = emit;
+    this.#say = (level, text) => emit({ kind: 'log', level, text });
+    // The previous process may have ended before a kill had finished.
+    for (const { name, killing } of list.all) {
+      if (killing) this.request(name, 'the previous process had not finished that');
+    }
+  }
+
+  /** The service is killed by the next `killDue`. */
+  request(name: string, reason: string): void {
+    this.#due.set(name, reason);
+  }
+
+  /** Repeats the kills that have not finished: the processes may be gone now, or the kill may succeed now. */
+  repeatUnfinished(): void {
+    for (const service of this.#list.all) {
+      if (isKillUnfinished(service)) this.request(service.name, 'the last kill has not ended it');
+    }
+  }
+
+  killDue(): void {
+    for (const [name, reason] of this.#due) {
+      const service = this.#list.find(name);
+      if (service?.killing === true) this.#kill(service, reason);
+    }
+    this.#due.clear();
+  }
+
+  /** M4: kills all services that may be promoted. Returns those that have failed because of that. */
+  killPromoted(reason: string): readonly ServiceFailure[] {
+    const failures: ServiceFailure[] = [];
+    for (const service of this.#list.all) {
+      if (!service.promoted) continue;
+      const action = service.running?.action ?? 'demote';
+      const text = `${service.name} had to be killed: ${reason}`;
+      if (beginKill(service, text)) failures.push({ service: service.name, action, text });
+      this.#kill(service, reason);
+    }
+    return failures;
+  }
+
+  killAll(reason: string): void {
+    for (const service of this.#list.all) {
+      if (service.state === 'stopped' && service.running === undefined) continue;
+      beginKill(service, reason);
+      this.#kill(service, reason);
+    }
+  }
+
+  onKilled(name: string): void {
+    const service = this.#list.find(name);
+    if (service === undefined) return;
+    const { promoted } = service;
+    endKill(service);
+    if (!promoted) return;
+    const left = service.promoted ? 'its stop script must succeed too' : 'it is not promoted';
+    this.#say('info', `${name}: no process of it is left, ${left}`);
+  }
+
+  #kill(service: Service, reason: string): void {
+    this.#say('error', `${service.name} is killed: ${reason}`);
+    this.#emit({ kind: 'kill', service: service.name, reason });
+    // If the service survives this, the self-fence hook runs at the end of demoteGrace (M4).
+  }
+}

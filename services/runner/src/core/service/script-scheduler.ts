@@ -1,0 +1,175 @@
+// Decides which script of which service starts, and which one ends early. `Orders` limits how far the services may go,
+// and priority-order.ts defines which of them wait for others.
+import type { Instant } from '@koi/lib/base/time';
+import type { Effect, Say } from '../facts/effect.ts';
+import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
+import type { RunnerRecord } from '../facts/record.ts';
+import type { Action } from '../facts/service-definition.ts';
+import type { DataRound } from './data-round.ts';
+import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from './permission.ts';
+import type { Replicas } from './replicas.ts';
+import type { RunningScript } from './script-outcome.ts';
+import { beginScript } from './script-transitions.ts';
+import type { Service } from './service.ts';
+import type { ServiceList } from './service-list.ts';
+import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
+import type { Step } from './transition.ts';
+
+export type SchedulerOptions = Pick<
+  RunnerOptions,
+  'demoteGrace' | 'processors' | 'timeouts' | 'setTimeouts'
+>;
+
+interface SchedulerDependencies {
+  readonly options: SchedulerOptions;
+  readonly emit: (effect: Effect) => void;
+  readonly list: ServiceList;
+  readonly data: DataRound;
+  readonly replicas: Replicas;
+}
+
+export class ScriptScheduler {
+  /** M8: whether a demotion has started. It is finished even in maintenance. */
+  goingDown: boolean;
+  readonly #options: SchedulerOptions;
+  readonly #emit: (effect: Effect) => void;
+  readonly #say: Say;
+  readonly #list: ServiceList;
+  readonly #data: DataRound;
+  readonly #replicas: Replicas;
+  readonly #startLimits: StartLimits;
+  /** The services that are not promoted because enough others are. */
+  #waiting: ReadonlySet<string> = new Set();
+  /** The number of the last script. */
+  #run: number;
+  /** The number of the last script of the previous process. */
+  readonly #firstRun: number;
+
+  constructor(
+    { options, emit, list, data, replicas }: SchedulerDependencies,
+    found?: Pick<RunnerRecord, 'goingDown' | 'run'>,
+  ) {
+    this.#options = options;
+    this.#emit = emit;
+    this.#say = (level, text) => emit({ kind: 'log', level, text });
+    this.#list = list;
+    this.#data = data;
+    this.#replicas = replicas;
+    this.#startLimits = new StartLimits(options);
+    this.#run = found?.run ?? 0;
+    this.#firstRun = this.#run;
+    this.goingDown = found?.goingDown ?? false;
+  }
+
+  get record(): Pick<RunnerRecord, 'goingDown' | 'run'> {
+    return { goingDown: this.goingDown, run: this.#run };
+  }
+
+  /** When a waiting script may start. */
+  get deadline(): Instant {
+    return this.#startLimits.deadline;
+  }
+
+  /** Whether a service is not promoted because enough others are. */
+  waits({ name }: Service): boolean {
+    return this.#waiting.has(name);
+  }
+
+  onStarted({ run, since }: RunningScript, now: Instant): void {
+    // The scripts of a previous process are not measured: nobody knows how long they took to start.
+    if (run > this.#firstRun) this.#startLimits.started(since, now);
+  }
+
+  /** Lets each service start or end one script. True: a script has started, so other services may act now. */
+  schedule(orders: Orders, now: Instant): boolean {
+    const isPromoted = this.#list.all.some(({ promoted }) => promoted);
+    if (!isPromoted || orders.level === 'promoted') this.goingDown = false;
+    this.#setWanted(orders);
+    this.#startLimits.look(this.#list.all, now);
+    this.#replicas.look(orders.inSync, this.#list.all);
+    for (const service of this.#list.all) service.status.look(service.definition.status, now);
+    let changed = false;
+    for (const direction of DIRECTIONS) {
+      for (const service of this.#list.all) {
+        changed = this.#act(service, direction, orders, now) || changed;
+      }
+    }
+    return changed;
+  }
+
+  #setWanted({ level, environment }: Orders): void {
+    const waiting = new Set<string>();
+    let room =
+      this.#startLimits.promotedMax - this.#list.all.filter(({ promoted }) => promoted).length;
+    for (const service of this.#list.all) {
+      const isExcluded = service.removed || service.definition.disabled;
+      const rises = !isExcluded && level === 'promoted' && !service.promoted;
+      if (rises) room -= 1;
+      if (rises && room < 0) waiting.add(service.name);
+      const highest = rises && room < 0 ? 'started' : level;
+      service.want(isExcluded ? 'stopped' : highest, environment.epoch);
+    }
+    if (waiting.size > 0 && this.#waiting.size === 0) {
+      const why = 'this host could not demote more services within demoteGrace';
+      this.#say('warn', `${waiting.size} services wait to be promoted: ${why}`);
+    }
+    this.#waiting = waiting;
+  }
+
+  #act(service: Service, direction: Direction, orders: Orders, now: Instant): boolean {
+    if (service.running !== undefined) {
+      if (direction !== 'down') return false;
+      const reason =
+        reasonToCut(service, this.#list.all, orders, this.goingDown) ?? this.#replicas.cut(service);
+      if (reason !== undefined) this.#cutShort(service, reason);
+      return false;
+    }
+    const step =
+      permittedStep(service, this.#list.all, orders, this.goingDown) ??
+      masterStep(service, orders) ??
+      statusStep(service, orders);
+    if (step === undefined || directionOf(step.action) !== direction) return false;
+    if (!this.#startLimits.admit(direction, now)) return false;
+    this.#begin(service, step, orders, now);
+    return true;
+  }
+
+  #begin(service: Service, step: Step, orders: Orders, now: Instant): void {
+    const { action } = step;
+    this.#run += 1;
+    beginScript(service, step, this.#run, orders.environment.epoch, now);
+    if (action === 'demote') this.goingDown = true;
+    if (action === 'status') this.#data.begins(service.name);
+    if (action === 'master-changed') service.knownMaster = orders.follows;
+    if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
+    const timeout = timeoutOf(action, service.definition, this.#options);
+    const reason = TAKEDOWN_ACTIONS.has(action) ? orders.reason : undefined;
+    const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;
+    this.#emit({
+      kind: 'run',
+      ...{ run: this.#run, service: service.name, action, timeout },
+      environment: {
+        ...orders.environment,
+        time,
+        ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
+        promoted: service.promoted,
+        reason,
+        ...this.#replicas.begins(service, action, orders),
+        ...(orders.values.get(service.name) ?? NOTHING_KEPT),
+      },
+    });
+  }
+
+  #cutShort(service: Service, reason: string): void {
+    const { running } = service;
+    if (running === undefined) return;
+    running.cutting = true;
+    this.#say('info', `${service.name}: ${running.action} is cut short: ${reason}`);
+    this.#emit({ kind: 'cut-short', run: running.run });
+  }
+}
+
+const NOTHING_KEPT = { value: '', kept: false };
+
+/** The scripts that take a service down, or prepare that. */
+const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);

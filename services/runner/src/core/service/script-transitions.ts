@@ -1,0 +1,113 @@
+// Changes the state of a service when one of its scripts begins or ends, by the tables in transition.ts and
+// unproven-state.ts.
+import type { Instant } from '@koi/lib/base/time';
+import type { ScriptEnd, ScriptReport } from '../facts/input.ts';
+import type { Action } from '../facts/service-definition.ts';
+import { describeEnd, type Outcome, outcomeOf, type ScriptResult } from './script-outcome.ts';
+import type { Service } from './service.ts';
+import { RUNS, type Step, TRANSITIONS } from './transition.ts';
+import { PROVES_NOTHING, rowInDoubt } from './unproven-state.ts';
+
+export function beginScript(
+  service: Service,
+  step: Step,
+  run: number,
+  epoch: number,
+  now: Instant,
+): void {
+  const { action } = step;
+  service.running = { run, action, since: now, processId: 0, cutting: false };
+  service.state = step.during;
+  if (action === 'status') service.status.due = false;
+  if (action === 'before-demote') service.isPrepared = true;
+  if (action === 'start') {
+    service.status.reset();
+    service.begun = true;
+    service.promotable = false;
+  }
+  if (action === 'promote') {
+    service.promoted = true;
+    service.epoch = epoch;
+    // It follows no master now, so it has to be told about the next one, even if that is an earlier one.
+    service.knownMaster = undefined;
+  }
+  if (service.state === 'failing') service.remaining = service.remaining.slice(1);
+}
+
+/** Takes in the end of the running script. In maintenance, start, promote and status cannot fail (M8). */
+export function endScript(
+  service: Service,
+  end: ScriptEnd,
+  maintenance: boolean,
+  reported: ScriptReport = {},
+): ScriptResult {
+  const action = service.running?.action ?? 'status';
+  const { state: before, promotable: wasPromotable, proven: wasProven } = service;
+  let outcome = outcomeOf(action, end, reported);
+  service.running = undefined;
+  const text = describeEnd(action, end);
+  const telling = !PROVES_NOTHING.has(action) && outcome !== 'cut-short' && outcome !== 'unknown';
+  service.proven ||= !maintenance && telling;
+  if (maintenance && outcome === 'failed') {
+    if (action === 'status') outcome = 'cut-short';
+    if (action === 'start' || action === 'promote') outcome = 'succeeded';
+  }
+  const removal = endOfRemoved(service, action, outcome, text);
+  if (removal !== undefined) return removal;
+  const nothing = { text, reason: '', moved: false, failed: false, kill: false };
+  if (action === 'before-demote') return nothing;
+  if (action === 'master-changed' && outcome !== 'failed') return nothing;
+  service.data = reported.data ?? service.data;
+  if (action === 'status') service.pendingRestart = reported.pendingRestart ?? '';
+  const asked = action === 'status' || action === 'master-changed';
+  const isBad = asked && outcome === 'failed' && RUNS.has(before);
+  if (isBad && !service.status.bad(service.definition.status)) {
+    // If it was not seen running since maintenance, it could not be promoted again after a demotion.
+    if (before === 'started' || !wasProven) service.promotable = false;
+    // A result that does not count yet proves nothing either, so services that need this one do not start.
+    service.proven = wasProven;
+    return { ...nothing, reason: 'it is asked again before that counts', doubtful: true };
+  }
+  const isLast = action === 'stop' && (service.remaining[0] !== 'stop' || outcome === 'succeeded');
+  if (before === 'failing' && service.remaining.length > 0 && !isLast) return nothing;
+  const row = rowInDoubt(service.doubt, before, outcome) ?? TRANSITIONS[before][outcome];
+  if (row === undefined) return nothing;
+  // If stop ran first, the failed script still has to run.
+  service.state = service.remaining.length > 0 && before === 'failing' ? before : row.next;
+  service.promoted = row.promoted ?? service.promoted;
+  service.promotable = row.promotable ?? service.promotable;
+  if (action === 'status' && service.promotable) {
+    const isProved = service.status.good(service.definition.status);
+    // After a restart of koi-runner, the service keeps the good results from before.
+    service.promotable = isProved || wasPromotable || before === 'promoted';
+  }
+  service.begun = row.begun ?? service.begun;
+  service.ceiling = row.ceiling ?? service.ceiling;
+  service.status.due = row.statusDue ?? service.status.due;
+  const settled = row.promoted !== undefined || before === 'starting';
+  const doubt = row.doubt ?? (settled ? 'none' : service.doubt);
+  service.doubt = doubt === 'none' ? undefined : doubt;
+  if (outcome === 'found-promoted') service.epoch = before === 'promoted' ? service.epoch : 0;
+  const failed = row.next === 'failing';
+  if (failed) service.fail(text, row.remaining ?? []);
+  const { reason, kill = false } = row;
+  service.killing ||= kill;
+  return { text, reason, moved: service.state !== before, failed, kill };
+}
+
+// Often the scripts of a removed service are gone too. So it is killed if they fail, and its runner does not count as
+// failed because of a service that it no longer has.
+function endOfRemoved(
+  service: Service,
+  action: Action,
+  outcome: Outcome,
+  text: string,
+): ScriptResult | undefined {
+  if (!service.removed || outcome !== 'failed' || service.failure !== '') return undefined;
+  if (action === 'status' && service.state === 'stopped') return undefined;
+  service.state = 'failing';
+  service.remaining = [];
+  service.killing = true;
+  const reason = 'it has left the services directory: its remaining processes are killed';
+  return { text, reason, moved: true, failed: false, kill: true };
+}
