@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseConfig } from '@koi/lib/config/config-file';
 import test, { type ExecutionContext } from 'ava';
-import { noticeOf } from '../../services/elector/src/io/notify/event-notifier.ts';
+import { noticeOf } from '../../services/elector/src/io/notify/notice.ts';
 
 const page = readFileSync(new URL('../../docs/MONITORING.md', import.meta.url), 'utf8');
 

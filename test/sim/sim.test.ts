@@ -38,7 +38,8 @@ test('a broken promise is distinguished from a program error', (t) => {
 
 test('the same seed gives the same run, byte for byte', (t) => {
   for (const seed of [3, 11]) {
-    const [one, other] = [simulate(seed, { traced: true }), simulate(seed, { traced: true })];
+    const one = simulate(seed, { traced: true });
+    const other = simulate(seed, { traced: true });
     t.deepEqual(one.trace, other.trace);
     t.true(one.trace.length > 20);
   }

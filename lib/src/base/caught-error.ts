@@ -16,11 +16,29 @@ export function hasCode(caught: unknown, code: string): boolean {
 /** Error codes of the system and the resolver after which the same attempt may succeed later. */
 const PASSING: ReadonlySet<unknown> = new Set([
   // The network is not up yet (DHCP has not assigned an address), or another process uses the port for a moment.
-  ...['EADDRNOTAVAIL', 'EADDRINUSE', 'ENETDOWN', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN'],
+  'EADDRNOTAVAIL',
+  'EADDRINUSE',
+  'ENETDOWN',
+  'ENETUNREACH',
+  'ENOTFOUND',
+  'EAI_AGAIN',
   // The disk is full, or another resource is used up.
-  ...['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'EAGAIN'],
+  'ENOSPC',
+  'EDQUOT',
+  'EMFILE',
+  'ENFILE',
+  'ENOMEM',
+  'ENOBUFS',
+  'EAGAIN',
   // A file system is not mounted yet, not writable yet, or its server is away.
-  ...['ENOENT', 'EROFS', 'EIO', 'ESTALE', 'ETIMEDOUT', 'EHOSTDOWN', 'ENOTCONN', 'EBUSY'],
+  'ENOENT',
+  'EROFS',
+  'EIO',
+  'ESTALE',
+  'ETIMEDOUT',
+  'EHOSTDOWN',
+  'ENOTCONN',
+  'EBUSY',
 ]);
 
 /** Whether the same attempt may succeed later, judged by the error and its causes. */

@@ -25,7 +25,8 @@ test('two values are equal if their JSON is', (t) => {
       t.true(deepEqual(a, structuredClone(a)));
       t.is(deepEqual(a, b), deepEqual(b, a));
       // deepEqual takes an empty list and an empty object for equal, and JSON does not.
-      const [one, other] = [JSON.stringify(a, sorted), JSON.stringify(b, sorted)];
+      const one = JSON.stringify(a, sorted);
+      const other = JSON.stringify(b, sorted);
       if (one === other) t.true(deepEqual(a, b));
       else if (!/\[\]|\{\}/.test(one + other)) t.false(deepEqual(a, b), `${one} ${other}`);
     }),

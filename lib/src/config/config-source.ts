@@ -43,8 +43,11 @@ export class ConfigSource {
     const text = written.replaceAll(/\r\n?/g, '\n');
     this.file = file;
     this.#document = parseDocument(text, {
-      ...{ schema: 'failsafe', customTags: ['null'], stringKeys: true },
-      ...{ lineCounter: this.#lines, prettyErrors: false },
+      schema: 'failsafe',
+      customTags: ['null'],
+      stringKeys: true,
+      lineCounter: this.#lines,
+      prettyErrors: false,
     });
     // The first error mostly causes the following ones.
     const [error] = this.#document.errors;

@@ -198,13 +198,22 @@ const CERTIFICATES = ['tls.ca', 'tls.certificate', 'tls.key'];
 /** The keys that a daemon applies at a reload. */
 export const RELOADED: Readonly<Record<Daemon, readonly string[]>> = {
   elector: [
-    ...['timing.initialPromotion', 'timing.forgetAfter', 'recovery.promotionHold', 'notify'],
+    'timing.initialPromotion',
+    'timing.forgetAfter',
+    'recovery.promotionHold',
+    'notify',
     ...CERTIFICATES,
   ],
   runner: [
-    ...['runner.mode', 'runner.priority', 'runner.groups', 'timing.status'],
+    'runner.mode',
+    'runner.priority',
+    'runner.groups',
+    'timing.status',
     ...COMMON_ACTIONS.map((action) => `services.${action}Timeout`),
-    ...['recovery.attempts', 'recovery.delay', 'recovery.factor', 'recovery.reset'],
+    'recovery.attempts',
+    'recovery.delay',
+    'recovery.factor',
+    'recovery.reset',
     ...CERTIFICATES,
   ],
 };

@@ -109,7 +109,8 @@ export class ConfigReload {
 
 /** The keys that differ between two configurations, in the order of the file. */
 function changedKeys(before: Config, after: Config): readonly string[] {
-  const [one, other] = [valuesOf(before), valuesOf(after)];
+  const one = valuesOf(before);
+  const other = valuesOf(after);
   const keys = new Set([...other.keys(), ...one.keys()]);
   return [...keys].filter((key) => !isDeepStrictEqual(one.get(key), other.get(key)));
 }

@@ -50,8 +50,15 @@ const service = fc.record({
   name: serviceName,
   priority: fc.option(fc.nat({ max: 99 }), { nil: undefined }),
   state: fc.constantFrom(
-    ...(['failed', 'failing', 'stopped', 'stopping', 'starting'] as const),
-    ...(['started', 'demoting', 'promoting', 'promoted'] as const),
+    'failed',
+    'failing',
+    'stopped',
+    'stopping',
+    'starting',
+    'started',
+    'demoting',
+    'promoting',
+    'promoted',
   ),
   promotable: fc.boolean(),
   action,
@@ -69,9 +76,7 @@ const scriptTimes = fc.array(
 
 export const anyReport: fc.Arbitrary<Report> = fc.record({
   number: count,
-  state: fc.constantFrom(
-    ...(['failed', 'disconnected', 'stopped', 'live', 'standby', 'master'] as const),
-  ),
+  state: fc.constantFrom('failed', 'disconnected', 'stopped', 'live', 'standby', 'master'),
   mode: fc.constantFrom('active', 'passive'),
   priority,
   uptime: duration,

@@ -10,7 +10,8 @@ export function isServiceData(text: string): boolean {
 
 /** Positive: the first service has more. A service that reports nothing has the least. */
 export function compareServiceData(one: string, other: string): number {
-  const [mine, its] = [numbersOf(one), numbersOf(other)];
+  const mine = numbersOf(one);
+  const its = numbersOf(other);
   for (let at = 0; at < Math.max(mine.length, its.length); at += 1) {
     const difference = (mine[at] ?? -1n) - (its[at] ?? -1n);
     if (difference !== 0n) return difference > 0n ? 1 : -1;

@@ -8,10 +8,9 @@ import { escapeControlCharacters } from '../base/escape-control-characters.ts';
 import { groupOfFolder } from '../base/group-name.ts';
 import { objectionToServiceName } from '../base/name-pattern.ts';
 import { ACTIONS, type Action, COMMON_ACTIONS, EXTRA_ACTIONS } from '../base/service-action.ts';
-import { ConfigError, describeProblem } from '../config/config-error.ts';
 import { objectionsToPath, type SeenPaths, whyNotExecutable } from '../config/path-safety.ts';
-import { AGENT_FILE } from '../settings/agent-file.ts';
-import { readServiceFile, SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
+import { SERVICE_FILE } from '../settings/service-file.ts';
+import type { KnownSettings, SettingsInForce } from './known-settings.ts';
 import { scriptFlaw } from './script-check.ts';
 import { ABSENT, contentsOf, printOf } from './script-fingerprint.ts';
 import type { ServiceDefinition } from './service-description.ts';
@@ -186,77 +185,4 @@ async function objectionToScripts(
   const more = found.size - OBJECTIONS_TOLD_MAX;
   const rest = more > 0 ? ` (and ${more} more)` : '';
   return { objection: `its scripts are not run, because others could change them: ${told}${rest}` };
-}
-
-const MISTAKES_TOLD_MAX = 3;
-
-export interface SettingsInForce {
-  /** Undefined: the file has never been valid. */
-  readonly settings: ServiceSettings | undefined;
-  /** The mistakes in the current file; empty: there are none. */
-  readonly mistake: string;
-  /** The fingerprint of the file when it was read. */
-  readonly print: string;
-}
-
-interface Valid {
-  readonly settings: ServiceSettings;
-  /** The fingerprints of the files that these settings come from; empty: they must be read again. */
-  readonly prints: string;
-}
-
-const NONE: ServiceSettings = { agent: '', variables: {}, status: {}, timeouts: {} };
-
-/** The last valid koi-service.yaml of each service: if the file is wrong later, these settings stay in force. */
-export class KnownSettings {
-  readonly #agents: string;
-  /** By the directory of the service. */
-  readonly #valid: Map<string, Valid>;
-
-  /** `found`: services of an earlier process. */
-  constructor(agents: string, found: readonly FolderEntry[]) {
-    this.#agents = agents;
-    this.#valid = new Map(found.flatMap(validIn));
-  }
-
-  /** The settings in force for the service in a directory; undefined: it has no such file. */
-  async of(directory: string): Promise<SettingsInForce | undefined> {
-    const file = join(directory, SERVICE_FILE);
-    const print = await printOf(file);
-    if (print === ABSENT) {
-      this.#valid.set(directory, { settings: NONE, prints: '' });
-      return undefined;
-    }
-    const valid = this.#valid.get(directory);
-    if (valid !== undefined && valid.prints === (await printsWith(print, valid.settings))) {
-      return { settings: valid.settings, mistake: '', print };
-    }
-    try {
-      return { settings: await readServiceFile(file, this.#agents), mistake: '', print };
-    } catch (error) {
-      if (!(error instanceof ConfigError)) throw error;
-      const told = error.problems.slice(0, MISTAKES_TOLD_MAX).map(describeProblem);
-      const more = error.problems.length - told.length;
-      const mistake = `${told.join('; ')}${more > 0 ? ` (and ${more} more)` : ''}`;
-      return { settings: valid?.settings, mistake, print };
-    }
-  }
-
-  /** Remembers settings in force. Nobody else may have been able to write them. */
-  async keep(directory: string, { settings, mistake, print }: SettingsInForce): Promise<void> {
-    if (settings === undefined || mistake !== '') return;
-    this.#valid.set(directory, { settings, prints: await printsWith(print, settings) });
-  }
-}
-
-async function printsWith(print: string, { agent }: ServiceSettings): Promise<string> {
-  return agent === '' ? print : `${print} ${await printOf(join(agent, AGENT_FILE))}`;
-}
-
-/** The settings in the record of an earlier process, for a service without objections. */
-function validIn({ place, objection, status = {}, timeouts = {} }: FolderEntry) {
-  if (place.kind !== 'directory' || objection !== undefined) return [];
-  const { agent = '', variables = {} } = place.settings ?? {};
-  const valid: Valid = { settings: { agent, variables, status, timeouts }, prints: '' };
-  return [[place.directory, valid] as const];
 }

@@ -73,8 +73,10 @@ test('a service that is also in a group is promoted in neither place', async (t)
   await script('web.group/10-proxy');
   const because = 'it is not promoted, because there is a service proxy in';
   t.deepEqual(await refusals(), [
-    ...['proxy', `${because} ${directory}/web.group too: remove one of them`],
-    ...['proxy', `${because} ${directory} too: remove one of them`],
+    'proxy',
+    `${because} ${directory}/web.group too: remove one of them`,
+    'proxy',
+    `${because} ${directory} too: remove one of them`,
   ]);
 });
 
@@ -226,7 +228,8 @@ test('a script that is made non-executable has changed, an executable has gone',
 
 test('each reading finds the new flaws of scripts, also of those that it has read before', async (t) => {
   const { directory, read, script } = await openFolder(t);
-  const [demote, shell] = [join(directory, 'web', 'demote'), join(directory, 'web', 'sh')];
+  const demote = join(directory, 'web', 'demote');
+  const shell = join(directory, 'web', 'sh');
   const flaw = async () => (await read())[0]?.noWayDown ?? '';
   await mkdir(join(directory, 'web'));
   t.is(await flaw(), '');

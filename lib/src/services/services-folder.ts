@@ -6,10 +6,10 @@ import { basename, dirname, join } from 'node:path';
 import { messageOf } from '../base/caught-error.ts';
 import { groupOfFolder } from '../base/group-name.ts';
 import { findAgentsFolder } from '../settings/agent-file.ts';
+import { KnownSettings } from './known-settings.ts';
 import { contentsOf } from './script-fingerprint.ts';
 import {
   type FolderReading,
-  KnownSettings,
   objectionTo,
   parseName,
   readEntry,

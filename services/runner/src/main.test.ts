@@ -156,7 +156,8 @@ test('a copied host that is refused again and again logs each message once', asy
 });
 
 test('if two use one services directory, the second promotes nothing and names the first', async (t) => {
-  const [one, other] = [await hostOf(t), await hostOf(t)];
+  const one = await hostOf(t);
+  const other = await hostOf(t);
   await rm(join(other.folder, 'services'), { recursive: true });
   await symlink(join(one.folder, 'services'), join(other.folder, 'services'));
   const runners = [one, other].map(({ file }) => run(t, '--config', file));

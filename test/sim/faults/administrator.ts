@@ -49,8 +49,19 @@ export class Administrator {
   #draw(random: Random): Command | undefined {
     const runner = random.pick(this.#cluster.runners)?.name ?? '';
     const kind = random.oneOf(
-      ...(['promote', 'promote', 'promote', 'demote', 'elect', 'elect', 'elect'] as const),
-      ...(['maintenance', 'maintenance', 'start', 'start', 'stop', 'recover'] as const),
+      'promote',
+      'promote',
+      'promote',
+      'demote',
+      'elect',
+      'elect',
+      'elect',
+      'maintenance',
+      'maintenance',
+      'start',
+      'start',
+      'stop',
+      'recover',
       'confirm-down' as const,
     );
     switch (kind) {

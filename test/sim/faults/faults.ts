@@ -209,7 +209,8 @@ export class Faults {
 
   #present(target: Target | undefined): boolean {
     const { leaders, master } = this.#cluster;
-    const [leads, serves] = [leaders.length > 0, master !== undefined];
+    const leads = leaders.length > 0;
+    const serves = master !== undefined;
     switch (target) {
       case 'leader':
         return leads;

@@ -99,7 +99,8 @@ export function breakStream(storm: Storm): void {
   const { client, server } = connection;
   const who = storm.random.oneOf('both', 'the caller', 'the server');
   storm.say(`the stream ${client.station.name} to ${server.station.name} breaks, seen by ${who}`);
-  const [callerToo, serverToo] = [who !== 'the server', who !== 'the caller'];
+  const callerToo = who !== 'the server';
+  const serverToo = who !== 'the caller';
   if ((callerToo && client.open) || (serverToo && server.open)) storm.felt();
   connection.snap(callerToo, serverToo);
 }

@@ -4,10 +4,7 @@ import { type Places, SteadyCluster } from './figures-cluster.ts';
 import { LEASE_LOOK_EVERY, LeaseWatch } from './figures-lease.ts';
 import type { Preset } from './figures-plan.ts';
 
-/**
- * How long a crashed leader's process stays away before it restarts. The model does not say which time it used. This
- * value makes up the difference, so only the time after the restart tells anything about the cores.
- */
+/** How long a crashed leader's process stays away before it restarts. The measured time includes this. */
 export const RESTART_TAKES = 150;
 
 /** How long to wait for a result, in master leases. */

@@ -1,6 +1,5 @@
-// Summarizes measurements as p50, p99 and worst value, and prints them in a table beside the model's results.
+// Summarizes measurements as p50, p99 and worst value, and prints them in a table.
 import type { Row } from './figures-case.ts';
-import { MODEL_FIGURES, type ModelFigure } from './figures-model.ts';
 import type { Preset } from './figures-plan.ts';
 
 /** Those of p50, p99 and worst that are known. */
@@ -16,9 +15,6 @@ export interface Figure extends Row {
   /** Number of runs without a result. */
   readonly missing: number;
   readonly measured: Triple;
-  readonly model: ModelFigure;
-  /** How much the measured values exceed the model's, in percent of the model's. */
-  readonly difference: Triple;
 }
 
 /** Summarizes the values of one row. */
@@ -28,19 +24,13 @@ export function figureOf(
   values: readonly number[],
   missing: number,
 ): Figure {
-  const model = MODEL_FIGURES[preset][row.name] ?? {};
   const sign = row.worst === 'most' ? 1 : -1;
   const sorted = values.toSorted((one, other) => sign * (one - other));
   const measured =
     sorted.length === 0
       ? {}
       : { p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99), worst: quantile(sorted, 1) };
-  const difference: Record<string, number> = {};
-  for (const name of QUANTILES) {
-    const [ours, theirs] = [measured[name], model[name]];
-    if (ours !== undefined && theirs !== undefined) difference[name] = (ours / theirs - 1) * 100;
-  }
-  return { ...row, preset, count: values.length, missing, measured, model, difference };
+  return { ...row, preset, count: values.length, missing, measured };
 }
 
 /** The value that this share of the list does not exceed. The list must be sorted, best value first, and not empty. */
@@ -49,7 +39,7 @@ export function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.max(0, index)] ?? Number.NaN;
 }
 
-const HEADINGS = ['figure', 'times', 'runs', 'p50', 'p99', 'worst', 'model', 'difference'] as const;
+const HEADINGS = ['figure', 'times', 'runs', 'p50', 'p99', 'worst'] as const;
 
 /** Formats all figures as a table, with an explanation below each row. */
 export function describeFigures(figures: readonly Figure[]): string {
@@ -58,8 +48,6 @@ export function describeFigures(figures: readonly Figure[]): string {
     figure.preset,
     String(figure.count),
     ...QUANTILES.map((name) => milliseconds(figure.measured[name])),
-    three(figure.model, milliseconds),
-    three(figure.difference, percent),
   ]);
   const table = [[...HEADINGS], ...lines];
   const widths = HEADINGS.map((_, column) =>
@@ -83,16 +71,7 @@ function remark(figure: Figure | undefined): string {
   return `${figure.what}${missing}`;
 }
 
-function three(triple: Triple, write: (value: number | undefined) => string): string {
-  return QUANTILES.map((name) => write(triple[name])).join(' / ');
-}
-
 function milliseconds(value: number | undefined): string {
   if (value === undefined) return '-';
   return value < 100 ? value.toFixed(1) : value.toFixed(0);
-}
-
-function percent(value: number | undefined): string {
-  if (value === undefined) return '-';
-  return `${value < 0 ? '-' : '+'}${Math.abs(value).toFixed(0)} %`;
 }

@@ -17,14 +17,11 @@ test('a quantile is the value that this share of the list does not exceed', (t) 
   t.is(quantile([7], 0.5), 7);
 });
 
-test('the worst value is the largest or the smallest, and is compared with the model', (t) => {
+test('the worst value is the largest or the smallest', (t) => {
   const figure = figureOf(ROW, 'default', [2_446, 1_331, 2_000], 0);
   t.deepEqual(figure.measured, { p50: 2_000, p99: 2_446, worst: 2_446 });
-  t.is(Math.round(figure.difference.worst ?? 0), -8);
-  t.is(figure.difference.p99, undefined, 'the model gave none');
   const lease = figureOf({ ...ROW, name: 'lease-left', worst: 'least' }, 'default', [618, 700], 0);
   t.deepEqual(lease.measured, { p50: 700, p99: 618, worst: 618 });
-  t.is(Math.round(lease.difference.worst ?? 0), 100);
   t.deepEqual(figureOf(ROW, 'fast', [], 0).measured, {});
 });
 
@@ -32,10 +29,10 @@ test('the table explains each figure, and counts runs without a result', (t) => 
   const good = figureOf(ROW, 'default', [2_446], 0);
   const bad = figureOf({ ...ROW, name: 'other' }, 'fast', [], 2);
   t.deepEqual(describeFigures([good, bad]).split('\n'), [
-    'figure       times    runs   p50   p99  worst            model       difference',
-    'master-dies  default     1  2446  2446   2446  2446 / - / 2662  +0 % / - / -8 %',
+    'figure       times    runs   p50   p99  worst',
+    'master-dies  default     1  2446  2446   2446',
     '    from here to there',
-    'other        fast        0     -     -      -        - / - / -        - / - / -',
+    'other        fast        0     -     -      -',
     '    from here to there; NO RESULT in 2 runs',
   ]);
 });
@@ -118,7 +115,8 @@ for (const one of CASES) {
   test(`${one.rows[0]?.name}: the same seed gives the same figure`, (t) => {
     for (const preset of ['default', 'fast'] as const) {
       const options = { seed: 7, preset, traced: true };
-      const [first, second] = [measureOnce(one, options), measureOnce(one, options)];
+      const first = measureOnce(one, options);
+      const second = measureOnce(one, options);
       t.deepEqual(first, second);
       t.is(first.values.length, one.rows.length);
       const { masterLease, demoteGrace } = PRESETS[preset];

@@ -1,5 +1,5 @@
-// Measures how long the production cores take for the events that a model of the protocol also simulated, and prints
-// both results. The same seeds give the same numbers. Exits with 1 if a run had no result.
+// Measures how long the production cores take for elections, failovers and switchovers. The same seeds give the same
+// numbers. Exits with 1 if a run had no result.
 import { parseArgs } from 'node:util';
 import { CASES, measureOnce, type Row, type Values } from './figures-case.ts';
 import type { Preset } from './figures-plan.ts';

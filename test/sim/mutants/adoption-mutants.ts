@@ -178,12 +178,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a script starts before it is recorded',
     rule: 'M6',
-    edits: [
-      runner(
-        'return [...kept, ...this.#effects];',
-        'return [...this.#effects, ...kept];',
-      ),
-    ],
+    edits: [runner('return [...kept, ...this.#effects];', 'return [...this.#effects, ...kept];')],
     trap: { scenario: 'killed-before-its-record' },
     promise: 'a lost lease is down within demoteGrace',
   },
@@ -237,14 +232,21 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner that is told to detach stops everything',
     rule: 'M6',
-    edits: [inputHandler('    detach: () => {\n', '    detach: (_input, now) => {\n      if (now >= 0) return this.#onStop(now);\n')],
+    edits: [
+      inputHandler(
+        '    detach: () => {\n',
+        '    detach: (_input, now) => {\n      if (now >= 0) return this.#onStop(now);\n',
+      ),
+    ],
     trap: { scenario: 'detached-and-back' },
     promise: 'who was told to detach touches nothing',
   },
   {
     name: 'a runner that is told to detach continues to work',
     rule: 'M6',
-    edits: [runner('    if (shutdown.detached) {\n', '    if (shutdown.detached && this.#exited) {\n')],
+    edits: [
+      runner('    if (shutdown.detached) {\n', '    if (shutdown.detached && this.#exited) {\n'),
+    ],
     trap: { scenario: 'detached-and-not-back' },
     promise: 'who was told to detach touches nothing',
     cover: {

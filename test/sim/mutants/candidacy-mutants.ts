@@ -9,8 +9,8 @@ const candidacy = editorOf(`${CORE}/leadership/candidacy.ts`);
 
 /** P4 without its last condition: an elector that hears a majority stands even if it has no stream to ask anybody. */
 const HEARD_IS_ENOUGH = candidacy(
-  'this.dependencies.peers.reachesMajority(now) &&',
-  'this.dependencies.peers.hearsMajority(now) &&',
+  'this.#dependencies.peers.reachesMajority(now) &&',
+  'this.#dependencies.peers.hearsMajority(now) &&',
 );
 
 export const CANDIDACY_MUTANTS: readonly Mutant[] = [
@@ -35,8 +35,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P4',
     edits: [
       candidacy(
-        'this.dependencies.voter.disk.sound(now)',
-        'this.dependencies.voter.disk.problem.length >= 0',
+        'this.#dependencies.voter.disk.sound(now)',
+        'this.#dependencies.voter.disk.problem.length >= 0',
       ),
     ],
     trap: { scenario: 'a-returning-elector-with-a-bad-disk' },
@@ -45,7 +45,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
   {
     name: 'others always defer to an elector that answers but never claims',
     rule: 'P5',
-    edits: [candidacy('this.passedOver = this.deferredTo;', 'this.passedOver = new Set();')],
+    edits: [candidacy('this.#passedOver = this.#deferredTo;', 'this.#passedOver = new Set();')],
     trap: { scenario: 'a-high-elector-that-nobody-lets-in' },
     promise: { mustHold: 'e-c leads at the end' },
     cover: {
@@ -62,8 +62,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'return claim.startedAt + CLAIM_HEARTBEATS * this.dependencies.options.times.heartbeat;',
-        'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.dependencies.options.times.heartbeat;',
+        'return claim.startedAt + CLAIM_HEARTBEATS * this.#dependencies.options.times.heartbeat;',
+        'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.#dependencies.options.times.heartbeat;',
       ),
     ],
     trap: { scenario: 'a-claim-has-an-end' },
@@ -74,8 +74,8 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'const term = this.dependencies.voter.highestTerm + 1;',
-        'const term = Math.max(1, this.dependencies.voter.highestTerm);',
+        'const term = this.#dependencies.voter.highestTerm + 1;',
+        'const term = Math.max(1, this.#dependencies.voter.highestTerm);',
       ),
     ],
     trap: { seeds: { from: 1, count: 20 } },

@@ -11,7 +11,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a version is acknowledged before it is durable',
     rule: 'C1',
-    edits: [voter('this.charterWrite, now, onDurable);', '0, now, onDurable);')],
+    edits: [voter('this.#charterWrite, now, onDurable);', '0, now, onDurable);')],
     trap: { seeds: { from: 1, count: 10 } },
     promise: 'durable before sent',
   },
@@ -27,8 +27,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     edits: [
       replication(
-        'if (this.closed || version.term !== this.term) return;',
-        'if (this.closed) return;',
+        'if (this.#closed || version.term !== this.term) return;',
+        'if (this.#closed) return;',
       ),
     ],
     trap: { scenario: 'an-acknowledgement-of-an-earlier-term' },
@@ -39,7 +39,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     edits: [
       replication(
-        'return indexes[majority(this.dependencies.options) - 1] ?? 0;',
+        'return indexes[majority(this.#dependencies.options) - 1] ?? 0;',
         'return indexes[0] ?? 0;',
       ),
     ],
@@ -51,7 +51,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     edits: [
       replication(
-        'if ((this.acknowledged.get(peer.name) ?? 0) < this.draft.version.index) {',
+        'if ((this.#acknowledged.get(peer.name) ?? 0) < this.draft.version.index) {',
         'if (this.draft.version.index < 0) {',
       ),
     ],
@@ -109,7 +109,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         file: `${CORE}/leadership/leadership.ts`,
         text: 'charter: newestOf([...granted.map((grant) => grant.charter), voter.charter]),',
         instead:
-          'charter: newestOf([...this.dependencies.peers.listed().map((p) => p.told?.charter), voter.charter]),',
+          'charter: newestOf([...this.#dependencies.peers.listed().map((p) => p.told?.charter), voter.charter]),',
       },
     ],
     trap: { scenario: 'succession-by-grants' },
@@ -157,7 +157,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'an elector with an empty disk grants although it hears one with a charter',
     rule: 'C4',
     edits: [
-      voter("if (this.charter === undefined && this.peers.hearsCharter(now)) return 'empty';", ''),
+      voter("if (this.charter === undefined && this.#peers.hearsCharter(now)) return 'empty';", ''),
     ],
     trap: { scenario: 'an-empty-disk-beside-an-old-one' },
     promise: 'what is committed is never lost',
@@ -167,8 +167,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: 'C4',
     edits: [
       voter(
-        'this.peers.listed().map((peer: Peer) => peer.told);',
-        'this.peers.listed().flatMap((peer: Peer) => peer.told ?? []);',
+        'this.#peers.listed().map((peer: Peer) => peer.told);',
+        'this.#peers.listed().flatMap((peer: Peer) => peer.told ?? []);',
       ),
     ],
     trap: { scenario: 'an-empty-disk-beside-an-old-one' },

@@ -101,7 +101,7 @@ const DATA_MUTANTS: readonly Mutant[] = [
   {
     name: 'hosts are not asked for their data before a choice',
     rule: 'M10',
-    edits: [dataQuestion('    this.asked += 1;\n', '')],
+    edits: [dataQuestion('    this.#asked += 1;\n', '')],
     // After a silent master, the request to seal (D3) brings new answers as well.
     trap: { scenario: 'a-choice-waits-for-the-data' },
     promise: { mustHold: 'r-a is master at the end' },
@@ -137,7 +137,10 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     name: "a backup's value is kept",
     rule: 'M10',
     edits: [
-      mastership('if (holds) this.publisher.take(entry, now);', 'this.publisher.take(entry, now);'),
+      mastership(
+        'if (holds) this.#publisher.take(entry, now);',
+        'this.#publisher.take(entry, now);',
+      ),
     ],
     trap: { scenario: 'only-the-master-keeps-a-value' },
     promise: { mustHold: 'the cluster keeps from-b of s1 at the end' },
@@ -248,10 +251,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     name: 'master-changed runs again for the same master',
     rule: 'M11',
     edits: [
-      scheduler(
-        "    if (action === 'master-changed') service.knownMaster = orders.follows;\n",
-        '',
-      ),
+      scheduler("    if (action === 'master-changed') service.knownMaster = orders.follows;\n", ''),
     ],
     trap: { scenario: 'backups-hear-of-a-new-master' },
     promise: { mustHold: 'r-a runs master-changed twice' },

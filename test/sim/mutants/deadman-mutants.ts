@@ -85,7 +85,9 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner kills the remains of a script while the deadman acts',
     rule: 'M4',
-    edits: [supervision("if (orders.scripts !== 'none') this.kills.killDue();", 'this.kills.killDue();')],
+    edits: [
+      supervision("if (orders.scripts !== 'none') this.kills.killDue();", 'this.kills.killDue();'),
+    ],
     trap: { scenario: 'a-stop-that-the-deadman-kills' },
     promise: 'nothing runs beside a deadman that acts',
   },

@@ -19,7 +19,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a grant leaves before it is durable',
     rule: 'P2',
-    edits: [voter(', this.grantWrite, now, (then) => {', ', 0, now, (then) => {')],
+    edits: [voter(', this.#grantWrite, now, (then) => {', ', 0, now, (then) => {')],
     trap: { seeds: { from: 1, count: 10 } },
     promise: 'durable before sent',
   },
@@ -28,12 +28,12 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P2',
     edits: [
       voter(
-        'return term === this.record.grantedTerm && this.record.grantedTo !== to;',
+        'return term === this.#record.grantedTerm && this.#record.grantedTo !== to;',
         'return false;',
       ),
       voter(
-        'if (term > this.record.grantedTerm ||',
-        'if (term > this.record.grantedTerm || to !== this.record.grantedTo ||',
+        'if (term > this.#record.grantedTerm ||',
+        'if (term > this.#record.grantedTerm || to !== this.#record.grantedTo ||',
       ),
     ],
     trap: { scenario: 'a-term-is-granted-once' },
@@ -44,7 +44,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P2',
     edits: [
       voter('if (term < this.term) return true;', ''),
-      voter('if (term > this.record.grantedTerm ||', 'if (term !== this.record.grantedTerm ||'),
+      voter('if (term > this.#record.grantedTerm ||', 'if (term !== this.#record.grantedTerm ||'),
     ],
     trap: { scenario: 'a-claim-of-a-lower-term' },
     promise: 'what is committed is never lost',
@@ -55,7 +55,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       voter('    this.binding.bind(to, term, now);\n', ''),
       voter(
-        'if (this.record.grantedTerm === term && this.record.grantedTo === to) onDurable(then);',
+        'if (this.#record.grantedTerm === term && this.#record.grantedTo === to) onDurable(then);',
         'this.binding.bind(to, term, now);\n      onDurable(then);',
       ),
     ],
@@ -65,7 +65,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a binding ignores the drift of the clocks',
     rule: 'P3',
-    edits: [lease('this.length = boundFor(times);', 'this.length = times.leaderLease;')],
+    edits: [lease('this.#length = boundFor(times);', 'this.#length = times.leaderLease;')],
     trap: { scenario: 'a-binding-outlasts-a-slow-clock' },
     promise: 'at most one valid leader lease',
   },
@@ -73,7 +73,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'the drift is added as a time instead of a share',
     rule: 'P3',
     edits: [
-      lease('this.length = boundFor(times);', 'this.length = times.leaderLease + times.drift;'),
+      lease('this.#length = boundFor(times);', 'this.#length = times.leaderLease + times.drift;'),
     ],
     trap: { scenario: 'a-binding-outlasts-a-slow-clock' },
     promise: 'at most one valid leader lease',
@@ -84,7 +84,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       voter(
         '    this.binding.bind(to, term, now);\n',
-        '    if (to !== this.options.name) this.binding.bind(to, term, now);\n',
+        '    if (to !== this.#options.name) this.binding.bind(to, term, now);\n',
       ),
     ],
     trap: { seeds: { from: 1, count: 20 } },
@@ -94,7 +94,10 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'an elector does not abstain after its start',
     rule: 'P3',
     edits: [
-      voter('return now < this.abstainsUntil && towards !== this.storedGrantee;', 'return false;'),
+      voter(
+        'return now < this.#abstainsUntil && towards !== this.#storedGrantee;',
+        'return false;',
+      ),
     ],
     trap: { scenario: 'a-granter-that-starts-abstains' },
     promise: 'at most one valid leader lease',
@@ -104,7 +107,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P3',
     edits: [
       voter(
-        'return Math.max(this.binding.residue(term, now), this.abstainsUntil - now, 0);',
+        'return Math.max(this.binding.residue(term, now), this.#abstainsUntil - now, 0);',
         'return 0;',
       ),
     ],
@@ -116,8 +119,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P3',
     edits: [
       lease(
-        'if (this.held?.term === term) this.held = undefined;',
-        'if (this.held?.term === term) this.held = undefined;\n    this.full.delete(term);',
+        'if (this.#held?.term === term) this.#held = undefined;',
+        'if (this.#held?.term === term) this.#held = undefined;\n    this.#full.delete(term);',
       ),
     ],
     trap: { scenario: 'residue-of-a-resigned-term' },
@@ -128,8 +131,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P3',
     edits: [
       lease(
-        '    this.held = { to, term, until };\n',
-        '    if (this.held?.to === to) this.full.delete(this.held.term);\n    this.held = { to, term, until };\n',
+        '    this.#held = { to, term, until };\n',
+        '    if (this.#held?.to === to) this.#full.delete(this.#held.term);\n    this.#held = { to, term, until };\n',
       ),
     ],
     trap: { scenario: 'residue-of-the-same-leader' },
@@ -152,7 +155,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P3',
     edits: [
       voter(
-        'return Math.max(this.binding.residue(term, now), this.abstainsUntil - now, 0);',
+        'return Math.max(this.binding.residue(term, now), this.#abstainsUntil - now, 0);',
         'return this.binding.residue(term, now);',
       ),
     ],
@@ -187,7 +190,10 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'a leader that hears no elector renews the bindings of the others',
     rule: 'P7',
     edits: [
-      leadership('if (this.unheard && this.claim?.leading', 'if (now < 0 && this.claim?.leading'),
+      leadership(
+        'if (this.#unheard && this.#claim?.leading',
+        'if (now < 0 && this.#claim?.leading',
+      ),
     ],
     trap: { scenario: 'leader-and-master-deaf' },
     promise: { mustHold: 'the gap is at most 1400 ms' },
@@ -270,9 +276,9 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: `${CORE}/elector.ts`,
-        text: '    leadership.expire(now);\n    voter.disk.expire(now);\n    actByKind(this.takes, input, now);\n',
+        text: '    leadership.expire(now);\n    voter.disk.expire(now);\n    actByKind(this.#takes, input, now);\n',
         instead:
-          '    actByKind(this.takes, input, now);\n    leadership.expire(now);\n    voter.disk.expire(now);\n',
+          '    actByKind(this.#takes, input, now);\n    leadership.expire(now);\n    voter.disk.expire(now);\n',
       },
     ],
     trap: { scenario: 'a-leader-that-was-paused' },
@@ -310,8 +316,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${CORE}/mastership/assignments.ts`,
-        text: 'const fewer = entry.name !== charter.master && this.isCalm(now);',
-        instead: 'const fewer = this.isCalm(now);',
+        text: 'const fewer = entry.name !== charter.master && this.#isCalm(now);',
+        instead: 'const fewer = this.#isCalm(now);',
       },
     ],
     trap: { seeds: { from: 1, count: 1 } },

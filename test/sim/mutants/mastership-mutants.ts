@@ -24,7 +24,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'a host is called master as soon as it has the role',
     rule: 'M12',
     edits: [
-      publicRole('now >= since + this.calledFor * (1 + drift) && now < until', 'now < until'),
+      publicRole('now >= since + this.#calledFor * (1 + drift) && now < until', 'now < until'),
     ],
     trap: { scenario: 'one-host-is-called-master' },
     promise: 'one host is called master',
@@ -60,8 +60,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       selection(
-        'if (isOver && !this.assignments.renewable(entry, now)) {',
-        'if (!this.assignments.renewable(entry, now)) {',
+        'if (isOver && !this.#assignments.renewable(entry, now)) {',
+        'if (!this.#assignments.renewable(entry, now)) {',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -72,8 +72,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       assumedLease(
-        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.times))',
-        'latest(this.countedOutAt, receivedAt + duration + this.times.demoteGrace)',
+        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.#times))',
+        'latest(this.countedOutAt, receivedAt + duration + this.#times.demoteGrace)',
       ),
     ],
     trap: { scenario: 'the-count-outlasts-slow-clocks' },
@@ -84,8 +84,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       assumedLease(
-        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.times))',
-        'latest(this.countedOutAt, receivedAt + duration * (1 + this.times.drift))',
+        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.#times))',
+        'latest(this.countedOutAt, receivedAt + duration * (1 + this.#times.drift))',
       ),
     ],
     trap: { scenario: 'the-master-is-cut-off-and-hangs' },
@@ -157,8 +157,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       assumedLease(
-        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.times))',
-        'receivedAt + downWithin(duration, this.times)',
+        'latest(this.countedOutAt, receivedAt + downWithin(duration, this.#times))',
+        'receivedAt + downWithin(duration, this.#times)',
       ),
     ],
     trap: { scenario: 'a-renewal-shortens-no-bound' },
@@ -182,10 +182,10 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       orders(
-        `    const orders = this.ordersFor(entry, charter);
-    const lease = this.lease(entry, charter, now);`,
-        `    const orders = this.ordersFor(entry, charter);
-    const lease = this.lease(entry, replication.draft, now);`,
+        `    const orders = this.#ordersFor(entry, charter);
+    const lease = this.#lease(entry, charter, now);`,
+        `    const orders = this.#ordersFor(entry, charter);
+    const lease = this.#lease(entry, replication.draft, now);`,
       ),
     ],
     trap: { scenario: 'nothing-is-told-before-its-commit' },
@@ -196,8 +196,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       selection(
-        'const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;',
-        'const epoch = Math.max(draft.epoch, this.roster.highestEpoch(), 1);',
+        'const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;',
+        'const epoch = Math.max(draft.epoch, this.#roster.highestEpoch(), 1);',
       ),
     ],
     trap: { seeds: { from: 1, count: 20 } },
@@ -208,7 +208,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       selection(
-        'const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;',
+        'const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;',
         'const epoch = draft.epoch + 1;',
       ),
     ],
@@ -230,7 +230,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'a target is given up at the first objection',
     rule: 'M5',
-    edits: [selection(' && now < this.targetGivenUpAt) return;', ' && now < 0) return;')],
+    edits: [selection(' && now < this.#targetGivenUpAt) return;', ' && now < 0) return;')],
     trap: { scenario: 'switchover-target-silent-for-a-moment' },
     promise: { mustHold: 'r-d is master at the end' },
   },
@@ -252,7 +252,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       orders(
         'const maintenance = { on: charter.maintenance, change: charter.maintenanceChange };',
-        `const { maintenance: on, maintenanceChange: change } = this.dependencies.replication.draft;
+        `const { maintenance: on, maintenanceChange: change } = this.#dependencies.replication.draft;
     const maintenance = { on, change };`,
       ),
     ],
@@ -263,10 +263,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'the holder is counted out in maintenance',
     rule: 'M8',
     edits: [
-      selection(
-        '    if (draft.maintenance) {\n',
-        '    if (draft.manual && draft.maintenance) {\n',
-      ),
+      selection('    if (draft.maintenance) {\n', '    if (draft.manual && draft.maintenance) {\n'),
     ],
     trap: { scenario: 'maintenance-lasts-longer-than-any-lease' },
     promise: { mustHold: 'r-e is never disturbed' },

@@ -16,8 +16,8 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${ELECTOR}/leadership/lease.ts`,
-        text: 'some((at) => at > this.decisive)',
-        instead: 'some((at) => at > this.end - this.length)',
+        text: 'some((at) => at > this.#decisive)',
+        instead: 'some((at) => at > this.end - this.#length)',
       },
     ],
     trap: { scenario: 'a-lone-elector' },
@@ -26,7 +26,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'after a start an elector ignores the protocol times of its earlier grants',
     rule: 'P3',
-    edits: [voter('longer(this.own, record.reach ?? this.own)', 'this.own')],
+    edits: [voter('longer(this.#own, record.reach ?? this.#own)', 'this.#own')],
     trap: { scenario: 'other-times-one-by-one' },
     promise: 'at most one valid leader lease',
   },

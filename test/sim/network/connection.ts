@@ -83,7 +83,8 @@ export class Connection<Up, Down> {
   ) {
     this.client = { process: client.process, station: client.station, open: true };
     this.server = { process: server.process, station: server.station, open: true };
-    const [one, other] = [client.station.name, server.station.name];
+    const one = client.station.name;
+    const other = server.station.name;
     const up = new Pipe<Packet<Up>>(network, one, other, (packet) => this.#arriveUp(packet));
     const down = new Pipe<Packet<Down>>(network, other, one, (packet) => this.#arriveDown(packet));
     this.#up = new Writing(this.client, up, window);

@@ -9,17 +9,28 @@ export const DATABASE_EVERY = 6;
 export const DATABASE_REMAINDER = 5;
 
 const KINDS: readonly FaultKind[] = [
-  ...(['crash-all-hosts', 'replace-database', 'outpace-standby'] as const),
-  ...(['crash-host', 'lose-master', 'crash-leader-and-master', 'isolate-master'] as const),
-  ...(['cut-pair', 'break-service', 'kill-runner'] as const),
+  'crash-all-hosts',
+  'replace-database',
+  'outpace-standby',
+  'crash-host',
+  'lose-master',
+  'crash-leader-and-master',
+  'isolate-master',
+  'cut-pair',
+  'break-service',
+  'kill-runner',
 ];
 
 /** In the other half of the storms, leaders change, and hear a silent master again. */
 const KINDS_WITHOUT_POWER_CUTS: readonly FaultKind[] = [
   ...KINDS.filter((kind) => kind !== 'crash-all-hosts'),
-  ...(['pause-runner', 'pause-elector', 'isolate-leader', 'restart-runner'] as const),
+  'pause-runner',
+  'pause-elector',
+  'isolate-leader',
+  'restart-runner',
   // Listed again, so that it is drawn more often.
-  ...(['outpace-standby', 'outpace-standby'] as const),
+  'outpace-standby',
+  'outpace-standby',
 ];
 
 /**
@@ -31,7 +42,9 @@ const LATE_REMAINDER = 11;
 
 const KINDS_WITH_LATE_LAG: readonly FaultKind[] = [
   ...KINDS_WITHOUT_POWER_CUTS,
-  ...(['outpace-after-loss', 'outpace-after-loss', 'outpace-after-loss'] as const),
+  'outpace-after-loss',
+  'outpace-after-loss',
+  'outpace-after-loss',
 ];
 
 export function isDatabaseStorm({ seed, gentle, lone }: Plan): boolean {
@@ -70,15 +83,17 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
   const scale = plan.fast ? 1 : 4;
   return {
     ...plan,
-    ...{ hosts, grouped: false, times: PRESETS[plan.fast ? 'fast' : 'default'] },
+    hosts,
+    grouped: false,
+    times: PRESETS[plan.fast ? 'fast' : 'default'],
     ...(hasPowerCuts ? withPowerCuts(scale) : withLateness(plan, lagsLate)),
-    ...{
-      diskSlow: 0.5 * scale,
-      initialPromotion: 200 * scale,
-      orderEvery: random.oneOf(0, 2_000) * scale,
-      overWire: false,
-    },
-    ...{ faultEvery: 700 * scale, faultLasts: 500 * scale, stormLasts: 20_000 * scale },
+    diskSlow: 0.5 * scale,
+    initialPromotion: 200 * scale,
+    orderEvery: random.oneOf(0, 2_000) * scale,
+    overWire: false,
+    faultEvery: 700 * scale,
+    faultLasts: 500 * scale,
+    stormLasts: 20_000 * scale,
   };
 }
 

@@ -107,7 +107,8 @@ function requestOf(values: Values): Request {
       'database',
     ] as const;
     refuseBeside(values, '--seed', ofMany);
-    const [traced, shrunk] = [values.trace === true, values.shrink === true];
+    const traced = values.trace === true;
+    const shrunk = values.shrink === true;
     if (traced && shrunk) throw new Refusal('--trace and --shrink are two different things to do');
     return { kind: 'seed', seed: seedOf('seed', seed), traced, shrunk, excerpt: excerptOf(values) };
   }

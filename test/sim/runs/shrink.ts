@@ -126,8 +126,10 @@ function nameOf(violation: string | undefined): string | undefined {
 export function describeShrunk({ violation, excerpt, taken, runs }: Shrunk): readonly string[] {
   if (violation === undefined) return ['every promise is kept: there is nothing to shrink'];
   const { only = [] } = excerpt;
-  const [strikes, orders] = [countStrikes(only), only.length - countStrikes(only)];
-  const [strikesOfAll, ordersOfAll] = [countStrikes(taken), taken.length - countStrikes(taken)];
+  const strikes = countStrikes(only);
+  const orders = only.length - countStrikes(only);
+  const strikesOfAll = countStrikes(taken);
+  const ordersOfAll = taken.length - countStrikes(taken);
   const bound = runs >= SHRINK_RUNS_MAX ? ', which is the bound' : '';
   return [
     violation,

@@ -128,7 +128,8 @@ export class Tally {
     const groups = PRESETS.flatMap((preset) =>
       [false, true].flatMap((ledToo) => {
         const group = this.#lone.filter((one) => one.preset === preset && one.ledToo === ledToo);
-        const [middle, most] = [median(group), slowest(group)];
+        const middle = median(group);
+        const most = slowest(group);
         if (middle === undefined || most === undefined) return [];
         const who = ledToo ? 'leader and master on one host' : "master's host";
         const times = `${middle.took.toFixed(0)} / ${most.took.toFixed(0)} ms`;

@@ -46,7 +46,8 @@ export class CutBook {
     const until = sim.now + duration;
     for (const connection of connections) {
       const { client, server } = connection;
-      const [one, other] = [client.station.name, server.station.name];
+      const one = client.station.name;
+      const other = server.station.name;
       if (one === from && other === to) connection.stall(true, until, unfelt);
       if (one === to && other === from) connection.stall(false, until, unfelt);
     }

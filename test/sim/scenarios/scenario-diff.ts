@@ -10,7 +10,8 @@ export function diff(expected: readonly string[], found: readonly string[]): rea
   }
   const common = commonLengths(expected, found);
   const lines: string[] = [];
-  let [i, j] = [0, 0];
+  let i = 0;
+  let j = 0;
   while (i < expected.length || j < found.length) {
     if (i < expected.length && expected[i] === found[j]) {
       lines.push(`  ${expected[i]}`);

@@ -4,9 +4,23 @@ import { DEADMAN, ELECTOR, RUNNER } from './scenario-state.ts';
 
 /** The names of the messages between electors. */
 const MESSAGES = [
-  ...['hello', 'welcome', 'heartbeat', 'leading-heartbeat', 'election', 'coordinator', 'resign'],
-  ...['store', 'stored', 'answer', 'prospect', 'grant', 'refusal', 'heard', 'relayed-report'],
-  ...['relayed-assignment', 'handover'],
+  'hello',
+  'welcome',
+  'heartbeat',
+  'leading-heartbeat',
+  'election',
+  'coordinator',
+  'resign',
+  'store',
+  'stored',
+  'answer',
+  'prospect',
+  'grant',
+  'refusal',
+  'heard',
+  'relayed-report',
+  'relayed-assignment',
+  'handover',
 ].join('|');
 
 const SERVICE = String.raw`\S+`;

@@ -54,8 +54,8 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
 }
 
 export function demoting(_: string, { group = '' }): Change {
-  const words = groupOption(group);
-  const title = `demoting the master until \`koi-admin elect${words}\` or \`koi-admin promote${words}\``;
+  const option = groupOption(group);
+  const title = `demoting the master until \`koi-admin elect${option}\` or \`koi-admin promote${option}\``;
   const goal = (now: Cluster) => {
     if (!now.manual) throw refused('another command has resumed elections');
     const promoted = connected(now).some((runner) => runner.promoted);

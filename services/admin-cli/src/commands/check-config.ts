@@ -1,13 +1,8 @@
 // `koi-admin check-config`: checks a configuration as the daemons do, and shows the resulting failover times.
 
-import { existsSync } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import { groupOfFolder } from '@koi/lib/base/group-name';
 import type { Config } from '@koi/lib/config/config';
-import { electorHosts } from '@koi/lib/config/config-address';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import {
   ConfigError,
@@ -15,22 +10,18 @@ import {
   describeProblem,
   problemWith,
 } from '@koi/lib/config/config-error';
-import { loadConfig, readConfigText } from '@koi/lib/config/config-file';
+import { loadConfig } from '@koi/lib/config/config-file';
 import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
-import { ConfigSource } from '@koi/lib/config/config-source';
 import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { failover, majorityOf, percent, tolerated } from '@koi/lib/config/timing-rules';
 import { findOwnAddress } from '@koi/lib/daemon/own-address';
-import type { FolderEntry } from '@koi/lib/services/service-place';
-import { createFolderReader } from '@koi/lib/services/services-folder';
-import { findAgentsFolder } from '@koi/lib/settings/agent-file';
-import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { readTlsMaterial, TlsFileError } from '@koi/lib/tls/tls-files';
 import { configFile } from '../electors/find-elector.ts';
 import type { Page } from '../render/page.ts';
 import { printAnswer, printNotice } from '../render/print.ts';
 import { refused } from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
+import { checkServices } from './check-services.ts';
 
 /** Checks the named file, or the one that the other commands use. */
 export const run: Run = async (session, [named]) => {
@@ -174,71 +165,4 @@ function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly strin
   const moments = steps.map(([moment]) => writeDuration(moment));
   const width = Math.max(...moments.map(({ length }) => length));
   return steps.map(([, text], at) => `  +${moments[at]?.padStart(width)}  ${text}`);
-}
-
-/** Checks the services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml. */
-async function checkServices({ runner, electors }: Config, warnings: string[]) {
-  const { servicesDirectory: directory } = runner;
-  const entries = await readdir(directory).catch(() => []);
-  const groups = entries.toSorted().filter((entry) => groupOfFolder(entry) !== undefined);
-  const services = [];
-  const problems: ConfigProblem[] = [];
-  for (const folder of [directory, ...groups.map((entry) => join(directory, entry))]) {
-    const found = await stat(folder).catch(() => undefined);
-    // A host without koi-runner needs no services directory.
-    if (found === undefined) continue;
-    const isOwner = [0, found.uid].includes(process.geteuid?.() ?? 0);
-    const text = `the scripts in ${folder} were not fully checked: run the command as root`;
-    if (!isOwner) warnings.push(text);
-    const warn = (warning: string) => isOwner && warnings.push(warning);
-    const contents = await createFolderReader(folder, { warn }).read();
-    if (contents.kind === 'folder-failed') {
-      warnings.push(`services directory ${folder}: ${contents.reason}`);
-      continue;
-    }
-    const group = groupOfFolder(basename(folder));
-    for (const entry of contents.services) {
-      const { name, priority = null, disabled, place } = entry;
-      const mistakes = await mistakesIn(entry, electors);
-      problems.push(...mistakes);
-      const complaint = entry.objection ?? entry.noWayDown;
-      // Errors in koi-service.yaml are reported already.
-      if (complaint !== undefined && mistakes.length === 0) warn(`${name}: ${complaint}`);
-      const agent = place.kind === 'directory' ? basename(place.settings?.agent ?? '') : '';
-      // Null: the service uses no agent, or its koi-service.yaml is wrong.
-      services.push({ name, priority, disabled, agent: agent || null, ...(group && { group }) });
-    }
-  }
-  return { services, problems };
-}
-
-async function mistakesIn({ place }: FolderEntry, electors: Config['electors']) {
-  if (place.kind === 'executable') return [];
-  const file = join(place.directory, SERVICE_FILE);
-  if (!existsSync(file)) return [];
-  try {
-    const { agent, variables } = await readServiceFile(file, findAgentsFolder());
-    if (basename(agent) !== 'virtual-ip') return [];
-    return await hostAddresses(file, variables['KOI_SET_ADDRESSES'] ?? '', electors);
-  } catch (error) {
-    if (error instanceof ConfigError) return error.problems;
-    throw error;
-  }
-}
-
-/**
- * Finds virtual addresses that koi.yaml lists as those of a host. koi would remove such an address when the service is
- * demoted, and the host would be unreachable.
- */
-async function hostAddresses(file: string, addresses: string, electors: Config['electors']) {
-  const owners = new Map(electorHosts(electors).map(({ host, name }) => [host, name]));
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
-  return addresses.split('\n').flatMap((written, index) => {
-    const [address = ''] = written.split('/');
-    const owner = owners.get(address);
-    if (owner === undefined) return [];
-    const path = source.has(['addresses', index]) ? ['addresses', index] : ['addresses'];
-    const text = `${address} is host ${owner}'s own address: choose an address that no host has`;
-    return [source.atValue(path, text)];
-  });
 }

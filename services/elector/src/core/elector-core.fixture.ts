@@ -66,8 +66,8 @@ export class Driver {
   holdDisk = false;
   /** The fields that every message of the other electors has about its sender. */
   theirs = { term: 0, hasCharter: false };
-  private held: Extract<Effect, { kind: 'persist' }>[] = [];
-  private commands = 0;
+  #held: Extract<Effect, { kind: 'persist' }>[] = [];
+  #commands = 0;
 
   constructor(options: ElectorOptions, record: ElectorRecord = EMPTY, now: Instant = 0) {
     this.options = options;
@@ -82,15 +82,15 @@ export class Driver {
       for (const effect of this.core.step(next, now)) {
         effects.push(effect);
         if (effect.kind !== 'persist') continue;
-        if (this.holdDisk) this.held.push(effect);
-        else queue.push(this.write(effect));
+        if (this.holdDisk) this.#held.push(effect);
+        else queue.push(this.#write(effect));
       }
     }
     this.effects = effects;
     return effects;
   }
 
-  private write(effect: Extract<Effect, { kind: 'persist' }>): Input {
+  #write(effect: Extract<Effect, { kind: 'persist' }>): Input {
     this.disk = effect.record;
     return { kind: 'persisted', number: effect.number };
   }
@@ -98,7 +98,7 @@ export class Driver {
   /** Completes the held writes. */
   releaseDisk(now: Instant): readonly Effect[] {
     this.holdDisk = false;
-    const effects = this.held.splice(0).flatMap((effect) => this.step(this.write(effect), now));
+    const effects = this.#held.splice(0).flatMap((effect) => this.step(this.#write(effect), now));
     this.effects = effects;
     return effects;
   }
@@ -166,8 +166,8 @@ export class Driver {
 
   /** Gives an administrator's order. `answered` returns the answer. */
   order(command: Command, now: Instant): readonly Effect[] {
-    this.commands += 1;
-    return this.step({ kind: 'command', id: this.commands, command }, now);
+    this.#commands += 1;
+    return this.step({ kind: 'command', id: this.#commands, command }, now);
   }
 
   answered(): Effect | undefined {

@@ -1,13 +1,13 @@
 // Simulates the current cluster in virtual time, to see the effect of a failure. It runs the production core of
 // every reachable elector, and simple models of the runners.
 import { setImmediate } from 'node:timers/promises';
-import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
-import type { Assignment, Lease, Report } from '@koi/lib/protocol/report';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import { Elector } from '../core/elector.ts';
 import type { Input } from '../core/facts/input.ts';
 import { grantReachOf } from '../core/facts/lease-lengths.ts';
 import type { ClusterView } from '../core/facts/view.ts';
 import type { ClusterSnapshot } from '../core/views/view-source.ts';
+import { RunnerModel } from './runner-model.ts';
 
 /** How long a message takes between two hosts, and a write to disk, in milliseconds. */
 const DELAY = 1;
@@ -23,15 +23,15 @@ export interface SingleFault {
 export class FailureSimulation {
   /** Virtual time. It never waits for a real clock. */
   now: Instant = 0;
-  private readonly heartbeat: Duration;
-  private readonly electors = new Map<string, Elector>();
-  private readonly runners = new Map<string, RunnerModel>();
+  readonly #heartbeat: Duration;
+  readonly #electors = new Map<string, Elector>();
+  readonly #runners = new Map<string, RunnerModel>();
   /** Ordered by time; events of the same moment in the order in which they were planned. */
-  private readonly ahead: { readonly at: Instant; readonly run: () => void }[] = [];
+  readonly #ahead: { readonly at: Instant; readonly run: () => void }[] = [];
 
   constructor({ options, term, charter, electors, runners }: ClusterSnapshot) {
     const { times } = options;
-    this.heartbeat = times.heartbeat;
+    this.#heartbeat = times.heartbeat;
     // The current leader must win the first election, whatever its rank.
     const ranked = options.electors.map((one) =>
       one.name === options.name ? { ...one, priority: Number.MAX_VALUE } : one,
@@ -39,16 +39,16 @@ export class FailureSimulation {
     const reach = grantReachOf(times);
     const record = { grantedTerm: term, grantedTo: undefined, charter, reach };
     for (const name of electors) {
-      this.electors.set(name, new Elector({ ...options, electors: ranked, name }, record, 0));
+      this.#electors.set(name, new Elector({ ...options, electors: ranked, name }, record, 0));
     }
     for (const peer of electors) {
-      this.tellAll({ kind: 'peer-connected', peer });
+      this.#tellAll({ kind: 'peer-connected', peer });
     }
     for (const { name, session, digest, report } of runners) {
       const runner = new RunnerModel(name, session, report);
-      this.runners.set(name, runner);
-      this.tellAll({ kind: 'runner-connected', runner: name, session, digest });
-      this.after(DELAY, () => this.tick(runner));
+      this.#runners.set(name, runner);
+      this.#tellAll({ kind: 'runner-connected', runner: name, session, digest });
+      this.#after(DELAY, () => this.#tick(runner));
     }
   }
 
@@ -56,16 +56,16 @@ export class FailureSimulation {
   async runUntil(holds: () => boolean, end: Instant): Promise<void> {
     let pauseAt = performance.now() + SLICE_MAX;
     while (!holds()) {
-      const [event] = this.ahead;
-      const deadlines = [...this.electors.values()].map(({ deadline }) => deadline);
+      const [event] = this.#ahead;
+      const deadlines = [...this.#electors.values()].map(({ deadline }) => deadline);
       this.now = Math.min(end, event?.at ?? end, ...deadlines);
       if (this.now === end) return;
       if (event?.at === this.now) {
-        this.ahead.shift();
+        this.#ahead.shift();
         event.run();
       } else {
-        for (const [name, { deadline }] of this.electors) {
-          if (deadline <= this.now) this.feed(name, { kind: 'time' });
+        for (const [name, { deadline }] of this.#electors) {
+          if (deadline <= this.now) this.#feed(name, { kind: 'time' });
         }
       }
       if (performance.now() < pauseAt) continue;
@@ -76,148 +76,74 @@ export class FailureSimulation {
 
   /** Lets a failure happen. A daemon dies without notice, as in a crash; a runner reports a failed service. */
   strike({ fault, subject: name }: SingleFault): void {
-    const runner = this.runners.get(name);
+    const runner = this.#runners.get(name);
     if (fault === 'elector-dies' || fault === 'host-dies') {
-      this.electors.delete(name);
-      this.tellAll({ kind: 'peer-lost', peer: name });
+      this.#electors.delete(name);
+      this.#tellAll({ kind: 'peer-lost', peer: name });
     }
     if (runner === undefined || fault === 'elector-dies') return;
     if (fault === 'service-fails') {
       runner.change({ state: 'failed', promoted: false, sinceFailure: 0 });
-      this.report(runner);
+      this.#report(runner);
     } else {
-      this.runners.delete(name);
-      this.tellAll({ kind: 'runner-lost', runner: name, session: runner.session });
+      this.#runners.delete(name);
+      this.#tellAll({ kind: 'runner-lost', runner: name, session: runner.session });
     }
   }
 
   get leader(): string | undefined {
-    return [...this.electors].find(([, { role }]) => role === 'leader')?.[0];
+    return [...this.#electors].find(([, { role }]) => role === 'leader')?.[0];
   }
 
   /** The cluster as the leader sees it. */
   get view(): ClusterView | undefined {
-    return this.electors.get(this.leader ?? '')?.cluster(this.now);
+    return this.#electors.get(this.leader ?? '')?.cluster(this.now);
   }
 
   /** The runner that was promoted last, if it is still there. */
   get promoted(): RunnerModel | undefined {
-    return [...this.runners.values()]
+    return [...this.#runners.values()]
       .filter(({ report }) => report.promoted)
       .sort((one, other) => other.report.epoch - one.report.epoch)[0];
   }
 
-  private after(delay: Duration, run: () => void): void {
-    this.ahead.push({ at: this.now + delay, run });
-    this.ahead.sort((one, other) => one.at - other.at);
+  #after(delay: Duration, run: () => void): void {
+    this.#ahead.push({ at: this.now + delay, run });
+    this.#ahead.sort((one, other) => one.at - other.at);
   }
 
-  private tellAll(input: Input): void {
-    for (const elector of this.electors.keys()) this.tell(elector, input);
+  #tellAll(input: Input): void {
+    for (const elector of this.#electors.keys()) this.#tell(elector, input);
   }
 
-  private tell(elector: string, input: Input): void {
-    this.after(DELAY, () => this.feed(elector, input));
+  #tell(elector: string, input: Input): void {
+    this.#after(DELAY, () => this.#feed(elector, input));
   }
 
-  private feed(name: string, input: Input): void {
-    for (const effect of this.electors.get(name)?.step(input, this.now) ?? []) {
+  #feed(name: string, input: Input): void {
+    for (const effect of this.#electors.get(name)?.step(input, this.now) ?? []) {
       if (effect.kind === 'persist') {
-        this.tell(name, { kind: 'persisted', number: effect.number });
+        this.#tell(name, { kind: 'persisted', number: effect.number });
       } else if (effect.kind === 'send') {
-        this.tell(effect.to, { kind: 'message', from: name, message: effect.message });
+        this.#tell(effect.to, { kind: 'message', from: name, message: effect.message });
       } else if (effect.kind === 'assign') {
-        this.after(DELAY, () => {
-          const runner = this.runners.get(effect.runner);
-          if (runner?.obey(effect.assignment, this.now) === true) this.report(runner);
+        this.#after(DELAY, () => {
+          const runner = this.#runners.get(effect.runner);
+          if (runner?.obey(effect.assignment, this.now) === true) this.#report(runner);
         });
       }
     }
   }
 
   /** A runner reports with each heartbeat. */
-  private tick(runner: RunnerModel): void {
-    if (!this.runners.has(runner.name)) return;
-    this.report(runner);
-    this.after(this.heartbeat, () => this.tick(runner));
+  #tick(runner: RunnerModel): void {
+    if (!this.#runners.has(runner.name)) return;
+    this.#report(runner);
+    this.#after(this.#heartbeat, () => this.#tick(runner));
   }
 
-  private report(runner: RunnerModel): void {
+  #report(runner: RunnerModel): void {
     const { name, session } = runner;
-    this.tellAll({ kind: 'report', runner: name, session, report: runner.next(this.now) });
-  }
-}
-
-/**
- * The model of a runner: it starts from the runner's last report and continues as a healthy runner would. Its scripts
- * take no time, so the measured time is only koi's share of a failover.
- */
-class RunnerModel {
-  readonly name: string;
-  readonly session: string;
-  /** When it was promoted in this simulation, if at all. */
-  promotedAt: Instant = NEVER;
-  /** The last report, or the next one while it is being changed. */
-  report: Report;
-  private readonly uptime: Duration;
-  private leaseEnd: Instant;
-
-  constructor(name: string, session: string, report: Report) {
-    this.name = name;
-    this.session = session;
-    this.report = { ...report, leaderUnheard: false, unanswered: 0, away: 0, failures: [] };
-    this.uptime = report.uptime;
-    // The lease is from a leader that is not elected in this simulation yet.
-    this.leaseEnd = report.promoted ? NEVER : LONG_AGO;
-  }
-
-  change(part: Partial<Report>): void {
-    this.report = { ...this.report, ...part };
-  }
-
-  next(now: Instant): Report {
-    if (this.report.promoted && now >= this.leaseEnd) {
-      this.demote();
-      this.change({ leaseEnded: true });
-    }
-    this.change({ number: this.report.number + 1, uptime: this.uptime + now });
-    return this.report;
-  }
-
-  /** Follows an assignment. Returns true if there is something new to report. */
-  obey({ target, lease, release, dataRound, seal }: Assignment, now: Instant): boolean {
-    const before = JSON.stringify(this.report);
-    this.change({ dataRound });
-    this.seal(seal);
-    if (lease !== undefined) this.hold(lease, now);
-    if (target !== 'master' && this.report.promoted) this.demote();
-    if (!this.report.promoted && release > this.report.released) this.change({ released: release });
-    return before !== JSON.stringify(this.report);
-  }
-
-  /** D3: every service that reports its data stops following, if it is told to. */
-  private seal(request: number | undefined): void {
-    const told = { inForce: 0, commits: undefined, replicas: [], ended: 0, acceptsLoss: false };
-    const services = this.report.services.map((service) => {
-      const { data: position } = service;
-      if (request === undefined || position === undefined) return service;
-      return { ...service, replication: { ...told, sealed: request, position } };
-    });
-    this.change({ services });
-  }
-
-  private hold({ epoch, duration }: Lease, now: Instant): void {
-    const { report } = this;
-    if (epoch <= report.released || (epoch === report.epoch && report.leaseEnded)) return;
-    // The lease counts from the report that it answers, which was sent a moment ago.
-    this.leaseEnd = now + duration;
-    if (report.state === 'failed' || report.promoted) return;
-    this.promotedAt = now;
-    this.change({ state: 'master', epoch, leaseEnded: false, promoted: true });
-  }
-
-  private demote(): void {
-    const { state } = this.report;
-    this.change({ state: state === 'master' ? 'standby' : state, promoted: false });
+    this.#tellAll({ kind: 'report', runner: name, session, report: runner.next(this.now) });
   }
 }

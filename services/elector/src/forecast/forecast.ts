@@ -90,7 +90,10 @@ export async function forecast(
   await simulation.runUntil(() => false, simulation.now + 2 * heartbeat);
 
   const outcome = {
-    ...{ fault, subject, leader: simulation.leader, master: simulation.promoted?.name },
+    fault,
+    subject,
+    leader: simulation.leader,
+    master: simulation.promoted?.name,
     failover: promotedAt === undefined ? undefined : promotedAt - struckAt,
     blocked: simulation.view?.blocked ?? ['nobody can lead'],
   };

@@ -143,7 +143,13 @@ export class RecordStore {
 
 /** The times in a record. Only they may be infinite, which JSON has no number for. */
 const TIMES: ReadonlySet<string> = new Set([
-  ...['leaseEnd', 'maintenanceEnd', 'killAt', 'fenceAt', 'since', 'last', 'forgetAt'],
+  'leaseEnd',
+  'maintenanceEnd',
+  'killAt',
+  'fenceAt',
+  'since',
+  'last',
+  'forgetAt',
 ]);
 
 function encode(_key: string, value: unknown): unknown {

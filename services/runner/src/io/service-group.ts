@@ -76,7 +76,12 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const objection = stateDiskObjection(stateDirectory);
   if (objection !== '') alarms.warn(objection);
   const scripts = new ScriptRunner({
-    ...{ cluster, node: name, group, workingDirectory, stateDirectory, electors },
+    cluster,
+    node: name,
+    group,
+    workingDirectory,
+    stateDirectory,
+    electors,
     log: alarms,
     tell: feed,
   });
@@ -101,8 +106,15 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     const dialTls = tls?.dial({ role: 'elector', name: peer });
     const told = (input: Input) => feed(trials.pass(input, core.maintenance));
     return createElectorLink({
-      ...{ self, elector, clock, reconnect, hostAddress: () => hostAddress(name, electors) },
-      ...{ tls: dialTls, dial: options.connections.get(peer)?.dial, feed: told, log: linkLog },
+      self,
+      elector,
+      clock,
+      reconnect,
+      hostAddress: () => hostAddress(name, electors),
+      tls: dialTls,
+      dial: options.connections.get(peer)?.dial,
+      feed: told,
+      log: linkLog,
     });
   });
   const lock = new FolderLock(servicesDirectory);

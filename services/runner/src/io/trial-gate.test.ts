@@ -10,12 +10,23 @@ import type { Input } from '../core/facts/input.ts';
 import { TrialGate, trialDirectory } from './trial-gate.ts';
 
 const assignment: Assignment = {
-  ...{ term: 1, sequence: 1, session: '', number: 0, lease: undefined, maintenance: undefined },
-  ...{ release: 0, master: undefined, recovery: 0, reconfigure: 0, reason: '', fewer: false },
+  term: 1,
+  sequence: 1,
+  session: '',
+  number: 0,
+  lease: undefined,
+  maintenance: undefined,
+  release: 0,
+  master: undefined,
+  recovery: 0,
+  reconfigure: 0,
+  reason: '',
+  fewer: false,
   target: 'standby',
 };
 const END: Input = {
-  ...{ kind: 'assignment', elector: 'a' },
+  kind: 'assignment',
+  elector: 'a',
   assignment: { ...assignment, maintenance: { on: false, change: 2 } },
 };
 

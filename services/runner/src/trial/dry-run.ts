@@ -52,10 +52,14 @@ async function environmentOf({ config, entry, group }: TrialSetting): Promise<Sc
   const value = bulletin?.values.find(({ service }) => service === entry.name)?.text;
   const state = runner ? runnerState.fromWire(runner.state, 'state') : 'disconnected';
   return {
-    ...{ state, promoted: state === 'master', epoch: Number(runner?.epoch ?? 0) },
-    ...{ master: runner?.master || undefined, members: bulletin?.members ?? hosts },
+    state,
+    promoted: state === 'master',
+    epoch: Number(runner?.epoch ?? 0),
+    master: runner?.master || undefined,
+    members: bulletin?.members ?? hosts,
     time: timeoutOf('status', entry, scriptTimeouts(config)),
-    ...{ value: value ?? '', kept: value !== undefined },
+    value: value ?? '',
+    kept: value !== undefined,
     inSync: bulletin?.inSync.find(({ service }) => service === entry.name),
   };
 }

@@ -43,7 +43,13 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
   let value: string | undefined;
   let lastLine = '';
   const runner = new ScriptRunner({
-    ...{ cluster, node, electors, group, workingDirectory, stateDirectory: directory, home },
+    cluster,
+    node,
+    electors,
+    group,
+    workingDirectory,
+    stateDirectory: directory,
+    home,
     log: {
       info: (text) => {
         lastLine = text;
@@ -89,7 +95,11 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
           resolve({ end, reported, took: performance.now() - begun });
         };
         const environment = {
-          ...{ promoted, reason, epoch, time: Math.min(timeout, longest), value: value ?? '' },
+          promoted,
+          reason,
+          epoch,
+          time: Math.min(timeout, longest),
+          value: value ?? '',
           isTimeSet: isTimeoutSet(action, entry, scriptTimeouts(config)),
           state: promoted ? ('master' as const) : ('standby' as const),
           master: promoted ? node : undefined,

@@ -39,7 +39,7 @@ class Interruption extends Error {}
 export async function runTrial(
   setting: TrialSetting,
   permission: Permission,
-  say: (words: string) => void,
+  say: (text: string) => void,
 ) {
   const { config, entry, onInterrupt } = setting;
   const { runner, objection, lost } = permission;

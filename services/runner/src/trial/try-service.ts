@@ -52,7 +52,7 @@ export async function tryService(args: readonly string[]): Promise<never> {
     onInterrupt(() => {
       isInterrupted = true;
     });
-    const say = (words: string) => void (values.json || process.stdout.write(words));
+    const say = (text: string) => void (values.json || process.stdout.write(text));
     const result = await runTrial(setting, permission, say);
     await permission.release();
     const text = values.json ? escapeInJson(JSON.stringify(result, null, 2)) : describe(result);

@@ -9,15 +9,15 @@ export const ELECTIONS_IN_VAIN_MAX = 3;
 
 /** One leader's bound on the master that it found or elected. */
 export class AssumedLease {
-  private readonly times: Times;
+  readonly #times: Times;
   /**
    * M2: when the last master is counted out, unless its lease is renewed. At first this is for a master that the new
    * leader may not know.
    */
   countedOutAt: Instant;
   /** The epoch that this leader has elected and not leased yet. 0 if there is none. */
-  private unleased = 0;
-  private inVain = 0;
+  #unleased = 0;
+  #inVain = 0;
   /** M2: no election before this time, for any reason that keeps elected runners from getting a lease. */
   restsUntil: Instant = LONG_AGO;
   /** The last lease that this leader gave. Undefined before the first one. */
@@ -25,20 +25,20 @@ export class AssumedLease {
 
   /** M2: the wait starts with the leader, and follows from the largest residue of the grants that made it leader. */
   constructor(times: Times, residue: Duration, startedAt: Instant) {
-    this.times = times;
+    this.#times = times;
     this.countedOutAt = startedAt + unknownDownWithin(residue, times);
   }
 
   /** M2: a renewal never shortens a bound. */
   renewed(duration: Duration, receivedAt: Instant): void {
-    this.unleased = 0;
+    this.#unleased = 0;
     this.lastLease = duration;
-    this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(duration, this.times));
+    this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(duration, this.#times));
   }
 
   /** M8: after a master has acknowledged the end of maintenance, it has demoteGrace to be down. */
   acknowledged(receivedAt: Instant): void {
-    this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(0, this.times));
+    this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(0, this.#times));
   }
 
   /** The master was released or confirmed to be down, so there is nothing to wait for. */
@@ -48,13 +48,13 @@ export class AssumedLease {
 
   /** M2: a master that this leader elected and never leased is counted out at once. */
   elected(epoch: number, now: Instant): void {
-    this.inVain = this.unleased === 0 ? 0 : this.inVain + 1;
-    if (this.inVain >= ELECTIONS_IN_VAIN_MAX) this.restsUntil = now + this.times.masterLease;
-    this.unleased = epoch;
+    this.#inVain = this.#unleased === 0 ? 0 : this.#inVain + 1;
+    if (this.#inVain >= ELECTIONS_IN_VAIN_MAX) this.restsUntil = now + this.#times.masterLease;
+    this.#unleased = epoch;
     this.lastLease = undefined;
   }
 
   neverLeased(epoch: number): boolean {
-    return this.unleased === epoch && epoch !== 0;
+    return this.#unleased === epoch && epoch !== 0;
   }
 }

@@ -11,35 +11,35 @@ export const DATA_WAIT: Duration = 1_000;
 export const DATA_AGE_MAX: Duration = 3_000;
 
 export class DataQuestion {
-  private readonly term: number;
-  private readonly roster: Roster;
-  private asked = 0;
-  private askedAt: Instant = LONG_AGO;
-  private near = false;
+  readonly #term: number;
+  readonly #roster: Roster;
+  #asked = 0;
+  #askedAt: Instant = LONG_AGO;
+  #near = false;
 
   constructor(term: number, roster: Roster) {
-    this.term = term;
-    this.roster = roster;
+    this.#term = term;
+    this.#roster = roster;
   }
 
   /** The number of the current question. 0 if there is none. No two leaders use the same number. */
   get number(): number {
-    return this.asked === 0 ? 0 : this.term * 1_000_000 + this.asked;
+    return this.#asked === 0 ? 0 : this.#term * 1_000_000 + this.#asked;
   }
 
   /** `near`: a master must be chosen soon, or as soon as possible. */
   look(near: boolean, now: Instant): void {
-    const begins = near && !this.near;
-    this.near = near;
-    if (!near || (!begins && now < this.askedAt + DATA_AGE_MAX)) return;
-    if (!this.roster.all().some(tells)) return;
-    this.asked += 1;
-    this.askedAt = now;
+    const begins = near && !this.#near;
+    this.#near = near;
+    if (!near || (!begins && now < this.#askedAt + DATA_AGE_MAX)) return;
+    if (!this.#roster.all().some(tells)) return;
+    this.#asked += 1;
+    this.#askedAt = now;
   }
 
   /** The first of these runners that has not answered. Undefined if no answer is awaited. */
   awaited(candidates: readonly RosterEntry[], now: Instant): Waiting | undefined {
-    const until = this.askedAt + DATA_WAIT;
+    const until = this.#askedAt + DATA_WAIT;
     if (now >= until || candidates.length < 2) return undefined;
     const late = candidates.find(
       (entry) => tells(entry) && entry.report?.dataRound !== this.number,
@@ -53,7 +53,7 @@ export class DataQuestion {
   }
 
   get deadline(): Instant {
-    return this.near ? this.askedAt + DATA_WAIT : LONG_AGO;
+    return this.#near ? this.#askedAt + DATA_WAIT : LONG_AGO;
   }
 }
 

@@ -50,42 +50,42 @@ function wholeChange(whole: Charter, group: string, change: Partial<Charter>): P
 }
 
 export class GroupCharter implements CharterBook {
-  private readonly whole: Replication;
-  private readonly group: string;
+  readonly #whole: Replication;
+  readonly #group: string;
   /** For one version this always returns the same object, because callers compare versions by identity. */
-  private readonly seen = new WeakMap<Charter, Charter>();
+  readonly #seen = new WeakMap<Charter, Charter>();
 
   constructor(whole: Replication, group: string) {
-    this.whole = whole;
-    this.group = group;
+    this.#whole = whole;
+    this.#group = group;
   }
 
   get term(): number {
-    return this.whole.term;
+    return this.#whole.term;
   }
 
   get full(): boolean {
-    return this.whole.full;
+    return this.#whole.full;
   }
 
   get events(): Charter['decisions'] {
-    return this.whole.events;
+    return this.#whole.events;
   }
 
   get draft(): Charter {
-    return this.see(this.whole.draft);
+    return this.#see(this.#whole.draft);
   }
 
   get committed(): Charter | undefined {
-    const { committed } = this.whole;
-    return committed && this.see(committed);
+    const { committed } = this.#whole;
+    return committed && this.#see(committed);
   }
 
-  private see(charter: Charter): Charter {
-    const known = this.seen.get(charter);
+  #see(charter: Charter): Charter {
+    const known = this.#seen.get(charter);
     if (known !== undefined) return known;
-    const view = charterOf(charter, this.group);
-    this.seen.set(charter, view);
+    const view = charterOf(charter, this.#group);
+    this.#seen.set(charter, view);
     return view;
   }
 
@@ -94,9 +94,10 @@ export class GroupCharter implements CharterBook {
     now: Instant,
     onCommit: (charter: Charter, now: Instant) => void,
   ): void {
-    const { whole, group } = this;
+    const whole = this.#whole;
+    const group = this.#group;
     whole.propose(wholeChange(whole.draft, group, change), now, (charter, then) =>
-      onCommit(this.see(charter), then),
+      onCommit(this.#see(charter), then),
     );
   }
 }

@@ -15,46 +15,46 @@ interface Group {
 }
 
 export class GroupRosters {
-  private readonly times: Times;
-  private readonly groups = new Map<string, Group>();
+  readonly #times: Times;
+  readonly #groups = new Map<string, Group>();
 
   constructor(times: Times) {
-    this.times = times;
-    this.get(MAIN);
+    this.#times = times;
+    this.#get(MAIN);
   }
 
   /** The group's data. For an unknown group this returns an empty group, and does not store it. */
-  private look(group: string): Group {
-    const known = this.groups.get(group);
+  #look(group: string): Group {
+    const known = this.#groups.get(group);
     if (known !== undefined) return known;
-    const roster = new Roster(this.times);
-    return { roster, publicRoles: new PublicRoles(roster, this.times) };
+    const roster = new Roster(this.#times);
+    return { roster, publicRoles: new PublicRoles(roster, this.#times) };
   }
 
   /** The same, but an unknown group is stored. */
-  private get(group: string): Group {
-    const found = this.look(group);
-    this.groups.set(group, found);
+  #get(group: string): Group {
+    const found = this.#look(group);
+    this.#groups.set(group, found);
     return found;
   }
 
   /** For reading only. */
   seen(group: string): Roster {
-    return this.look(group).roster;
+    return this.#look(group).roster;
   }
 
   of(group: string): Roster {
-    return this.get(group).roster;
+    return this.#get(group).roster;
   }
 
   /** M12: which host is called master, for one group. */
   publicRoles(group: string): PublicRoles {
-    return this.look(group).publicRoles;
+    return this.#look(group).publicRoles;
   }
 
   /** The groups of which this host reports to be master. Without a name: those that have any master. */
   mastersNamed(host: string | undefined, now: Instant) {
-    return [...this.groups].flatMap(([group, { roster, publicRoles: roles }]) => {
+    return [...this.#groups].flatMap(([group, { roster, publicRoles: roles }]) => {
       const entry = roles.reported(now);
       const isMeant = entry !== undefined && (host === undefined || entry.name === host);
       return isMeant ? [{ group, roster, roles, entry }] : [];
@@ -62,26 +62,26 @@ export class GroupRosters {
   }
 
   get all(): readonly Roster[] {
-    return [...this.groups.values()].map(({ roster }) => roster);
+    return [...this.#groups.values()].map(({ roster }) => roster);
   }
 
   /** The named groups about which there is a report that was not forgotten. */
   get reported(): readonly string[] {
-    return [...this.groups]
+    return [...this.#groups]
       .filter(([name, { roster }]) => name !== MAIN && roster.all().length > 0)
       .map(([name]) => name);
   }
 
   /** Whether there is no room for this new group. */
-  private refuses(group: string): boolean {
-    return !this.groups.has(group) && this.groups.size > GROUPS_MAX && !this.makeRoom();
+  #refuses(group: string): boolean {
+    return !this.#groups.has(group) && this.#groups.size > GROUPS_MAX && !this.#makeRoom();
   }
 
   /** Removes a group about which nothing is known any more. */
-  private makeRoom(): boolean {
+  #makeRoom(): boolean {
     const { reported } = this;
-    for (const name of this.groups.keys()) {
-      if (name !== MAIN && !reported.includes(name)) return this.groups.delete(name);
+    for (const name of this.#groups.keys()) {
+      if (name !== MAIN && !reported.includes(name)) return this.#groups.delete(name);
     }
     return false;
   }
@@ -95,7 +95,7 @@ export class GroupRosters {
     digest: string,
     now: Instant,
   ): string | undefined {
-    if (this.refuses(group)) return `there are ${GROUPS_MAX} groups of services already`;
+    if (this.#refuses(group)) return `there are ${GROUPS_MAX} groups of services already`;
     return this.of(group).connect(runner, session, digest, now);
   }
 
@@ -105,10 +105,10 @@ export class GroupRosters {
 
   relayed(relayed: RelayedReport, via: string, now: Instant): ReportedEntry | undefined {
     const { group = MAIN } = relayed;
-    return this.refuses(group) ? undefined : this.of(group).relayed(relayed, via, now);
+    return this.#refuses(group) ? undefined : this.of(group).relayed(relayed, via, now);
   }
 
   deadlines(): readonly Instant[] {
-    return [...this.groups.values()].flatMap(({ roster }) => roster.deadlines());
+    return [...this.#groups.values()].flatMap(({ roster }) => roster.deadlines());
   }
 }

@@ -17,38 +17,38 @@ const RENEWED_HEARTBEATS = 2.5;
 export type PublicRole = 'master' | 'backup' | 'none';
 
 export class PublicRoles {
-  private readonly roster: Roster;
-  private readonly times: Times;
+  readonly #roster: Roster;
+  readonly #times: Times;
   /** The runner that was first heard to be master in the newest epoch, and since when. */
-  private newest = { epoch: 0, runner: '', since: LONG_AGO };
-  private askedAt: Instant = LONG_AGO;
+  #newest = { epoch: 0, runner: '', since: LONG_AGO };
+  #askedAt: Instant = LONG_AGO;
 
   constructor(roster: Roster, times: Times) {
-    this.roster = roster;
-    this.times = times;
+    this.#roster = roster;
+    this.#times = times;
   }
 
   note({ name, report }: ReportedEntry, now: Instant): void {
     const { epoch, released } = report;
-    if (epoch <= this.newest.epoch || epoch <= released) return;
-    this.newest = { epoch, runner: name, since: now };
+    if (epoch <= this.#newest.epoch || epoch <= released) return;
+    this.#newest = { epoch, runner: name, since: now };
   }
 
   /** P11: a client asks whether the present master is master. */
   ask(now: Instant): void {
-    this.askedAt = now;
+    this.#askedAt = now;
   }
 
   /** P11: whether clients rely on all reports of this runner. */
   needsAll({ report }: ReportedEntry, now: Instant): boolean {
-    return report.state === 'master' && now < this.askedAt + ASKED_FOR;
+    return report.state === 'master' && now < this.#askedAt + ASKED_FOR;
   }
 
   /** The host that reports that it is master. Undefined if there is none. */
   reported(now: Instant): ReportedEntry | undefined {
-    const { epoch, runner } = this.newest;
-    const entry = this.roster.get(runner);
-    if (!this.roster.heard(entry, now) || entry.report.epoch !== epoch) return undefined;
+    const { epoch, runner } = this.#newest;
+    const entry = this.#roster.get(runner);
+    if (!this.#roster.heard(entry, now) || entry.report.epoch !== epoch) return undefined;
     const { state, services } = entry.report;
     const isPromoted = services.every((service) => service.state === 'promoted');
     return state === 'master' && isPromoted ? entry : undefined;
@@ -58,27 +58,27 @@ export class PublicRoles {
   master(now: Instant): string | undefined {
     const entry = this.reported(now);
     if (entry === undefined) return undefined;
-    const { since } = this.newest;
-    const { drift } = this.times;
+    const { since } = this.#newest;
+    const { drift } = this.#times;
     const { leaseLeft = Number.POSITIVE_INFINITY } = entry.report;
-    const until = entry.sentAfter + Math.min(this.calledFor, leaseLeft * (1 - drift));
-    return now >= since + this.calledFor * (1 + drift) && now < until ? entry.name : undefined;
+    const until = entry.sentAfter + Math.min(this.#calledFor, leaseLeft * (1 - drift));
+    return now >= since + this.#calledFor * (1 + drift) && now < until ? entry.name : undefined;
   }
 
   /** P11: whether the master was asked for all reports a moment ago, so that it may soon be called master. */
   awaitsReports(now: Instant): boolean {
     const { fewerReportsUntil = LONG_AGO } = this.reported(now) ?? {};
-    const soon = fewerReportsUntil + RENEWED_HEARTBEATS * this.times.heartbeat;
+    const soon = fewerReportsUntil + RENEWED_HEARTBEATS * this.#times.heartbeat;
     return now < soon && this.master(now) === undefined;
   }
 
   of(name: string, now: Instant): PublicRole {
     if (this.master(now) === name) return 'master';
-    const entry = this.roster.get(name);
-    return this.roster.heard(entry, now) && entry.report.state === 'standby' ? 'backup' : 'none';
+    const entry = this.#roster.get(name);
+    return this.#roster.heard(entry, now) && entry.report.state === 'standby' ? 'backup' : 'none';
   }
 
-  private get calledFor(): Duration {
-    return CALLED_HEARTBEATS * this.times.heartbeat;
+  get #calledFor(): Duration {
+    return CALLED_HEARTBEATS * this.#times.heartbeat;
   }
 }

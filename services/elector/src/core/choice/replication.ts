@@ -38,10 +38,10 @@ export interface CharterBook {
 /** The charter of one leader during one term. */
 export class Replication implements CharterBook {
   readonly term: number;
-  private readonly dependencies: ElectorDependencies;
-  private readonly acknowledged = new Map<string, number>();
-  private proposals: Proposal[] = [];
-  private closed = false;
+  readonly #dependencies: ElectorDependencies;
+  readonly #acknowledged = new Map<string, number>();
+  #proposals: Proposal[] = [];
+  #closed = false;
   /** The newest version that this leader has written, committed or not. */
   draft: Charter;
   /** The newest committed version; undefined until C2's commit. */
@@ -49,7 +49,7 @@ export class Replication implements CharterBook {
 
   constructor(term: number, inherited: Charter, dependencies: ElectorDependencies) {
     this.term = term;
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
     this.draft = { ...inherited, version: { term, index: 0 } };
   }
 
@@ -58,13 +58,13 @@ export class Replication implements CharterBook {
   }
 
   get full(): boolean {
-    return this.proposals.length >= PROPOSALS_MAX;
+    return this.#proposals.length >= PROPOSALS_MAX;
   }
 
   /** The leadership is over. Orders that still wait for their commit are answered elsewhere, or not at all. */
   close(): void {
-    this.closed = true;
-    this.proposals = [];
+    this.#closed = true;
+    this.#proposals = [];
   }
 
   propose(
@@ -77,47 +77,47 @@ export class Replication implements CharterBook {
       ...change,
       version: { term: this.term, index: this.draft.version.index + 1 },
       revision: this.draft.revision + 1,
-      electors: this.dependencies.options.electors.map((elector) => elector.name),
+      electors: this.#dependencies.options.electors.map((elector) => elector.name),
     };
     this.draft = charter;
-    this.proposals.push({ charter, onCommit });
-    for (const peer of this.dependencies.peers.values()) {
-      if (this.reaches(peer, now))
-        this.dependencies.outputs.send(peer.name, { kind: 'store', charter });
+    this.#proposals.push({ charter, onCommit });
+    for (const peer of this.#dependencies.peers.values()) {
+      if (this.#reaches(peer, now))
+        this.#dependencies.outputs.send(peer.name, { kind: 'store', charter });
     }
-    this.dependencies.voter.store(charter, this.dependencies.options.name, now, (then) => {
-      this.acknowledge(this.dependencies.options.name, charter.version, then);
+    this.#dependencies.voter.store(charter, this.#dependencies.options.name, now, (then) => {
+      this.acknowledge(this.#dependencies.options.name, charter.version, then);
     });
   }
 
   /** With each heartbeat, sends the newest version to the electors that have not acknowledged it. */
   repeat(now: Instant): void {
-    for (const peer of this.dependencies.peers.values()) {
-      if (!this.reaches(peer, now)) continue;
-      if ((this.acknowledged.get(peer.name) ?? 0) < this.draft.version.index) {
-        this.dependencies.outputs.send(peer.name, { kind: 'store', charter: this.draft });
+    for (const peer of this.#dependencies.peers.values()) {
+      if (!this.#reaches(peer, now)) continue;
+      if ((this.#acknowledged.get(peer.name) ?? 0) < this.draft.version.index) {
+        this.#dependencies.outputs.send(peer.name, { kind: 'store', charter: this.draft });
       }
     }
   }
 
   /** P1: an elector that is not in our list can be reached only over the stream that it opened. */
-  private reaches(peer: Peer, now: Instant): boolean {
+  #reaches(peer: Peer, now: Instant): boolean {
     return (
-      peer.connected || (peer.listed === undefined && this.dependencies.peers.heard(peer, now))
+      peer.connected || (peer.listed === undefined && this.#dependencies.peers.heard(peer, now))
     );
   }
 
   /** C1: only acknowledgements of this leader's term count. A later index acknowledges the earlier ones. */
   acknowledge(elector: string, version: Version, now: Instant): void {
-    if (this.closed || version.term !== this.term) return;
-    const index = Math.max(version.index, this.acknowledged.get(elector) ?? 0);
-    this.acknowledged.set(elector, index);
-    const committed = this.majorityIndex();
+    if (this.#closed || version.term !== this.term) return;
+    const index = Math.max(version.index, this.#acknowledged.get(elector) ?? 0);
+    this.#acknowledged.set(elector, index);
+    const committed = this.#majorityIndex();
     while (
-      this.proposals[0] !== undefined &&
-      this.proposals[0].charter.version.index <= committed
+      this.#proposals[0] !== undefined &&
+      this.#proposals[0].charter.version.index <= committed
     ) {
-      const proposal = this.proposals.shift();
+      const proposal = this.#proposals.shift();
       if (proposal === undefined) break;
       this.committed = proposal.charter;
       proposal.onCommit(proposal.charter, now);
@@ -130,15 +130,15 @@ export class Replication implements CharterBook {
    */
   introduced(elector: string, held: Version | undefined): void {
     const index = held?.term === this.term ? held.index : 0;
-    if (index >= (this.acknowledged.get(elector) ?? 0)) return;
-    this.acknowledged.set(elector, index);
+    if (index >= (this.#acknowledged.get(elector) ?? 0)) return;
+    this.#acknowledged.set(elector, index);
   }
 
   /** The newest index that a majority of the configured electors has on disk. */
-  private majorityIndex(): number {
-    const indexes = this.dependencies.options.electors
-      .map((elector) => this.acknowledged.get(elector.name) ?? 0)
+  #majorityIndex(): number {
+    const indexes = this.#dependencies.options.electors
+      .map((elector) => this.#acknowledged.get(elector.name) ?? 0)
       .sort((a, b) => b - a);
-    return indexes[majority(this.dependencies.options) - 1] ?? 0;
+    return indexes[majority(this.#dependencies.options) - 1] ?? 0;
   }
 }

@@ -6,28 +6,28 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 const SEAL_WAIT: Duration = 1_000;
 
 export class SealRequest {
-  private readonly term: number;
-  private count = 0;
-  private since: Instant | undefined;
+  readonly #term: number;
+  #count = 0;
+  #since: Instant | undefined;
 
   constructor(term: number) {
-    this.term = term;
+    this.#term = term;
   }
 
   /** Undefined: services may follow the master. No request of another leader has the same number. */
   get number(): number | undefined {
-    return this.since === undefined ? undefined : this.term * 1_000_000 + this.count;
+    return this.#since === undefined ? undefined : this.#term * 1_000_000 + this.#count;
   }
 
   /** Until when answers are expected. */
   get patientUntil(): Instant {
-    return (this.since ?? 0) + SEAL_WAIT;
+    return (this.#since ?? 0) + SEAL_WAIT;
   }
 
   /** Begins or ends it. */
   look(isWanted: boolean, now: Instant): void {
-    if (isWanted === (this.since !== undefined)) return;
-    this.since = isWanted ? now : undefined;
-    if (isWanted) this.count += 1;
+    if (isWanted === (this.#since !== undefined)) return;
+    this.#since = isWanted ? now : undefined;
+    if (isWanted) this.#count += 1;
   }
 }

@@ -108,16 +108,27 @@ export function setsAfterElection(chosen: string, input: SealInput): readonly In
     const sealed = sealedOf(set, input);
     // With `off` nothing is guaranteed, so a host need not wait for one that it cannot reach.
     const needed = set.end ?? (set.commits === 'off' ? undefined : most(sealed));
-    // If no other member is there to confirm commits, it may be the only one: it has all of `needed`.
-    const hasAll = needed?.host === chosen && set.commits === 'available';
-    const isAlone = hasAll && !set.members.some((name) => name !== chosen && isHeard(name, input));
-    // With `off`, a member that is away now would be enough for the next choice, without what is written meanwhile.
-    const isFree = set.commits === 'off' && set.end === undefined;
-    const stays = (name: string) => !isFree || sealed.some(({ host }) => host === name);
-    const left = set.members.filter((name) => name === chosen || stays(name));
-    const members = isAlone || !set.members.includes(chosen) ? [chosen] : left;
+    const members = membersAfterElection({ ...set, needed }, chosen, sealed, input);
     return { ...set, ...NOTHING, number: nextNumber(input.charter), members, needed };
   });
+}
+
+/** The hosts that count as in sync with a new master. The first case that applies decides. */
+function membersAfterElection(
+  { members, commits, needed, end }: InSyncSet,
+  chosen: string,
+  sealed: readonly DataPoint[],
+  input: RuleInput,
+): readonly string[] {
+  if (!members.includes(chosen)) return [chosen];
+  // If no other member is there to confirm commits, it may be the only one: it has all of `needed`.
+  const hasStandby = members.some((name) => name !== chosen && isHeard(name, input));
+  if (commits === 'available' && needed?.host === chosen && !hasStandby) return [chosen];
+  // With `off`, a member that is away now would be enough for the next choice, without what is written meanwhile.
+  if (commits === 'off' && end === undefined) {
+    return members.filter((name) => name === chosen || sealed.some(({ host }) => host === name));
+  }
+  return members;
 }
 
 function isHeard(runner: string, { roster, now }: RuleInput): boolean {

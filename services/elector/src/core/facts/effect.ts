@@ -63,26 +63,26 @@ export type Effect =
 
 /** Collects the effects of the current step. */
 export class Outputs {
-  private effects: Effect[] = [];
+  #effects: Effect[] = [];
   /** Whether the view that `cluster()` gives has changed in this step. Reported once, at the end of the step. */
   changed = false;
-  private readonly envelope: () => { readonly term: number; readonly hasCharter: boolean };
+  readonly #envelope: () => { readonly term: number; readonly hasCharter: boolean };
 
   /** `envelope` returns the fields that every message has about its sender (C4). */
   constructor(envelope: () => { readonly term: number; readonly hasCharter: boolean }) {
-    this.envelope = envelope;
+    this.#envelope = envelope;
   }
 
   add(effect: Effect): void {
-    this.effects.push(effect);
+    this.#effects.push(effect);
   }
 
   send(to: string, body: Body): void {
-    this.effects.push({ kind: 'send', to, message: { ...this.envelope(), body } });
+    this.#effects.push({ kind: 'send', to, message: { ...this.#envelope(), body } });
   }
 
   log(level: 'info' | 'warn', text: string): void {
-    this.effects.push({ kind: 'log', level, text });
+    this.#effects.push({ kind: 'log', level, text });
   }
 
   markChanged(): void {
@@ -90,10 +90,10 @@ export class Outputs {
   }
 
   take(): readonly Effect[] {
-    if (this.changed) this.effects.push({ kind: 'changed' });
+    if (this.changed) this.#effects.push({ kind: 'changed' });
     this.changed = false;
-    const effects = this.effects;
-    this.effects = [];
+    const effects = this.#effects;
+    this.#effects = [];
     return effects;
   }
 }

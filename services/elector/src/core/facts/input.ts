@@ -69,7 +69,7 @@ export type Input =
 /** The messages that electors exchange with each heartbeat. */
 const ROUTINE: ReadonlySet<Body['kind']> = new Set(['heartbeat', 'grant', 'heard']);
 
-/** Whether an input mostly repeats the previous one of its kind. News in it is marked as a change. */
+/** Whether an input mostly repeats the previous one of its kind. Anything new in it is marked as a change. */
 export function isHeartbeatMessage(input: Input): boolean {
   if (input.kind === 'report') return true;
   return input.kind === 'message' && ROUTINE.has(input.message.body.kind);

@@ -8,8 +8,13 @@ import { CHANGE, type EventRule } from './rule-names.ts';
  * The changes that record a runner's state. Each has the name of the state, except `promoted`, which makes a master.
  */
 const STAGES: readonly EventRule[] = [
-  ...[CHANGE.notHeard, CHANGE.failed, CHANGE.stopped],
-  ...[CHANGE.live, CHANGE.standby, CHANGE.master, CHANGE.promoted],
+  CHANGE.notHeard,
+  CHANGE.failed,
+  CHANGE.stopped,
+  CHANGE.live,
+  CHANGE.standby,
+  CHANGE.master,
+  CHANGE.promoted,
 ];
 
 function last(

@@ -23,157 +23,157 @@ interface Probe {
 }
 
 export class Candidacy {
-  private readonly dependencies: ElectorDependencies;
+  readonly #dependencies: ElectorDependencies;
   /** Called when a majority would grant a claim. Its term must be above all terms that were reported. */
-  private readonly onWon: (now: Instant) => void;
-  private readonly stagger: number;
+  readonly #onWon: (now: Instant) => void;
+  readonly #stagger: number;
   /** The number of the last probe. */
-  private number = 0;
-  private probe: Probe | undefined;
-  private freeSince: Instant | undefined;
+  #number = 0;
+  #probe: Probe | undefined;
+  #freeSince: Instant | undefined;
   /** No probe starts before this time: the last one failed, and an earlier one would fail too. */
-  private retryAt: Instant = LONG_AGO;
+  #retryAt: Instant = LONG_AGO;
   /** The elector neither stands nor answers before this time, because its claim failed (P6) or it resigned (P8). */
-  private pausedUntil: Instant = LONG_AGO;
-  private deferUntil: Instant | undefined;
+  #pausedUntil: Instant = LONG_AGO;
+  #deferUntil: Instant | undefined;
   /**
    * The electors to which this round defers, and those that did not claim in the last round, so this one does not defer
    * to them (P5).
    */
-  private deferredTo = new Set<string>();
-  private passedOver = new Set<string>();
-  private stopping = false;
+  #deferredTo = new Set<string>();
+  #passedOver = new Set<string>();
+  #stopping = false;
 
   constructor(dependencies: ElectorDependencies, onWon: (now: Instant) => void) {
     const { options } = dependencies;
-    this.dependencies = dependencies;
-    this.onWon = onWon;
-    this.stagger = rankOf(options, options.name) * STAGGER_HEARTBEATS * options.times.heartbeat;
+    this.#dependencies = dependencies;
+    this.#onWon = onWon;
+    this.#stagger = rankOf(options, options.name) * STAGGER_HEARTBEATS * options.times.heartbeat;
   }
 
   get probing(): boolean {
-    return this.probe !== undefined;
+    return this.#probe !== undefined;
   }
 
   /** P4: all conditions for standing, except the wait for its rank. */
   canStand(now: Instant): boolean {
     return (
-      !this.stopping &&
-      now >= this.pausedUntil &&
-      this.dependencies.voter.objection(this.dependencies.options.name, now) === undefined &&
-      this.dependencies.voter.binding.to(now) === undefined &&
-      this.dependencies.peers.leader(now) === undefined &&
-      this.dependencies.peers.reachesMajority(now) &&
-      this.dependencies.voter.disk.sound(now)
+      !this.#stopping &&
+      now >= this.#pausedUntil &&
+      this.#dependencies.voter.objection(this.#dependencies.options.name, now) === undefined &&
+      this.#dependencies.voter.binding.to(now) === undefined &&
+      this.#dependencies.peers.leader(now) === undefined &&
+      this.#dependencies.peers.reachesMajority(now) &&
+      this.#dependencies.voter.disk.sound(now)
     );
   }
 
   /** P6, P8: the elector neither stands nor answers until then. */
   pause(until: Instant): void {
-    this.pausedUntil = until;
+    this.#pausedUntil = until;
     this.reset();
   }
 
   /** P7: the elector stands again without a pause. */
   standAtOnce(now: Instant): void {
-    this.pausedUntil = LONG_AGO;
+    this.#pausedUntil = LONG_AGO;
     this.reset();
-    if (this.canStand(now)) this.start(now);
+    if (this.canStand(now)) this.#start(now);
   }
 
   /** The elector is stopping normally, and stands no more. */
   stop(): void {
-    this.stopping = true;
+    this.#stopping = true;
     this.reset();
   }
 
   /** An elector was granted a term, or leads: any probe of ours is over. */
   reset(): void {
-    this.probe = undefined;
-    this.deferUntil = undefined;
-    this.deferredTo = new Set();
-    this.passedOver = new Set();
-    this.freeSince = undefined;
-    this.retryAt = LONG_AGO;
+    this.#probe = undefined;
+    this.#deferUntil = undefined;
+    this.#deferredTo = new Set();
+    this.#passedOver = new Set();
+    this.#freeSince = undefined;
+    this.#retryAt = LONG_AGO;
   }
 
   /** Handles what time alone changes while this elector neither claims nor leads. */
   expire(now: Instant): void {
     if (!this.canStand(now)) {
-      if (this.freeSince !== undefined) this.reset();
+      if (this.#freeSince !== undefined) this.reset();
       return;
     }
-    this.freeSince ??= now;
-    if (this.probe !== undefined) {
-      if (now >= this.probe.endsAt) this.evaluate(this.probe, now);
-    } else if (this.deferUntil !== undefined) {
-      if (now >= this.deferUntil) this.passOver(now);
-    } else if (now >= Math.max(this.freeSince + this.stagger, this.retryAt)) {
-      this.start(now);
+    this.#freeSince ??= now;
+    if (this.#probe !== undefined) {
+      if (now >= this.#probe.endsAt) this.#evaluate(this.#probe, now);
+    } else if (this.#deferUntil !== undefined) {
+      if (now >= this.#deferUntil) this.#passOver(now);
+    } else if (now >= Math.max(this.#freeSince + this.#stagger, this.#retryAt)) {
+      this.#start(now);
     }
   }
 
   /** P5: the next round does not defer to electors that answered and did not claim. */
-  private passOver(now: Instant): void {
-    const names = [...this.deferredTo].join(', ');
-    this.dependencies.outputs.log(
+  #passOver(now: Instant): void {
+    const names = [...this.#deferredTo].join(', ');
+    this.#dependencies.outputs.log(
       'warn',
       `${names} ranks higher and answered, but did not claim: asking again without waiting for it`,
     );
-    this.passedOver = this.deferredTo;
-    this.deferredTo = new Set();
-    this.deferUntil = undefined;
-    this.start(now);
+    this.#passedOver = this.#deferredTo;
+    this.#deferredTo = new Set();
+    this.#deferUntil = undefined;
+    this.#start(now);
   }
 
-  private start(now: Instant): void {
-    this.number = this.dependencies.peers.nextProbe();
-    const asked = this.dependencies.peers.reached(now);
+  #start(now: Instant): void {
+    this.#number = this.#dependencies.peers.nextProbe();
+    const asked = this.#dependencies.peers.reached(now);
     const probe: Probe = {
-      number: this.number,
-      endsAt: now + PROBE_HEARTBEATS * this.dependencies.options.times.heartbeat,
+      number: this.#number,
+      endsAt: now + PROBE_HEARTBEATS * this.#dependencies.options.times.heartbeat,
       asked: new Set(asked.map(({ name }) => name)),
       // P8: the reply of an elector that has resigned counts, but the probe does not wait for it.
       awaited: asked.filter((peer) => now >= peer.resignedUntil).map(({ name }) => name),
       replies: new Map(),
     };
-    this.probe = probe;
-    this.dependencies.outputs.markChanged();
+    this.#probe = probe;
+    this.#dependencies.outputs.markChanged();
     for (const { name } of asked) {
-      this.dependencies.outputs.send(name, { kind: 'election', probe: this.number });
+      this.#dependencies.outputs.send(name, { kind: 'election', probe: this.#number });
     }
-    if (asked.length === 0) this.evaluate(probe, now);
+    if (asked.length === 0) this.#evaluate(probe, now);
   }
 
   /** Another elector asks whether we would grant it a term. */
   onElection(from: Peer, number: number, now: Instant): void {
-    const prospect = this.prospectFor(from, number, now);
+    const prospect = this.#prospectFor(from, number, now);
     // P4: a higher-ranked elector with the same digest answers if it could stand, and stands at once.
-    const answers = this.dependencies.peers.outranks(from) === true && this.canStand(now);
-    this.dependencies.outputs.send(from.name, {
+    const answers = this.#dependencies.peers.outranks(from) === true && this.canStand(now);
+    this.#dependencies.outputs.send(from.name, {
       kind: answers ? 'answer' : 'prospect',
       ...prospect,
     });
     if (!answers) return;
-    this.freeSince ??= now;
-    if (this.probe === undefined && this.deferUntil === undefined) this.start(now);
+    this.#freeSince ??= now;
+    if (this.#probe === undefined && this.#deferUntil === undefined) this.#start(now);
   }
 
-  private prospectFor(from: Peer, probe: number, now: Instant): Prospect {
-    const reason = this.dependencies.voter.objection(from.name, now);
+  #prospectFor(from: Peer, probe: number, now: Instant): Prospect {
+    const reason = this.#dependencies.voter.objection(from.name, now);
     return {
       probe,
       wouldGrant: reason === undefined,
       reason,
-      boundTo: this.dependencies.voter.binding.to(now),
-      boundFor: this.dependencies.voter.occupiedFor(from.name, now),
-      highestTerm: this.dependencies.voter.highestTerm,
+      boundTo: this.#dependencies.voter.binding.to(now),
+      boundFor: this.#dependencies.voter.occupiedFor(from.name, now),
+      highestTerm: this.#dependencies.voter.highestTerm,
     };
   }
 
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
-    this.dependencies.voter.tell(prospect.highestTerm);
-    const { probe } = this;
+    this.#dependencies.voter.tell(prospect.highestTerm);
+    const probe = this.#probe;
     if (probe === undefined || prospect.probe !== probe.number || !probe.asked.has(from.name))
       return;
     const { wouldGrant, boundFor } = prospect;
@@ -181,55 +181,59 @@ export class Candidacy {
     probe.replies.set(from.name, { wouldGrant, freeAt });
     const all = probe.replies.size === probe.asked.size;
     const awaited = probe.awaited.every((name) => probe.replies.has(name));
-    if (all || (awaited && this.missing(probe) <= 0)) this.evaluate(probe, now);
+    if (all || (awaited && this.#missing(probe) <= 0)) this.#evaluate(probe, now);
   }
 
   onAnswer(from: Peer, prospect: Prospect, now: Instant): void {
-    if (prospect.probe !== this.number) return;
-    if (this.passedOver.has(from.name)) {
+    if (prospect.probe !== this.#number) return;
+    if (this.#passedOver.has(from.name)) {
       this.onProspect(from, prospect, now);
       return;
     }
-    this.dependencies.voter.tell(prospect.highestTerm);
-    if (this.probe === undefined && this.deferUntil === undefined) return;
-    this.probe = undefined;
-    this.deferredTo.add(from.name);
-    this.deferUntil ??= now + DEFER_HEARTBEATS * this.dependencies.options.times.heartbeat;
-    this.dependencies.outputs.markChanged();
+    this.#dependencies.voter.tell(prospect.highestTerm);
+    if (this.#probe === undefined && this.#deferUntil === undefined) return;
+    this.#probe = undefined;
+    this.#deferredTo.add(from.name);
+    this.#deferUntil ??= now + DEFER_HEARTBEATS * this.#dependencies.options.times.heartbeat;
+    this.#dependencies.outputs.markChanged();
   }
 
   /** P6: no elector to which this one defers has answered. It claims if a majority would grant. */
-  private evaluate(probe: Probe, now: Instant): void {
-    this.probe = undefined;
-    this.passedOver = new Set();
-    this.dependencies.outputs.markChanged();
+  #evaluate(probe: Probe, now: Instant): void {
+    this.#probe = undefined;
+    this.#passedOver = new Set();
+    this.#dependencies.outputs.markChanged();
     if (!this.canStand(now)) return;
-    const missing = this.missing(probe);
+    const missing = this.#missing(probe);
     if (missing <= 0) {
       this.reset();
-      this.onWon(now);
+      this.#onWon(now);
       return;
     }
-    this.retryAt = this.retryTime(probe, missing, now);
+    this.#retryAt = this.#retryTime(probe, missing, now);
   }
 
   /** How many more electors would have to grant. */
-  private missing(probe: Probe): number {
+  #missing(probe: Probe): number {
     const willing = [...probe.replies.values()].filter((reply) => reply.wouldGrant).length;
-    return majority(this.dependencies.options) - 1 - willing;
+    return majority(this.#dependencies.options) - 1 - willing;
   }
 
   /** P5: when enough of the refusing electors will be free, as they reported, but within a heartbeat. */
-  private retryTime(probe: Probe, missing: number, now: Instant): Instant {
+  #retryTime(probe: Probe, missing: number, now: Instant): Instant {
     const freeAt = [...probe.replies.values()].map((reply) => reply.freeAt).sort((a, b) => a - b);
     const enough = freeAt[missing - 1] ?? NEVER;
-    return Math.min(enough, now + RETRY_HEARTBEATS * this.dependencies.options.times.heartbeat);
+    return Math.min(enough, now + RETRY_HEARTBEATS * this.#dependencies.options.times.heartbeat);
   }
 
   deadlines(): readonly Instant[] {
-    const own = [this.pausedUntil, this.probe?.endsAt ?? NEVER, this.deferUntil ?? NEVER];
-    if (this.freeSince !== undefined && this.probe === undefined && this.deferUntil === undefined) {
-      own.push(Math.max(this.freeSince + this.stagger, this.retryAt));
+    const own = [this.#pausedUntil, this.#probe?.endsAt ?? NEVER, this.#deferUntil ?? NEVER];
+    if (
+      this.#freeSince !== undefined &&
+      this.#probe === undefined &&
+      this.#deferUntil === undefined
+    ) {
+      own.push(Math.max(this.#freeSince + this.#stagger, this.#retryAt));
     }
     return own;
   }

@@ -8,13 +8,13 @@ export const DISK_RETRY_SHARE = 5;
 type Waiter = { readonly number: number; readonly run: (now: Instant) => void };
 
 export class DurableWrites {
-  private readonly outputs: { add(effect: Effect): void };
+  readonly #outputs: { add(effect: Effect): void };
   /** If a write takes longer than this, the elector may not stand (P4). */
-  private readonly overdueAfter: Duration;
-  private number = 0;
-  private durable = 0;
-  private pendingSince: Instant | undefined;
-  private newest: ElectorRecord | undefined;
+  readonly #overdueAfter: Duration;
+  #number = 0;
+  #durable = 0;
+  #pendingSince: Instant | undefined;
+  #newest: ElectorRecord | undefined;
   /** When a failed write is repeated. */
   retryAt: Instant = NEVER;
   /** Why the last write failed. Empty if it succeeded. */
@@ -23,62 +23,62 @@ export class DurableWrites {
    * The oldest and the newest callback for each purpose. So their number is limited, and the oldest one runs even if
    * writes arrive faster than the disk can store them.
    */
-  private readonly waiters = new Map<string, readonly Waiter[]>();
+  readonly #waiters = new Map<string, readonly Waiter[]>();
 
   constructor(outputs: { add(effect: Effect): void }, overdueAfter: Duration) {
-    this.outputs = outputs;
-    this.overdueAfter = overdueAfter;
+    this.#outputs = outputs;
+    this.#overdueAfter = overdueAfter;
   }
 
   /** Asks for a record to be written. Returns the number of this write. */
   write(record: ElectorRecord, now: Instant): number {
-    this.number += 1;
-    this.newest = record;
-    this.pendingSince ??= now;
+    this.#number += 1;
+    this.#newest = record;
+    this.#pendingSince ??= now;
     this.retryAt = NEVER;
-    this.outputs.add({ kind: 'persist', number: this.number, record });
-    return this.number;
+    this.#outputs.add({ kind: 'persist', number: this.#number, record });
+    return this.#number;
   }
 
   /** Calls `run` when the write with this number is durable, or immediately if it is already. */
   whenDurable(purpose: string, number: number, now: Instant, run: (now: Instant) => void): void {
-    if (this.durable >= number) {
+    if (this.#durable >= number) {
       run(now);
       return;
     }
-    const [oldest] = this.waiters.get(purpose) ?? [];
+    const [oldest] = this.#waiters.get(purpose) ?? [];
     const newest = { number, run };
-    this.waiters.set(purpose, oldest === undefined ? [newest] : [oldest, newest]);
+    this.#waiters.set(purpose, oldest === undefined ? [newest] : [oldest, newest]);
   }
 
   persisted(number: number, now: Instant): void {
-    this.durable = Math.max(this.durable, number);
+    this.#durable = Math.max(this.#durable, number);
     this.problem = '';
-    this.pendingSince = this.durable >= this.number ? undefined : now;
+    this.#pendingSince = this.#durable >= this.#number ? undefined : now;
     const ready: Waiter[] = [];
-    for (const [purpose, waiters] of this.waiters) {
-      ready.push(...waiters.filter((waiter) => waiter.number <= this.durable));
-      const left = waiters.filter((waiter) => waiter.number > this.durable);
-      if (left.length > 0) this.waiters.set(purpose, left);
-      else this.waiters.delete(purpose);
+    for (const [purpose, waiters] of this.#waiters) {
+      ready.push(...waiters.filter((waiter) => waiter.number <= this.#durable));
+      const left = waiters.filter((waiter) => waiter.number > this.#durable);
+      if (left.length > 0) this.#waiters.set(purpose, left);
+      else this.#waiters.delete(purpose);
     }
     for (const waiter of ready) waiter.run(now);
   }
 
   failed(number: number, reason: string, now: Instant): void {
-    if (number < this.number) return;
+    if (number < this.#number) return;
     this.problem = reason;
-    this.retryAt = now + DISK_RETRY_SHARE * this.overdueAfter;
+    this.retryAt = now + DISK_RETRY_SHARE * this.#overdueAfter;
   }
 
   expire(now: Instant): void {
-    if (now < this.retryAt || this.newest === undefined) return;
-    this.write(this.newest, now);
+    if (now < this.retryAt || this.#newest === undefined) return;
+    this.write(this.#newest, now);
   }
 
   /** P4: whether no write has failed or is overdue. */
   sound(now: Instant): boolean {
     if (this.problem !== '') return false;
-    return this.pendingSince === undefined || now < this.pendingSince + this.overdueAfter;
+    return this.#pendingSince === undefined || now < this.#pendingSince + this.#overdueAfter;
   }
 }

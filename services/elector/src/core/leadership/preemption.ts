@@ -18,40 +18,41 @@ interface Probe {
 }
 
 export class Preemption {
-  private readonly dependencies: ElectorDependencies;
-  private heardSince: Instant | undefined;
-  private askedAt: Instant = LONG_AGO;
-  private probe: Probe | undefined;
+  readonly #dependencies: ElectorDependencies;
+  #heardSince: Instant | undefined;
+  #askedAt: Instant = LONG_AGO;
+  #probe: Probe | undefined;
 
   constructor(dependencies: ElectorDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
   }
 
   /** Handles what time alone changes while this elector neither claims nor leads. */
   expire(now: Instant): void {
-    if (!this.dependencies.options.preempt) return;
-    const leader = this.unseatable(now);
-    if (!this.dependencies.peers.hearsMajority(now)) this.heardSince = undefined;
-    else this.heardSince ??= now;
-    if (leader === undefined || this.heardSince === undefined) this.probe = undefined;
-    else if (this.probe !== undefined && now >= this.probe.endsAt) this.evaluate(this.probe, now);
-    else if (this.probe === undefined && now >= this.dueAt) this.start(leader, now);
+    if (!this.#dependencies.options.preempt) return;
+    const leader = this.#unseatable(now);
+    if (!this.#dependencies.peers.hearsMajority(now)) this.#heardSince = undefined;
+    else this.#heardSince ??= now;
+    if (leader === undefined || this.#heardSince === undefined) this.#probe = undefined;
+    else if (this.#probe !== undefined && now >= this.#probe.endsAt)
+      this.#evaluate(this.#probe, now);
+    else if (this.#probe === undefined && now >= this.#dueAt) this.#start(leader, now);
   }
 
   /** This elector claims or leads itself, so there is no leader to replace. */
   rest(): void {
-    this.probe = undefined;
-    this.heardSince = undefined;
+    this.#probe = undefined;
+    this.#heardSince = undefined;
   }
 
-  private get dueAt(): Instant {
-    if (this.heardSince === undefined) return NEVER;
-    return Math.max(this.heardSince, this.askedAt) + PREEMPT_INTERVAL;
+  get #dueAt(): Instant {
+    if (this.#heardSince === undefined) return NEVER;
+    return Math.max(this.#heardSince, this.#askedAt) + PREEMPT_INTERVAL;
   }
 
   /** The current leader, if this elector ranks above it and could lead instead. */
-  private unseatable(now: Instant): Peer | undefined {
-    const { options, peers, voter } = this.dependencies;
+  #unseatable(now: Instant): Peer | undefined {
+    const { options, peers, voter } = this.#dependencies;
     const leader = peers.leader(now);
     if (leader === undefined || peers.outranks(leader) !== true) return undefined;
     const objection = voter.objection(options.name, now);
@@ -59,40 +60,43 @@ export class Preemption {
     return free && !voter.listDiffers() && voter.disk.sound(now) ? leader : undefined;
   }
 
-  private start(leader: Peer, now: Instant): void {
-    this.askedAt = now;
-    const asked = this.dependencies.peers.reached(now).map(({ name }) => name);
-    const number = this.dependencies.peers.nextProbe();
-    const endsAt = now + PROBE_HEARTBEATS * this.dependencies.options.times.heartbeat;
-    this.probe = { number, endsAt, leader, asked: new Set(asked), willing: new Map() };
+  #start(leader: Peer, now: Instant): void {
+    this.#askedAt = now;
+    const asked = this.#dependencies.peers.reached(now).map(({ name }) => name);
+    const number = this.#dependencies.peers.nextProbe();
+    const endsAt = now + PROBE_HEARTBEATS * this.#dependencies.options.times.heartbeat;
+    this.#probe = { number, endsAt, leader, asked: new Set(asked), willing: new Map() };
     for (const name of asked)
-      this.dependencies.outputs.send(name, { kind: 'election', probe: number });
+      this.#dependencies.outputs.send(name, { kind: 'election', probe: number });
   }
 
   /** An elector counts as willing if it would grant us, or is bound only to the leader that would free it. */
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
-    const { probe } = this;
+    const probe = this.#probe;
     if (probe === undefined || prospect.probe !== probe.number || !probe.asked.has(from.name))
       return;
     const boundToLeader = prospect.reason === 'bound' && prospect.boundTo === probe.leader.name;
     probe.willing.set(from.name, prospect.wouldGrant || boundToLeader);
-    if (probe.willing.size === probe.asked.size) this.evaluate(probe, now);
+    if (probe.willing.size === probe.asked.size) this.#evaluate(probe, now);
   }
 
-  private evaluate(probe: Probe, now: Instant): void {
-    this.probe = undefined;
+  #evaluate(probe: Probe, now: Instant): void {
+    this.#probe = undefined;
     const willing = [...probe.willing.values()].filter(Boolean).length;
-    if (willing + 1 < majority(this.dependencies.options) || this.unseatable(now) !== probe.leader)
+    if (
+      willing + 1 < majority(this.#dependencies.options) ||
+      this.#unseatable(now) !== probe.leader
+    )
       return;
     const { name, ledTerm } = probe.leader;
-    this.dependencies.outputs.log(
+    this.#dependencies.outputs.log(
       'info',
       `asking ${name} to hand over: this elector ranks higher (preempt)`,
     );
-    this.dependencies.outputs.send(name, { kind: 'handover', term: ledTerm });
+    this.#dependencies.outputs.send(name, { kind: 'handover', term: ledTerm });
   }
 
   deadlines(): readonly Instant[] {
-    return this.dependencies.options.preempt ? [this.probe?.endsAt ?? this.dueAt] : [];
+    return this.#dependencies.options.preempt ? [this.#probe?.endsAt ?? this.#dueAt] : [];
   }
 }

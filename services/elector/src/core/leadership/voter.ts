@@ -31,21 +31,21 @@ export interface ElectorDependencies {
 export class Voter {
   readonly disk: DurableWrites;
   readonly binding: Binding;
-  private record: ElectorRecord;
-  private readonly options: ElectorOptions;
-  private readonly peers: Peers;
+  #record: ElectorRecord;
+  readonly #options: ElectorOptions;
+  readonly #peers: Peers;
   /** P3: the elector named by the grant that was on disk at the start. */
-  private readonly storedGrantee: string | undefined;
-  private readonly abstainsUntil: Instant;
+  readonly #storedGrantee: string | undefined;
+  readonly #abstainsUntil: Instant;
   /** How far the grants of this process reach, and the longest reach that may remain of earlier processes' grants. */
-  private readonly own: GrantReach;
-  private readonly found: GrantReach;
-  private readonly startedAt: Instant;
+  readonly #own: GrantReach;
+  readonly #found: GrantReach;
+  readonly #startedAt: Instant;
   /** The highest term that anybody has reported. Our own claims must be above it (P6, P7). */
-  private toldTerm = 0;
+  #toldTerm = 0;
   /** The numbers of the writes that contain the current grant and charter. 0 if they were on disk at the start. */
-  private grantWrite = 0;
-  private charterWrite = 0;
+  #grantWrite = 0;
+  #charterWrite = 0;
 
   constructor(
     options: ElectorOptions,
@@ -54,82 +54,82 @@ export class Voter {
     record: ElectorRecord,
     now: Instant,
   ) {
-    this.options = options;
-    this.peers = peers;
-    this.record = record;
+    this.#options = options;
+    this.#peers = peers;
+    this.#record = record;
     this.disk = new DurableWrites(outputs, options.times.heartbeat);
     this.binding = new Binding(options.times);
-    this.storedGrantee = record.grantedTo;
-    this.startedAt = now;
-    this.own = grantReachOf(options.times);
-    this.found = longer(this.own, record.reach ?? this.own);
-    this.abstainsUntil = now + this.found.binding;
+    this.#storedGrantee = record.grantedTo;
+    this.#startedAt = now;
+    this.#own = grantReachOf(options.times);
+    this.#found = longer(this.#own, record.reach ?? this.#own);
+    this.#abstainsUntil = now + this.#found.binding;
   }
 
   get charter(): Charter | undefined {
-    return this.record.charter;
+    return this.#record.charter;
   }
 
   /** The highest term that this elector has granted, claimed or stored. Every message carries it. */
   get term(): number {
-    return Math.max(this.record.grantedTerm, this.record.charter?.version.term ?? 0);
+    return Math.max(this.#record.grantedTerm, this.#record.charter?.version.term ?? 0);
   }
 
   /** The highest term known, including those that others have reported (P4, P6). */
   get highestTerm(): number {
-    return Math.max(this.term, this.toldTerm, this.peers.highestTerm());
+    return Math.max(this.term, this.#toldTerm, this.#peers.highestTerm());
   }
 
   /** P7: records a reported term. This elector's own claims must be above it. */
   tell(term: number): void {
-    this.toldTerm = Math.max(this.toldTerm, term);
+    this.#toldTerm = Math.max(this.#toldTerm, term);
   }
 
   /** Whether it has recently started, so that it grants only the elector named in its stored grant (P3). */
   abstains(towards: string, now: Instant): boolean {
-    return now < this.abstainsUntil && towards !== this.storedGrantee;
+    return now < this.#abstainsUntil && towards !== this.#storedGrantee;
   }
 
   /** P3: the residue that a grant of this term carries. */
   residue(term: number, now: Instant): number {
-    return Math.max(this.bindingResidue(term, now), this.mastershipResidue(now));
+    return Math.max(this.#bindingResidue(term, now), this.#mastershipResidue(now));
   }
 
-  private bindingResidue(term: number, now: Instant): number {
-    return Math.max(this.binding.residue(term, now), this.abstainsUntil - now, 0);
+  #bindingResidue(term: number, now: Instant): number {
+    return Math.max(this.binding.residue(term, now), this.#abstainsUntil - now, 0);
   }
 
   /**
    * M2: a new leader adds Δ and demoteGrace to the residue, and then the drift. If a master may have a lease under
    * longer times, the residue is made so long that this wait outlasts it.
    */
-  private mastershipResidue(now: Instant): number {
-    if (covers(this.own, this.found)) return 0;
-    return residueUntilDown(this.startedAt + this.found.mastership - now, this.options.times);
+  #mastershipResidue(now: Instant): number {
+    if (covers(this.#own, this.#found)) return 0;
+    return residueUntilDown(this.#startedAt + this.#found.mastership - now, this.#options.times);
   }
 
   /** Why this elector would not grant a candidate a new term now. Undefined if it would. */
   objection(candidate: string, now: Instant): RefusalReason | undefined {
-    if (candidate !== this.options.name && !this.agrees(candidate)) return 'digest';
+    if (candidate !== this.#options.name && !this.#agrees(candidate)) return 'digest';
     if (this.listDiffers()) return 'list';
     // C4: if others have a charter and we have none, our disk may have been replaced, and a grant forgotten.
-    if (this.charter === undefined && this.peers.hearsCharter(now)) return 'empty';
+    if (this.charter === undefined && this.#peers.hearsCharter(now)) return 'empty';
     const boundTo = this.binding.to(now);
     if (boundTo !== undefined && boundTo !== candidate) return 'bound';
     if (this.abstains(candidate, now)) return 'abstaining';
     return undefined;
   }
 
-  private agrees(candidate: string): boolean {
-    const peer = this.peers.find(candidate);
-    return peer?.listed !== undefined && this.peers.agrees(peer);
+  #agrees(candidate: string): boolean {
+    const peer = this.#peers.find(candidate);
+    return peer?.listed !== undefined && this.#peers.agrees(peer);
   }
 
   /** P1: whether our list differs by more than one elector from the one in our charter. */
   listDiffers(): boolean {
     const written = this.charter?.electors;
     if (written === undefined) return false;
-    const own = this.options.electors.map((elector) => elector.name);
+    const own = this.#options.electors.map((elector) => elector.name);
     const added = own.filter((name) => !written.includes(name)).length;
     const removed = written.filter((name) => !own.includes(name)).length;
     return added + removed > LIST_DIFFERENCE_MAX;
@@ -138,7 +138,7 @@ export class Voter {
   /** For how much longer it abstains or is bound to another elector. Prospects and refusals report this. */
   occupiedFor(candidate: string, now: Instant): number {
     const bound = this.binding.to(now) === candidate ? LONG_AGO : this.binding.until;
-    const abstains = this.abstains(candidate, now) ? this.abstainsUntil : LONG_AGO;
+    const abstains = this.abstains(candidate, now) ? this.#abstainsUntil : LONG_AGO;
     return Math.max(0, latest(bound, abstains) - now);
   }
 
@@ -155,42 +155,42 @@ export class Voter {
   ): RefusalReason | undefined {
     const objection = this.objection(to, now);
     if (objection === 'digest') return objection;
-    if (this.exhausted(to, term)) return 'term';
+    if (this.#exhausted(to, term)) return 'term';
     if (objection !== undefined) return objection;
     // P3: a renewal is written too if the record has only shorter bindings.
-    if (term > this.record.grantedTerm || !covers(this.record.reach, this.own)) {
-      this.grantWrite = this.write({ grantedTerm: term, grantedTo: to }, now);
+    if (term > this.#record.grantedTerm || !covers(this.#record.reach, this.#own)) {
+      this.#grantWrite = this.#write({ grantedTerm: term, grantedTo: to }, now);
     }
     this.binding.bind(to, term, now);
-    this.disk.whenDurable(`grant to ${to}`, this.grantWrite, now, (then) => {
-      if (this.record.grantedTerm === term && this.record.grantedTo === to) onDurable(then);
+    this.disk.whenDurable(`grant to ${to}`, this.#grantWrite, now, (then) => {
+      if (this.#record.grantedTerm === term && this.#record.grantedTo === to) onDurable(then);
     });
     return undefined;
   }
 
   /** P3: the reach of earlier processes' grants stays in the record as long as they may matter. */
-  private write(change: Partial<ElectorRecord>, now: Instant): number {
-    const reach = now < this.startedAt + this.found.mastership ? this.found : this.own;
-    this.record = { ...this.record, ...change, reach };
-    return this.disk.write(this.record, now);
+  #write(change: Partial<ElectorRecord>, now: Instant): number {
+    const reach = now < this.#startedAt + this.#found.mastership ? this.#found : this.#own;
+    this.#record = { ...this.#record, ...change, reach };
+    return this.disk.write(this.#record, now);
   }
 
   /** P2: whether this term can never be granted to that elector any more. */
-  private exhausted(to: string, term: number): boolean {
+  #exhausted(to: string, term: number): boolean {
     if (term < this.term) return true;
-    return term === this.record.grantedTerm && this.record.grantedTo !== to;
+    return term === this.#record.grantedTerm && this.#record.grantedTo !== to;
   }
 
   /** C1: stores a leader's version. `onDurable` runs when it may be acknowledged. */
   store(charter: Charter, from: string, now: Instant, onDurable: (now: Instant) => void): boolean {
     if (charter.version.term < this.term) return false;
     if (newer(charter.version, this.charter?.version)) {
-      const raises = charter.version.term > this.record.grantedTerm;
+      const raises = charter.version.term > this.#record.grantedTerm;
       const granted = raises ? { grantedTerm: charter.version.term, grantedTo: from } : {};
-      this.charterWrite = this.write({ ...granted, charter }, now);
-      if (raises) this.grantWrite = this.charterWrite;
+      this.#charterWrite = this.#write({ ...granted, charter }, now);
+      if (raises) this.#grantWrite = this.#charterWrite;
     }
-    this.disk.whenDurable(`charter of ${from}`, this.charterWrite, now, onDurable);
+    this.disk.whenDurable(`charter of ${from}`, this.#charterWrite, now, onDurable);
     return true;
   }
 
@@ -201,11 +201,11 @@ export class Voter {
    * term would only make it resign.
    */
   adopt(now: Instant): boolean {
-    if (this.charter !== undefined || now < this.abstainsUntil) return false;
-    if (this.peers.leader(now) !== undefined) return false;
-    const told = this.peers.listed().map((peer: Peer) => peer.told);
+    if (this.charter !== undefined || now < this.#abstainsUntil) return false;
+    if (this.#peers.leader(now) !== undefined) return false;
+    const told = this.#peers.listed().map((peer: Peer) => peer.told);
     const charters: Charter[] = [];
-    let term = this.record.grantedTerm;
+    let term = this.#record.grantedTerm;
     for (const holding of told) {
       if (holding === undefined) return false;
       if (holding.charter !== undefined) charters.push(holding.charter);
@@ -216,14 +216,14 @@ export class Voter {
     const founding = charters.every((charter) => newestEpoch(charter) === 0);
     if (charters.length < told.length && !founding) return false;
     const adopted = { grantedTerm: term, grantedTo: undefined, charter: newest };
-    this.charterWrite = this.write(adopted, now);
-    this.grantWrite = this.charterWrite;
+    this.#charterWrite = this.#write(adopted, now);
+    this.#grantWrite = this.#charterWrite;
     return true;
   }
 
   /** The moments at which this elector becomes free without any message. */
   deadlines(): readonly Instant[] {
-    return [this.disk.retryAt, this.abstainsUntil, this.binding.until];
+    return [this.disk.retryAt, this.#abstainsUntil, this.binding.until];
   }
 }
 

@@ -31,12 +31,12 @@ type StandingOrders = Omit<
 > & { readonly maintenanceChange: number };
 
 export class Assignments {
-  private readonly dependencies: MastershipDependencies;
-  private readonly publisher: BulletinPublisher;
-  private readonly question: DataQuestion;
-  private readonly seal: SealRequest;
-  private sequence = 0;
-  private readonly told = new Map<string, Told>();
+  readonly #dependencies: MastershipDependencies;
+  readonly #publisher: BulletinPublisher;
+  readonly #question: DataQuestion;
+  readonly #seal: SealRequest;
+  #sequence = 0;
+  readonly #told = new Map<string, Told>();
 
   constructor(
     dependencies: MastershipDependencies,
@@ -44,37 +44,37 @@ export class Assignments {
     question: DataQuestion,
     seal: SealRequest,
   ) {
-    this.dependencies = dependencies;
-    this.publisher = publisher;
-    this.question = question;
-    this.seal = seal;
+    this.#dependencies = dependencies;
+    this.#publisher = publisher;
+    this.#question = question;
+    this.#seal = seal;
   }
 
   /** Sends a runner its assignment. It contains a lease if the runner's last report is recent enough. */
   assign(entry: RosterEntry, now: Instant): void {
-    const { replication, roster, assumedLease, outputs, group } = this.dependencies;
+    const { replication, roster, assumedLease, outputs, group } = this.#dependencies;
     const charter = replication.committed;
     if (charter === undefined || !roster.reaches(entry)) return;
     // M6: a new session of the master's name may have adopted the epoch. Its first report will show that.
     const isAnew = entry.name === charter.master && entry.session !== charter.masterSession;
     if (isAnew && entry.report === undefined) return;
-    const orders = this.ordersFor(entry, charter);
-    const lease = this.lease(entry, charter, now);
+    const orders = this.#ordersFor(entry, charter);
+    const lease = this.#lease(entry, charter, now);
     // M2: counted now, because the lease is sent in this step.
     if (lease !== undefined) assumedLease.renewed(lease.duration, entry.heardAt);
-    this.sequence += 1;
-    const fewer = entry.name !== charter.master && this.isCalm(now);
+    this.#sequence += 1;
+    const fewer = entry.name !== charter.master && this.#isCalm(now);
     roster.spare(entry, fewer, now);
-    this.told.set(entry.name, { session: entry.session, charter, orders, fewer });
+    this.#told.set(entry.name, { session: entry.session, charter, orders, fewer });
     const assignment: Assignment = {
       ...orders,
       term: replication.term,
-      sequence: this.sequence,
+      sequence: this.#sequence,
       session: entry.session,
       number: entry.report?.number ?? 0,
       lease,
-      bulletin: this.publisher.bulletinFor(entry, charter),
-      maintenance: this.maintenanceNews(entry, charter, orders.release, lease),
+      bulletin: this.#publisher.bulletinFor(entry, charter),
+      maintenance: this.#maintenanceNews(entry, charter, orders.release, lease),
       fewer,
     };
     const { name: runner, via } = entry;
@@ -85,30 +85,30 @@ export class Assignments {
 
   /** Sends an assignment at once if the orders have changed. Without a lease it needs no report. */
   assignIfChanged(entry: RosterEntry, now: Instant): void {
-    const charter = this.dependencies.replication.committed;
-    if (charter === undefined || !this.dependencies.roster.reaches(entry)) return;
-    const told = this.told.get(entry.name);
+    const charter = this.#dependencies.replication.committed;
+    if (charter === undefined || !this.#dependencies.roster.reaches(entry)) return;
+    const told = this.#told.get(entry.name);
     // P11: a standby whose reports matter again learns that at once.
-    const same = told?.session === entry.session && (!told.fewer || this.isCalm(now));
+    const same = told?.session === entry.session && (!told.fewer || this.#isCalm(now));
     // This runs in every step. Except for the master, the orders follow from the charter alone, so they need no
     // comparison.
     const asked =
-      told?.orders.dataRound !== this.question.number || told.orders.seal !== this.seal.number;
+      told?.orders.dataRound !== this.#question.number || told.orders.seal !== this.#seal.number;
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
-    if (same && deepEqual(told.orders, this.ordersFor(entry, charter))) return;
+    if (same && deepEqual(told.orders, this.#ordersFor(entry, charter))) return;
     this.assign(entry, now);
   }
 
   /** P11: whether the standbys' reports decide nothing at present, because there is a healthy master. */
-  private isCalm(now: Instant): boolean {
-    const { roster, replication, options } = this.dependencies;
+  #isCalm(now: Instant): boolean {
+    const { roster, replication, options } = this.#dependencies;
     const master = roster.get(replication.committed?.master);
     if (master?.report?.state !== 'master') return false;
     const isHeard = now < master.heardAt + LED_HEARTBEATS * options.times.heartbeat;
     return isHeard && this.reasonToGo(master) === undefined;
   }
 
-  private ordersFor(entry: RosterEntry, charter: Charter): StandingOrders {
+  #ordersFor(entry: RosterEntry, charter: Charter): StandingOrders {
     const holds = entry.name === charter.master && mayHold(entry, charter);
     const reason = holds ? this.reasonToGo(entry) : undefined;
     const stopped = charter.stopped.includes(entry.name);
@@ -122,15 +122,15 @@ export class Assignments {
       recovery: countOf(charter.recovery, entry.name),
       reconfigure: countOf(charter.reconfigure, entry.name),
       maintenanceChange: charter.maintenanceChange,
-      dataRound: this.question.number,
-      seal: this.seal.number,
+      dataRound: this.#question.number,
+      seal: this.#seal.number,
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
   }
 
   /** Why the master must step down. Undefined if it stays. */
   reasonToGo(entry: RosterEntry | undefined): string | undefined {
-    const { draft, committed } = this.dependencies.replication;
+    const { draft, committed } = this.#dependencies.replication;
     const holder = committed?.master;
     if (committed === undefined || holder === undefined) return undefined;
     if (draft.master !== holder || draft.epoch !== committed.epoch) return 'its epoch is over';
@@ -147,15 +147,15 @@ export class Assignments {
 
   /** Whether this runner's last report would earn a lease now. */
   renewable(entry: RosterEntry | undefined, now: Instant): boolean {
-    const charter = this.dependencies.replication.committed;
+    const charter = this.#dependencies.replication.committed;
     if (entry === undefined || charter === undefined) return false;
-    return this.lease(entry, charter, now) !== undefined;
+    return this.#lease(entry, charter, now) !== undefined;
   }
 
   /** M1, M2, M7: the lease that this runner gets now. */
-  private lease(entry: RosterEntry, charter: Charter, now: Instant): Lease | undefined {
-    const { options, roster, leaseEnd } = this.dependencies;
-    const { draft } = this.dependencies.replication;
+  #lease(entry: RosterEntry, charter: Charter, now: Instant): Lease | undefined {
+    const { options, roster, leaseEnd } = this.#dependencies;
+    const { draft } = this.#dependencies.replication;
     const { report } = entry;
     if (report === undefined || entry.name !== charter.master) return undefined;
     if (!roster.reaches(entry)) return undefined;
@@ -173,7 +173,7 @@ export class Assignments {
   }
 
   /** M8: a master that has not acknowledged the end of maintenance learns of it only with a lease or a release. */
-  private maintenanceNews(
+  #maintenanceNews(
     entry: RosterEntry,
     charter: Charter,
     release: number,

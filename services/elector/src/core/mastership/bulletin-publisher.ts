@@ -7,16 +7,16 @@ import type { Charter } from '../facts/charter.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
 export class BulletinPublisher {
-  private readonly dependencies: MastershipDependencies;
+  readonly #dependencies: MastershipDependencies;
 
   constructor(dependencies: MastershipDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
   }
 
   /** The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. */
   bulletinFor({ report }: RosterEntry, { runners, values, inSync }: Charter): Bulletin | undefined {
     if (report?.bulletin === undefined) return undefined;
-    const { roster } = this.dependencies;
+    const { roster } = this.#dependencies;
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
@@ -29,7 +29,7 @@ export class BulletinPublisher {
   take({ report }: RosterEntry, now: Instant): void {
     const wanted = report?.values ?? [];
     if (wanted.length === 0) return;
-    const { draft } = this.dependencies.replication;
+    const { draft } = this.#dependencies.replication;
     const kept = new Map(draft.values.map(({ service, text }) => [service, text]));
     const fresh = wanted.filter(({ service, text }) => kept.get(service) !== text);
     if (fresh.length === 0) return;
@@ -39,6 +39,6 @@ export class BulletinPublisher {
       kept.set(service, text);
     }
     const values = [...kept].slice(-VALUES_MAX).map(([service, text]) => ({ service, text }));
-    this.dependencies.timeline.propose({ values }, undefined, now);
+    this.#dependencies.timeline.propose({ values }, undefined, now);
   }
 }

@@ -29,54 +29,54 @@ type Order = Omit<Extract<Input, { kind: 'command' }>, 'kind'>;
 const OF_HOSTS: ReadonlySet<Command['kind']> = new Set(['start', 'stop', 'recover']);
 
 export class PendingOrders {
-  private readonly outputs: Outputs;
+  readonly #outputs: Outputs;
   /** Orders that wait for the leader's first commit. */
-  private readonly waiting: Order[] = [];
+  readonly #waiting: Order[] = [];
   /** The IDs of orders that wait for their own commit. */
-  private readonly uncommitted = new Set<number>();
+  readonly #uncommitted = new Set<number>();
 
   constructor(outputs: Outputs) {
-    this.outputs = outputs;
+    this.#outputs = outputs;
   }
 
   take(order: Order, leaderState: LeaderState | undefined, now: Instant): void {
     if (leaderState === undefined) {
-      this.refuse(order.id, 'NO_LEADER', 'this elector does not lead');
+      this.#refuse(order.id, 'NO_LEADER', 'this elector does not lead');
     } else if (leaderState.ready) {
-      this.carryOut(order, leaderState, now);
-    } else if (this.waiting.length < ORDERS_MAX) {
-      this.waiting.push(order);
+      this.#carryOut(order, leaderState, now);
+    } else if (this.#waiting.length < ORDERS_MAX) {
+      this.#waiting.push(order);
     } else {
-      this.refuse(order.id, 'NO_LEADER', 'the leader is taking over and too many orders wait');
+      this.#refuse(order.id, 'NO_LEADER', 'the leader is taking over and too many orders wait');
     }
   }
 
   /** The leader's first commit is done. */
   open(leaderState: LeaderState, now: Instant): void {
-    for (const order of this.waiting.splice(0)) this.carryOut(order, leaderState, now);
+    for (const order of this.#waiting.splice(0)) this.#carryOut(order, leaderState, now);
   }
 
   /** The leadership is over. */
   close(reason: string): void {
     const lost = `the leader lost its office before the order was committed: ${reason}; it may still take effect, once`;
-    for (const id of this.uncommitted) this.refuse(id, 'OUTCOME_UNKNOWN', lost);
-    this.uncommitted.clear();
-    for (const { id } of this.waiting.splice(0)) {
-      this.refuse(id, 'NO_LEADER', `the leader lost its office: ${reason}`);
+    for (const id of this.#uncommitted) this.#refuse(id, 'OUTCOME_UNKNOWN', lost);
+    this.#uncommitted.clear();
+    for (const { id } of this.#waiting.splice(0)) {
+      this.#refuse(id, 'NO_LEADER', `the leader lost its office: ${reason}`);
     }
   }
 
-  private carryOut(order: Order, leaderState: LeaderState, now: Instant): void {
+  #carryOut(order: Order, leaderState: LeaderState, now: Instant): void {
     const { id, command, group } = order;
     const named = group === undefined ? leaderState.main : leaderState.of(group);
     if (named === undefined) {
       const known =
         leaderState.all.flatMap((one) => one.group ?? []).join(', ') || 'there are none';
-      this.refuse(id, 'GROUP_UNKNOWN', `there is no group named ${group}; known groups: ${known}`);
+      this.#refuse(id, 'GROUP_UNKNOWN', `there is no group named ${group}; known groups: ${known}`);
       return;
     }
     if (leaderState.replication.full) {
-      this.refuse(id, 'NO_QUORUM', 'too many orders wait for a majority of the electors');
+      this.#refuse(id, 'NO_QUORUM', 'too many orders wait for a majority of the electors');
       return;
     }
     const isForAll = group === undefined && OF_HOSTS.has(command.kind);
@@ -87,27 +87,27 @@ export class PendingOrders {
     const [refusal] = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
     // A host need not be in every group, so one group that accepts the order is enough.
     if (accepted.length === 0 && refusal !== undefined) {
-      this.refuse(id, refusal.reason, refusal.text);
+      this.#refuse(id, refusal.reason, refusal.text);
       return;
     }
     const held = accepted.every(({ verdict }) => verdict.kind === 'holds');
     const answer = (charter: Charter) => {
-      this.uncommitted.delete(id);
-      this.outputs.add({ kind: 'answer', id, revision: charter.revision, held });
+      this.#uncommitted.delete(id);
+      this.#outputs.add({ kind: 'answer', id, revision: charter.revision, held });
     };
     if (held && leaderState.replication.draft === leaderState.replication.committed) {
       answer(leaderState.replication.draft);
       return;
     }
-    this.uncommitted.add(id);
+    this.#uncommitted.add(id);
     // Versions are committed in order, so the last commit includes all others.
     accepted.forEach(({ mastership, verdict }, index) => {
       const onCommit = index === accepted.length - 1 ? answer : () => {};
-      this.propose(mastership, verdict, order, now, onCommit);
+      this.#propose(mastership, verdict, order, now, onCommit);
     });
   }
 
-  private propose(
+  #propose(
     mastership: Mastership,
     verdict: Verdict,
     { orderedBy }: Order,
@@ -128,7 +128,7 @@ export class PendingOrders {
         const { change, subject, rule } = verdict;
         const text = signed(verdict.text, orderedBy);
         mastership.timeline.propose(change, { subject, rule, text }, now, (charter) => {
-          this.outputs.log('info', text);
+          this.#outputs.log('info', text);
           onCommit(charter);
         });
         return;
@@ -138,8 +138,8 @@ export class PendingOrders {
     }
   }
 
-  private refuse(id: number, reason: CommandRefusal, text: string): void {
-    this.outputs.add({ kind: 'refuse', id, reason, text });
+  #refuse(id: number, reason: CommandRefusal, text: string): void {
+    this.#outputs.add({ kind: 'refuse', id, reason, text });
   }
 }
 

@@ -42,7 +42,8 @@ function attachBoth(driver: Driver, groups: readonly (string | undefined)[] = [u
       const stream: Input = {
         kind: 'runner-connected',
         ...sessionOf(runner, group),
-        ...{ digest: 'times', ...ofGroup },
+        digest: 'times',
+        ...ofGroup,
       };
       driver.step(stream, LED_AT + 1);
     }

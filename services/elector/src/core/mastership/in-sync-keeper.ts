@@ -21,20 +21,20 @@ interface KeeperDependencies {
 }
 
 export class InSyncKeeper {
-  private readonly dependencies: KeeperDependencies;
+  readonly #dependencies: KeeperDependencies;
   /** Since when members are away, by service and host. */
-  private readonly away = new Map<string, Instant>();
-  private isChanging = false;
+  readonly #away = new Map<string, Instant>();
+  #isChanging = false;
 
   constructor(dependencies: KeeperDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
   }
 
   review(now: Instant): void {
-    const { replication, roster, timeline } = this.dependencies;
+    const { replication, roster, timeline } = this.#dependencies;
     const { draft, committed } = replication;
     const holder = roster.get(draft.master);
-    if (this.isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
+    if (this.#isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
     if (!roster.heard(holder, now) || !mayHold(holder, committed)) return;
     const { epoch, promoted, services } = holder.report;
     if (epoch !== draft.epoch || !promoted) return;
@@ -47,34 +47,32 @@ export class InSyncKeeper {
       const index = inSync.findIndex(({ service }) => service === name);
       // The master itself has every commit that it confirmed before there was a set.
       const set = inSync[index] ?? emptySet(name, [holder.name]);
-      const next = this.nextOf(set, told, draft, holder.heardAt);
+      const next = this.#nextOf(set, told, draft, holder.heardAt);
       inSync.splice(index < 0 ? inSync.length : index, 1, next);
-      if (next !== set) this.note(set, next, draft, now);
+      if (next !== set) this.#note(set, next, draft, now);
     }
     if (deepEqual(inSync, draft.inSync)) return;
-    this.isChanging = true;
+    this.#isChanging = true;
     timeline.propose({ inSync }, undefined, now, () => {
-      this.isChanging = false;
+      this.#isChanging = false;
     });
   }
 
-  private nextOf(
-    set: InSyncSet,
-    told: ReplicationReport,
-    charter: Charter,
-    toldAt: Instant,
-  ): InSyncSet {
+  #nextOf(set: InSyncSet, told: ReplicationReport, charter: Charter, toldAt: Instant): InSyncSet {
     const { commits = set.commits, inForce } = told;
     const { master = '' } = charter;
     const change = (part: Partial<InSyncSet>) => ({
-      ...{ ...set, commits, next: [], number: nextNumber(charter) },
+      ...set,
+      commits,
+      next: [],
+      number: nextNumber(charter),
       ...part,
     });
     // Commits that did not wait are certain to exist on the master alone.
     if (set.commits === 'off' && commits !== 'off') return change({ members: [master] });
     if (set.commits !== commits || set.number === 0) return change({});
     if (set.next.length > 0 && inForce === set.number) return change({ members: set.next });
-    const aim = this.aimOf(set, told, charter, toldAt);
+    const aim = this.#aimOf(set, told, charter, toldAt);
     if (deepEqual(aim, set.next.length > 0 ? set.next : set.members)) return set;
     if (deepEqual(aim, set.members)) return change({});
     // The master alone needs no proof: it has everything, and its commits wait for itself.
@@ -86,16 +84,16 @@ export class InSyncKeeper {
    * Without all members that are gone, or else with one more host: then the majorities of both sets overlap in few
    * hosts.
    */
-  private aimOf(
+  #aimOf(
     { service, members, next }: InSyncSet,
     { commits, replicas }: ReplicationReport,
     { master = '', runners }: Charter,
     toldAt: Instant,
   ): readonly string[] {
     const present = replicas.filter(
-      (name) => runners.includes(name) && name !== master && this.canSeal(service, name),
+      (name) => runners.includes(name) && name !== master && this.#canSeal(service, name),
     );
-    const isIn = (name: string) => name === master || this.staysIn(service, name, present, toldAt);
+    const isIn = (name: string) => name === master || this.#staysIn(service, name, present, toldAt);
     const left = members.filter(isIn);
     // With `strict` no commit exists on one host alone.
     if (left.length < members.length && (commits !== 'strict' || left.length > 1)) return left;
@@ -105,8 +103,8 @@ export class InSyncKeeper {
   }
 
   /** A runner of an earlier release would hold up every failover. */
-  private canSeal(service: string, runner: string): boolean {
-    const services = this.dependencies.roster.get(runner)?.report?.services ?? [];
+  #canSeal(service: string, runner: string): boolean {
+    const services = this.#dependencies.roster.get(runner)?.report?.services ?? [];
     return services.some(({ name, replication }) => name === service && replication !== undefined);
   }
 
@@ -114,19 +112,19 @@ export class InSyncKeeper {
    * Counts by the times of the master's reports. If the master is silent, it may be dead, and then only a member can
    * replace it.
    */
-  private staysIn(service: string, host: string, present: readonly string[], toldAt: Instant) {
+  #staysIn(service: string, host: string, present: readonly string[], toldAt: Instant) {
     const key = `${service} ${host}`;
     if (present.includes(host)) {
-      this.away.delete(key);
+      this.#away.delete(key);
       return true;
     }
-    const since = this.away.get(key) ?? toldAt;
-    this.away.set(key, since);
+    const since = this.#away.get(key) ?? toldAt;
+    this.#away.set(key, since);
     return toldAt < since + GONE_AFTER;
   }
 
   /** The timeline says which hosts join and leave. */
-  private note(before: InSyncSet, { service, members }: InSyncSet, charter: Charter, now: Instant) {
+  #note(before: InSyncSet, { service, members }: InSyncSet, charter: Charter, now: Instant) {
     if (deepEqual(members, before.members)) return;
     const { master = '' } = charter;
     const others = members.filter((name) => name !== master);
@@ -134,6 +132,6 @@ export class InSyncKeeper {
       others.length === 0
         ? `${service}: no standby keeps up with ${master}: the next writes exist only there`
         : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'keeps' : 'keep'} up with ${master}`;
-    this.dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text, service }, now);
+    this.#dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text, service }, now);
   }
 }

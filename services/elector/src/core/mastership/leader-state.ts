@@ -25,23 +25,23 @@ export class LeaderState {
   readonly replication: Replication;
   /** The mastership for the services in no group. */
   readonly main: Mastership;
-  private readonly dependencies: LeaderDependencies;
-  private readonly others = new Map<string, Mastership>();
+  readonly #dependencies: LeaderDependencies;
+  readonly #others = new Map<string, Mastership>();
 
   constructor(dependencies: LeaderDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
     this.replication = dependencies.replication;
-    this.main = this.open(MAIN, dependencies.startedAt);
+    this.main = this.#open(MAIN, dependencies.startedAt);
     for (const group of Object.keys(dependencies.replication.draft.groups ?? {})) {
-      this.others.set(group, this.open(group, dependencies.startedAt));
+      this.#others.set(group, this.#open(group, dependencies.startedAt));
     }
   }
 
-  private open(group: string, now: Instant): Mastership {
-    const { replication, rosters, options, residue, startedAt, electors } = this.dependencies;
+  #open(group: string, now: Instant): Mastership {
+    const { replication, rosters, options, residue, startedAt, electors } = this.#dependencies;
     const isMain = group === MAIN;
     const dependencies = {
-      ...this.dependencies,
+      ...this.#dependencies,
       ...(isMain ? {} : { group }),
       replication: new GroupCharter(replication, group),
       roster: rosters.of(group),
@@ -60,11 +60,11 @@ export class LeaderState {
   }
 
   of(group: string): Mastership | undefined {
-    return group === MAIN ? this.main : this.others.get(group);
+    return group === MAIN ? this.main : this.#others.get(group);
   }
 
   get all(): readonly Mastership[] {
-    return [this.main, ...this.others.values()];
+    return [this.main, ...this.#others.values()];
   }
 
   /**
@@ -72,7 +72,7 @@ export class LeaderState {
    * listed electors must be heard, and know groups.
    */
   groupsAwait(now: Instant): readonly string[] {
-    const { replication, peers } = this.dependencies;
+    const { replication, peers } = this.#dependencies;
     if (replication.draft.groups !== undefined) return [];
     return peers
       .listed()
@@ -83,21 +83,21 @@ export class LeaderState {
   decide(now: Instant): void {
     if (!this.ready) return;
     this.main.decide(now);
-    this.review(now);
-    for (const mastership of this.others.values()) mastership.decide(now);
+    this.#review(now);
+    for (const mastership of this.#others.values()) mastership.decide(now);
   }
 
-  private review(now: Instant): void {
-    const { rosters, replication } = this.dependencies;
+  #review(now: Instant): void {
+    const { rosters, replication } = this.#dependencies;
     const reported = rosters.reported;
-    const unknown = reported.filter((group) => !this.others.has(group));
+    const unknown = reported.filter((group) => !this.#others.has(group));
     if (unknown.length > 0 && this.groupsAwait(now).length === 0) {
-      for (const group of unknown) this.others.set(group, this.open(group, now));
+      for (const group of unknown) this.#others.set(group, this.#open(group, now));
     }
-    for (const group of this.others.keys()) {
+    for (const group of this.#others.keys()) {
       const { groups = {} } = replication.draft;
       if (!reported.includes(group) && !Object.hasOwn(groups, group)) {
-        this.others.delete(group);
+        this.#others.delete(group);
       }
     }
   }

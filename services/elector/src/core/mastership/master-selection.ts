@@ -42,185 +42,184 @@ interface Collaborators {
 }
 
 export class MasterSelection {
-  private readonly dependencies: MastershipDependencies;
-  private readonly replication: CharterBook;
-  private readonly assumedLease: AssumedLease;
-  private readonly roster: Roster;
-  private readonly assignments: Assignments;
-  private readonly watch: ChangeWatch;
-  private readonly question: DataQuestion;
-  private readonly seal: SealRequest;
+  readonly #dependencies: MastershipDependencies;
+  readonly #replication: CharterBook;
+  readonly #assumedLease: AssumedLease;
+  readonly #roster: Roster;
+  readonly #assignments: Assignments;
+  readonly #watch: ChangeWatch;
+  readonly #question: DataQuestion;
+  readonly #seal: SealRequest;
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
-  private readonly knewRunners: boolean;
+  readonly #knewRunners: boolean;
   /** The number of decisions about the master that wait for their commit. Meanwhile nothing else is decided. */
-  private deciding = 0;
+  #deciding = 0;
   /** Masters that were released or counted out. Their own reports can no longer block an election. */
-  private readonly gone = new Set<string>();
+  readonly #gone = new Set<string>();
   /** M5: since when the target cannot be master. NEVER if it can. */
-  private targetUnfitSince: Instant = NEVER;
+  #targetUnfitSince: Instant = NEVER;
 
   constructor(dependencies: MastershipDependencies, collaborators: Collaborators) {
-    this.dependencies = dependencies;
-    this.replication = dependencies.replication;
-    this.assumedLease = dependencies.assumedLease;
-    this.roster = dependencies.roster;
-    this.assignments = collaborators.assignments;
-    this.watch = collaborators.watch;
-    this.question = collaborators.question;
-    this.seal = collaborators.seal;
-    this.knewRunners = dependencies.replication.draft.runners.length > 0;
+    this.#dependencies = dependencies;
+    this.#replication = dependencies.replication;
+    this.#assumedLease = dependencies.assumedLease;
+    this.#roster = dependencies.roster;
+    this.#assignments = collaborators.assignments;
+    this.#watch = collaborators.watch;
+    this.#question = collaborators.question;
+    this.#seal = collaborators.seal;
+    this.#knewRunners = dependencies.replication.draft.runners.length > 0;
   }
 
   /** Whether a decision about the master waits for its commit. */
   get isCommitting(): boolean {
-    return this.deciding > 0;
+    return this.#deciding > 0;
   }
 
   /** Makes the decision that is due. Returns what the leader waits for; undefined if nothing, or only a commit. */
   decide(now: Instant): Waiting | undefined {
-    const { draft } = this.replication;
+    const { draft } = this.#replication;
     if (draft.maintenance) {
       const text = 'maintenance is on: nobody is elected, demoted or counted out';
       return { rule: 'maintenance', text, until: NEVER };
     }
-    this.dropLostTarget(now);
-    if (this.deciding > 0) return undefined;
-    return draft.master === undefined ? this.fill(now) : this.reviewHolder(draft.master, now);
+    this.#dropLostTarget(now);
+    if (this.#deciding > 0) return undefined;
+    return draft.master === undefined ? this.#fill(now) : this.#reviewHolder(draft.master, now);
   }
 
   /** Whether a master must be chosen as soon as possible. */
   isChoiceNear(now: Instant): boolean {
-    const { maintenance, manual, target, master } = this.replication.draft;
+    const { maintenance, manual, target, master } = this.#replication.draft;
     if (maintenance || manual || target !== undefined) return false;
-    const holder = master === undefined ? undefined : this.roster.get(master);
-    return !this.roster.heard(holder, now) || this.assignments.reasonToGo(holder) !== undefined;
+    const holder = master === undefined ? undefined : this.#roster.get(master);
+    return !this.#roster.heard(holder, now) || this.#assignments.reasonToGo(holder) !== undefined;
   }
 
   /** The rules decide by this: the newest charter, committed or not, and the runners' reports. */
   ruleInput(now: Instant): RuleInput {
-    const { options, roster } = this.dependencies;
-    return { charter: this.replication.draft, roster, options, now };
+    const { options, roster } = this.#dependencies;
+    return { charter: this.#replication.draft, roster, options, now };
   }
 
-  private obstacleInput(now: Instant): ObstacleInput {
-    const { knewRunners, gone, question, seal } = this;
-    const { startedAt } = this.dependencies;
-    const { countedOutAt, restsUntil } = this.assumedLease;
+  #obstacleInput(now: Instant): ObstacleInput {
+    const { startedAt } = this.#dependencies;
+    const { countedOutAt, restsUntil } = this.#assumedLease;
     return {
       ...this.ruleInput(now),
       startedAt,
-      knewRunners,
+      knewRunners: this.#knewRunners,
       countedOutAt,
       restsUntil,
-      gone,
-      question,
-      seal,
+      gone: this.#gone,
+      question: this.#question,
+      seal: this.#seal,
     };
   }
 
   /** M5: cancels a switchover whose target can no longer be master. */
-  private dropLostTarget(now: Instant): void {
-    const { target, master } = this.replication.draft;
+  #dropLostTarget(now: Instant): void {
+    const { target, master } = this.#replication.draft;
     const reason = target && rejectionOf(target, this.ruleInput(now))?.reason;
-    this.targetUnfitSince = reason === undefined ? NEVER : Math.min(this.targetUnfitSince, now);
+    this.#targetUnfitSince = reason === undefined ? NEVER : Math.min(this.#targetUnfitSince, now);
     if (target === undefined || reason === undefined) return;
-    if (awaitedTarget(this.obstacleInput(now)) !== undefined) return;
+    if (awaitedTarget(this.#obstacleInput(now)) !== undefined) return;
     // While the old master is still stepping down, the target may recover.
-    if (master !== undefined && !this.isReleased(master) && now < this.targetGivenUpAt) return;
+    if (master !== undefined && !this.#isReleased(master) && now < this.#targetGivenUpAt) return;
     const text = `${target} is no longer wanted as master: ${reason}`;
-    this.commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
+    this.#commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
   }
 
-  private get targetGivenUpAt(): Instant {
-    return this.targetUnfitSince + this.dependencies.options.times.masterLease;
+  get #targetGivenUpAt(): Instant {
+    return this.#targetUnfitSince + this.#dependencies.options.times.masterLease;
   }
 
-  private isReleased(holder: string): boolean {
-    return (this.roster.get(holder)?.report?.released ?? 0) >= this.replication.draft.epoch;
+  #isReleased(holder: string): boolean {
+    return (this.#roster.get(holder)?.report?.released ?? 0) >= this.#replication.draft.epoch;
   }
 
   /** M2: a master is replaced only after it was released or counted out. */
-  private reviewHolder(holder: string, now: Instant): Waiting | undefined {
-    const { draft } = this.replication;
-    const entry = this.roster.get(holder);
-    if (this.isReleased(holder)) {
-      return this.passOn(holder, 'released', this.describeRelease(entry, holder), now);
+  #reviewHolder(holder: string, now: Instant): Waiting | undefined {
+    const { draft } = this.#replication;
+    const entry = this.#roster.get(holder);
+    if (this.#isReleased(holder)) {
+      return this.#passOn(holder, 'released', this.#describeRelease(entry, holder), now);
     }
     // M8: a master that has not acknowledged the end of maintenance is not counted out by time.
     if (draft.maintenanceAcknowledged < draft.maintenanceChange) {
-      const anew = this.roster.heard(entry, now) && !mayHold(entry, draft);
+      const anew = this.#roster.heard(entry, now) && !mayHold(entry, draft);
       const text = describeUnconfirmed(holder, anew, draft);
       return { rule: 'unconfirmed', text, until: NEVER };
     }
-    const unleased = this.assumedLease.neverLeased(draft.epoch);
-    const isOver = unleased || now >= this.assumedLease.countedOutAt;
-    if (isOver && !this.assignments.renewable(entry, now)) {
+    const unleased = this.#assumedLease.neverLeased(draft.epoch);
+    const isOver = unleased || now >= this.#assumedLease.countedOutAt;
+    if (isOver && !this.#assignments.renewable(entry, now)) {
       const why = unleased
         ? `${holder} was elected but never got a lease`
-        : describeLostHolder(holder, this.assumedLease.lastLease, this.ruleInput(now));
-      return this.passOn(holder, 'counted-out', why, now);
+        : describeLostHolder(holder, this.#assumedLease.lastLease, this.ruleInput(now));
+      return this.#passOn(holder, 'counted-out', why, now);
     }
-    if (this.roster.heard(entry, now)) return undefined;
+    if (this.#roster.heard(entry, now)) return undefined;
     const text = `${holder} is not heard: its lease and grace must be over first`;
-    return { rule: 'holder-silent', text, until: this.assumedLease.countedOutAt };
+    return { rule: 'holder-silent', text, until: this.#assumedLease.countedOutAt };
   }
 
-  private describeRelease(entry: RosterEntry | undefined, holder: string): string {
-    const { target } = this.replication.draft;
+  #describeRelease(entry: RosterEntry | undefined, holder: string): string {
+    const { target } = this.#replication.draft;
     // In a switchover, the choice has the reason.
     if (target !== undefined) return `${holder} has stepped down`;
-    return `${holder} has stepped down: ${this.assignments.reasonToGo(entry) ?? 'it gave the role back'}`;
+    return `${holder} has stepped down: ${this.#assignments.reasonToGo(entry) ?? 'it gave the role back'}`;
   }
 
   /** Ends the epoch of a master that is down, and elects the next one if possible. */
-  private passOn(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
-    this.assumedLease.freed();
-    this.gone.add(holder);
-    const { draft } = this.replication;
-    const inSync = setsAfterRelease(this.roster.get(holder), draft, this.seal.number);
-    const input = { ...this.obstacleInput(now), charter: { ...draft, inSync } };
+  #passOn(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
+    this.#assumedLease.freed();
+    this.#gone.add(holder);
+    const { draft } = this.#replication;
+    const inSync = setsAfterRelease(this.#roster.get(holder), draft, this.#seal.number);
+    const input = { ...this.#obstacleInput(now), charter: { ...draft, inSync } };
     const blocked = obstacle(input) ?? awaitedSeals(input);
     const choice = blocked === undefined ? choose(input) : undefined;
     if (choice?.chosen !== undefined) {
-      this.elect(choice, why, input);
+      this.#elect(choice, why, input);
       return undefined;
     }
     const waiting = blocked ?? nobodyElectable(choice);
     const text = `${why}; nobody is promoted: ${waiting.text}`;
-    this.commit(
+    this.#commit(
       { master: undefined, masterSession: undefined, inSync },
       { subject: holder, rule, text, rejected: choice?.rejections ?? [] },
       now,
     );
-    this.dependencies.outputs.log('info', `epoch ${draft.epoch} of ${holder} is over`);
+    this.#dependencies.outputs.log('info', `epoch ${draft.epoch} of ${holder} is over`);
     return waiting;
   }
 
   /** Elects a master when there is none. */
-  private fill(now: Instant): Waiting | undefined {
-    const input = this.obstacleInput(now);
+  #fill(now: Instant): Waiting | undefined {
+    const input = this.#obstacleInput(now);
     const blocked = obstacle(input) ?? awaitedSeals(input);
     const loss = acceptedLoss(input, blocked);
     if (loss !== undefined) {
-      this.commit({ inSync: loss.inSync }, loss, now);
+      this.#commit({ inSync: loss.inSync }, loss, now);
       return undefined;
     }
     if (blocked !== undefined) return blocked;
     const choice = choose(input);
     if (choice.chosen === undefined) return nobodyElectable(choice);
-    this.elect(choice, '', input);
+    this.#elect(choice, '', input);
     return undefined;
   }
 
   /** M3: elects a master in a new epoch, above all reported ones. It is committed before its first lease is sent. */
-  private elect(choice: Chosen, why: string, input: ObstacleInput): void {
+  #elect(choice: Chosen, why: string, input: ObstacleInput): void {
     const { charter: draft, now } = input;
     const { chosen } = choice;
-    const epoch = Math.max(newestEpoch(draft), this.roster.highestEpoch()) + 1;
+    const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;
     const text = describeChoice(why, chosen.name, epoch, choice.reason);
-    this.assumedLease.elected(epoch, now);
-    this.gone.delete(chosen.name);
-    this.commit(
+    this.#assumedLease.elected(epoch, now);
+    this.#gone.delete(chosen.name);
+    this.#commit(
       {
         master: chosen.name,
         masterSession: chosen.session,
@@ -242,16 +241,16 @@ export class MasterSelection {
   }
 
   /** Commits a change of master with its reason. Until it is committed nothing else is decided. */
-  private commit(
+  #commit(
     change: Partial<Charter>,
     note: EventNote,
     now: Instant,
-    onCommit = (_charter: Charter) => this.dependencies.outputs.log('info', note.text),
+    onCommit = (_charter: Charter) => this.#dependencies.outputs.log('info', note.text),
   ): void {
-    this.deciding += 1;
-    this.watch.endWait(now);
-    this.dependencies.timeline.propose(change, note, now, (charter) => {
-      this.deciding -= 1;
+    this.#deciding += 1;
+    this.#watch.endWait(now);
+    this.#dependencies.timeline.propose(change, note, now, (charter) => {
+      this.#deciding -= 1;
       onCommit(charter);
     });
   }
@@ -263,28 +262,28 @@ export class MasterSelection {
     now: Instant,
     onCommit: (charter: Charter) => void,
   ): void {
-    this.assumedLease.freed();
-    this.gone.add(holder);
+    this.#assumedLease.freed();
+    this.#gone.add(holder);
     const text = signed(`${holder} is down: an administrator confirmed it`, orderedBy);
     const note: EventNote = { subject: holder, rule: 'confirmed-down', text };
-    this.commit({ master: undefined, masterSession: undefined }, note, now, onCommit);
+    this.#commit({ master: undefined, masterSession: undefined }, note, now, onCommit);
   }
 
   /** What would prevent choosing the next master if only the current one failed. */
   successionObstacle(now: Instant): Waiting | undefined {
-    const input = this.obstacleInput(now);
+    const input = this.#obstacleInput(now);
     const gone = new Set([...input.gone, input.charter.master ?? '']);
     return obstacle({ ...input, countedOutAt: LONG_AGO, gone });
   }
 
   deadlines(): readonly Instant[] {
-    const { options, startedAt } = this.dependencies;
+    const { options, startedAt } = this.#dependencies;
     return [
-      this.assumedLease.countedOutAt,
-      this.assumedLease.restsUntil,
+      this.#assumedLease.countedOutAt,
+      this.#assumedLease.restsUntil,
       startedAt + options.initialPromotion,
       targetAwaitedUntil(options, startedAt),
-      this.targetGivenUpAt,
+      this.#targetGivenUpAt,
     ];
   }
 }

@@ -22,33 +22,38 @@ export class Mastership {
   readonly selection: MasterSelection;
   /** What the leader waits for before it can choose a master. */
   waiting: Waiting | undefined;
-  private readonly dependencies: MastershipDependencies;
-  private readonly watch: ChangeWatch;
-  private readonly assignments: Assignments;
-  private readonly publisher: BulletinPublisher;
-  private readonly question: DataQuestion;
-  private readonly data: ReplicatedData;
+  readonly #dependencies: MastershipDependencies;
+  readonly #watch: ChangeWatch;
+  readonly #assignments: Assignments;
+  readonly #publisher: BulletinPublisher;
+  readonly #question: DataQuestion;
+  readonly #data: ReplicatedData;
 
   constructor(dependencies: MastershipDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
     this.replication = dependencies.replication;
     this.timeline = dependencies.timeline;
-    this.publisher = new BulletinPublisher(dependencies);
-    this.question = new DataQuestion(dependencies.replication.term, dependencies.roster);
-    this.data = new ReplicatedData(dependencies);
-    this.watch = new ChangeWatch(dependencies);
-    this.assignments = new Assignments(dependencies, this.publisher, this.question, this.data.seal);
+    this.#publisher = new BulletinPublisher(dependencies);
+    this.#question = new DataQuestion(dependencies.replication.term, dependencies.roster);
+    this.#data = new ReplicatedData(dependencies);
+    this.#watch = new ChangeWatch(dependencies);
+    this.#assignments = new Assignments(
+      dependencies,
+      this.#publisher,
+      this.#question,
+      this.#data.seal,
+    );
     this.selection = new MasterSelection(dependencies, {
-      assignments: this.assignments,
-      watch: this.watch,
-      question: this.question,
-      seal: this.data.seal,
+      assignments: this.#assignments,
+      watch: this.#watch,
+      question: this.#question,
+      seal: this.#data.seal,
     });
   }
 
   /** Absent for the services in no group. */
   get group(): string | undefined {
-    return this.dependencies.group;
+    return this.#dependencies.group;
   }
 
   /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
@@ -58,11 +63,11 @@ export class Mastership {
 
   /** M1: answers a runner's report. */
   onReport(entry: RosterEntry, now: Instant): void {
-    noteAcknowledgement(this.dependencies, entry, now);
+    noteAcknowledgement(this.#dependencies, entry, now);
     const { committed } = this.replication;
     const holds = entry.name === committed?.master && mayHold(entry, committed);
-    if (holds) this.publisher.take(entry, now);
-    this.assignments.assign(entry, now);
+    if (holds) this.#publisher.take(entry, now);
+    this.#assignments.assign(entry, now);
   }
 
   /** Stores which events were notified, so that the next leader does not repeat them. */
@@ -76,20 +81,20 @@ export class Mastership {
   /** Makes the decisions that are due, then informs every runner whose orders have changed. */
   decide(now: Instant): void {
     if (!this.ready) return;
-    reviewRunners(this.dependencies, now);
-    noteForgottenMaintenance(this.dependencies, now);
-    this.watch.look(now);
+    reviewRunners(this.#dependencies, now);
+    noteForgottenMaintenance(this.#dependencies, now);
+    this.#watch.look(now);
     // While a choice waits for its commit, there is nothing to choose.
     const isFree = !this.selection.isCommitting;
-    if (isFree) this.question.look(this.selection.isChoiceNear(now), now);
-    if (isFree) this.data.look(now);
+    if (isFree) this.#question.look(this.selection.isChoiceNear(now), now);
+    if (isFree) this.#data.look(now);
     const waiting = isFree ? this.selection.decide(now) : undefined;
-    if (!this.selection.isCommitting) this.data.review(now);
+    if (!this.selection.isCommitting) this.#data.review(now);
     this.waiting = waiting;
-    if (!this.selection.isCommitting) this.watch.lookAtWait(waiting, now);
+    if (!this.selection.isCommitting) this.#watch.lookAtWait(waiting, now);
     this.timeline.flush(waiting?.until ?? NEVER, now);
-    for (const entry of this.dependencies.roster.all()) {
-      this.assignments.assignIfChanged(entry, now);
+    for (const entry of this.#dependencies.roster.all()) {
+      this.#assignments.assignIfChanged(entry, now);
     }
   }
 
@@ -97,9 +102,9 @@ export class Mastership {
     return [
       ...this.selection.deadlines(),
       this.timeline.deadline,
-      this.question.deadline,
-      ...this.data.deadlines(),
-      ...this.replication.draft.runners.map((name) => forgetAt(name, this.dependencies)),
+      this.#question.deadline,
+      ...this.#data.deadlines(),
+      ...this.replication.draft.runners.map((name) => forgetAt(name, this.#dependencies)),
     ];
   }
 }

@@ -8,14 +8,24 @@ import { attachAll, DRIFT, HOLDING, led, master, reporting } from './led-cluster
 const NAMES = ['r', 's', 't'];
 
 const NOTHING: ReplicationReport = {
-  ...{ sealed: 0, inForce: 0, commits: undefined, replicas: [], ended: 0, position: '' },
+  sealed: 0,
+  inForce: 0,
+  commits: undefined,
+  replicas: [],
+  ended: 0,
+  position: '',
   acceptsLoss: false,
 };
 
 /** It does not report any data yet. */
 const SERVICE: ServiceReport = {
-  ...({ name: 'database', priority: 10, state: 'started', promotable: true } as const),
-  ...{ action: '', processId: 0, failure: '' },
+  name: 'database',
+  priority: 10,
+  state: 'started',
+  promotable: true,
+  action: '',
+  processId: 0,
+  failure: '',
 };
 
 function having(
@@ -28,8 +38,13 @@ function having(
 }
 
 const SET: InSyncSet = {
-  ...{ service: 'database', number: 1, members: NAMES, next: [], commits: 'available' },
-  ...{ needed: undefined, end: undefined },
+  service: 'database',
+  number: 1,
+  members: NAMES,
+  next: [],
+  commits: 'available',
+  needed: undefined,
+  end: undefined,
 };
 
 /** r is master and dies; the others report as they are told to: seals maps a runner to its position. */

@@ -10,27 +10,27 @@ const SEALED_WITHIN: Duration = 1_000;
 
 export class ReplicatedData {
   readonly seal: SealRequest;
-  private readonly dependencies: MastershipDependencies;
-  private readonly keeper: InSyncKeeper;
-  private isReplicating = false;
+  readonly #dependencies: MastershipDependencies;
+  readonly #keeper: InSyncKeeper;
+  #isReplicating = false;
 
   constructor(dependencies: MastershipDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
     this.seal = new SealRequest(dependencies.replication.term);
-    this.keeper = new InSyncKeeper(dependencies);
+    this.#keeper = new InSyncKeeper(dependencies);
   }
 
   /** Before a master is chosen. */
   look(now: Instant): void {
-    this.seal.look(this.needsSeals(now), now);
+    this.seal.look(this.#needsSeals(now), now);
   }
 
   /** D3: a silent master may come back, and services that seal leave it: so they are asked as late as possible. */
-  private needsSeals(now: Instant): boolean {
-    const { options, roster, replication, assumedLease } = this.dependencies;
+  #needsSeals(now: Instant): boolean {
+    const { options, roster, replication, assumedLease } = this.#dependencies;
     const { draft } = replication;
-    this.isReplicating = isReplicating({ charter: draft, roster, options, now });
-    if (draft.maintenance || !this.isReplicating) return false;
+    this.#isReplicating = isReplicating({ charter: draft, roster, options, now });
+    if (draft.maintenance || !this.#isReplicating) return false;
     if (draft.master === undefined) return true;
     const isHeard = roster.heard(roster.get(draft.master), now);
     return !isHeard && now >= assumedLease.countedOutAt - SEALED_WITHIN;
@@ -38,12 +38,12 @@ export class ReplicatedData {
 
   /** Changes the sets by what the master has reported. */
   review(now: Instant): void {
-    this.keeper.review(now);
+    this.#keeper.review(now);
   }
 
   deadlines(): readonly Instant[] {
-    if (!this.isReplicating) return [];
-    const silentAt = this.dependencies.assumedLease.countedOutAt - SEALED_WITHIN;
+    if (!this.#isReplicating) return [];
+    const silentAt = this.#dependencies.assumedLease.countedOutAt - SEALED_WITHIN;
     return [silentAt, this.seal.patientUntil];
   }
 }

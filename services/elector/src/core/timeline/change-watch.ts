@@ -52,31 +52,31 @@ interface OpenWait {
 }
 
 export class ChangeWatch {
-  private readonly dependencies: MastershipDependencies;
-  private readonly runners = new Map<string, ToldRunner>();
-  private readonly electors = new Map<string, ToldElector>();
-  private open: OpenWait | undefined;
+  readonly #dependencies: MastershipDependencies;
+  readonly #runners = new Map<string, ToldRunner>();
+  readonly #electors = new Map<string, ToldElector>();
+  #open: OpenWait | undefined;
 
   constructor(dependencies: MastershipDependencies) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
   }
 
   /** The newest version of the charter, committed or not. */
-  private get charter(): Charter {
-    return this.dependencies.replication.draft;
+  get #charter(): Charter {
+    return this.#dependencies.replication.draft;
   }
 
   /** Runs before any decision, so that the timeline has a change before its consequence. */
   look(now: Instant): void {
-    const { charter } = this;
-    for (const name of this.runners.keys()) {
-      if (!charter.runners.includes(name)) this.runners.delete(name);
+    const charter = this.#charter;
+    for (const name of this.#runners.keys()) {
+      if (!charter.runners.includes(name)) this.#runners.delete(name);
     }
-    for (const name of charter.runners) this.lookAtRunner(name, charter, now);
-    for (const view of this.dependencies.electors(now)) this.lookAtElector(view, now);
+    for (const name of charter.runners) this.#lookAtRunner(name, charter, now);
+    for (const view of this.#dependencies.electors(now)) this.#lookAtElector(view, now);
   }
 
-  private begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
+  #begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
     const stage = recordedStage(events, name)?.stage;
     const promoted = recordedEpoch(events, name, [CHANGE.promoted, CHANGE.master]);
     const told: ToldRunner = {
@@ -88,18 +88,18 @@ export class ChangeWatch {
       promoted: stage === undefined ? epoch : promoted,
       released: recordedEpoch(events, name, [CHANGE.demoted]),
     };
-    this.runners.set(name, told);
+    this.#runners.set(name, told);
     return told;
   }
 
-  private lookAtRunner(name: string, charter: Charter, now: Instant): void {
-    const told = this.runners.get(name) ?? this.begin(name, charter);
-    const entry = this.dependencies.roster.get(name);
+  #lookAtRunner(name: string, charter: Charter, now: Instant): void {
+    const told = this.#runners.get(name) ?? this.#begin(name, charter);
+    const entry = this.#dependencies.roster.get(name);
     if (entry?.report !== undefined) {
-      this.lookAtFailures(told, entry.report, now);
-      this.lookAtRelease(told, entry.report, now);
+      this.#lookAtFailures(told, entry.report, now);
+      this.#lookAtRelease(told, entry.report, now);
     }
-    const stage = this.stageOf(entry, now);
+    const stage = this.#stageOf(entry, now);
     if (stage === undefined) return;
     const holds = name === charter.master && entry?.report?.epoch === charter.epoch;
     const promotes = stage === CHANGE.master && holds;
@@ -110,15 +110,15 @@ export class ChangeWatch {
     told.failed = false;
     if (isPromoted) told.promoted = charter.epoch;
     const text = isPromoted
-      ? this.describePromotion(name, now)
-      : this.describeStage(name, stage, promotes, now);
+      ? this.#describePromotion(name, now)
+      : this.#describeStage(name, stage, promotes, now);
     const rule = isPromoted ? CHANGE.promoted : stage;
-    this.dependencies.timeline.note({ subject: name, rule, text }, now);
+    this.#dependencies.timeline.note({ subject: name, rule, text }, now);
   }
 
   /** The runner's state. Undefined while it is changing or not known yet. */
-  private stageOf(entry: RosterEntry | undefined, now: Instant): ChangeRule | undefined {
-    const { roster, startedAt } = this.dependencies;
+  #stageOf(entry: RosterEntry | undefined, now: Instant): ChangeRule | undefined {
+    const { roster, startedAt } = this.#dependencies;
     if (!roster.heard(entry, now)) {
       // After a leader's start, runners get some time to report before they are recorded as silent.
       const known = entry?.report !== undefined || now >= startedAt + roster.heardFor;
@@ -131,52 +131,52 @@ export class ChangeWatch {
     return services.every((service) => service.state === 'promoted') ? CHANGE.master : undefined;
   }
 
-  private lookAtFailures(told: ToldRunner, { failures }: Report, now: Instant): void {
+  #lookAtFailures(told: ToldRunner, { failures }: Report, now: Instant): void {
     const { name, failures: known } = told;
     if (known === failures) return;
     told.failures = failures;
     const fresh =
       known === undefined
-        ? this.unrecorded(name, failures, now)
+        ? this.#unrecorded(name, failures, now)
         : failures.slice(failures.findLastIndex((each) => isSameFailure(each, known.at(-1))) + 1);
     for (const failure of fresh) {
-      this.dependencies.timeline.note(failureNote(name, failure), now);
+      this.#dependencies.timeline.note(failureNote(name, failure), now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
     }
   }
 
   /** The failures that a new leader must record. */
-  private unrecorded(name: string, failures: readonly FailureReport[], now: Instant) {
+  #unrecorded(name: string, failures: readonly FailureReport[], now: Instant) {
     const texts = failures.map((failure) => shorten(failureNote(name, failure).text));
-    const unknown = failures.slice(recordedCount(this.charter.decisions, name, texts));
-    const wall = this.dependencies.wallOffset() + now;
+    const unknown = failures.slice(recordedCount(this.#charter.decisions, name, texts));
+    const wall = this.#dependencies.wallOffset() + now;
     return unknown.filter(({ at }) => wall - at <= FAILURE_AGE_MAX);
   }
 
-  private lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {
+  #lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {
     const { name } = told;
-    const { master, epoch } = this.charter;
+    const { master, epoch } = this.#charter;
     if (name !== master || report.released < epoch || told.released === epoch) return;
     told.released = epoch;
     const text = `${name} has released epoch ${epoch}: none of its services is promoted any more`;
-    this.dependencies.timeline.note({ subject: name, rule: CHANGE.demoted, text }, now);
+    this.#dependencies.timeline.note({ subject: name, rule: CHANGE.demoted, text }, now);
   }
 
-  private describePromotion(name: string, now: Instant): string {
-    const { epoch, decisions } = this.charter;
+  #describePromotion(name: string, now: Instant): string {
+    const { epoch, decisions } = this.#charter;
     const decision = decisions.findLast((event) => isChoice(event) && event.epoch === epoch);
     const text = `${name} is master (epoch ${epoch})`;
     if (decision === undefined) return text;
-    const took = Math.max(0, this.dependencies.wallOffset() + now - decision.at);
+    const took = Math.max(0, this.#dependencies.wallOffset() + now - decision.at);
     return `${text}: all services were promoted ${describeDuration(took)} after the decision`;
   }
 
-  private describeStage(name: string, stage: ChangeRule, holds: boolean, now: Instant): string {
-    const entry = this.dependencies.roster.get(name);
+  #describeStage(name: string, stage: ChangeRule, holds: boolean, now: Instant): string {
+    const entry = this.#dependencies.roster.get(name);
     const report = entry?.report;
     if (stage === CHANGE.notHeard) {
       if (entry === undefined || report === undefined) {
-        return `${name} has not been heard since ${this.dependencies.options.name} leads`;
+        return `${name} has not been heard since ${this.#dependencies.options.name} leads`;
       }
       const stream = entry.connected ? '' : ': its stream is broken';
       return `${name} has not been heard for ${describeDuration(now - entry.heardAt)}${stream}`;
@@ -191,14 +191,14 @@ export class ChangeWatch {
   }
 
   /** Records whether an elector is heard, and its problem. */
-  private lookAtElector({ name, heard, problem }: ElectorView, now: Instant): void {
-    const { timeline } = this.dependencies;
-    const { decisions } = this.charter;
-    const told = this.electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
-    this.electors.set(name, told);
+  #lookAtElector({ name, heard, problem }: ElectorView, now: Instant): void {
+    const { timeline } = this.#dependencies;
+    const { decisions } = this.#charter;
+    const told = this.#electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
+    this.#electors.set(name, told);
     // After a leader's start, electors get this time to report. A problem that lasts no longer is not recorded.
-    const { heardFor } = this.dependencies.roster;
-    if (heard !== told.heard && (heard || now >= this.dependencies.startedAt + heardFor)) {
+    const { heardFor } = this.#dependencies.roster;
+    if (heard !== told.heard && (heard || now >= this.#dependencies.startedAt + heardFor)) {
       told.heard = heard;
       const rule = heard ? CHANGE.electorHeard : CHANGE.electorNotHeard;
       const text = `elector ${name} is ${heard ? 'heard again' : 'not heard any more'}`;
@@ -223,25 +223,29 @@ export class ChangeWatch {
    * texts contain ages.
    */
   lookAtWait(waiting: Waiting | undefined, now: Instant): void {
-    if (waiting?.rule !== this.open?.waiting.rule) {
+    if (waiting?.rule !== this.#open?.waiting.rule) {
       this.endWait(now);
       if (waiting === undefined) return;
-      this.open = { waiting, since: now, written: false };
+      this.#open = { waiting, since: now, written: false };
     }
-    const { open } = this;
+    const open = this.#open;
     if (open === undefined || waiting === undefined || open.written) return;
-    if (SAID.includes(waiting.rule) || now < open.since + this.dependencies.roster.heardFor) return;
+    if (SAID.includes(waiting.rule) || now < open.since + this.#dependencies.roster.heardFor)
+      return;
     open.written = true;
-    this.dependencies.timeline.note({ subject: '', rule: CHANGE.waiting, text: waiting.text }, now);
+    this.#dependencies.timeline.note(
+      { subject: '', rule: CHANGE.waiting, text: waiting.text },
+      now,
+    );
   }
 
   /** A decision ends the wait. */
   endWait(now: Instant): void {
-    const { open } = this;
-    this.open = undefined;
+    const open = this.#open;
+    this.#open = undefined;
     if (open?.written !== true) return;
     const text = `waited ${describeDuration(now - open.since)}: ${open.waiting.text}`;
-    this.dependencies.timeline.note({ subject: '', rule: CHANGE.waited, text }, now);
+    this.#dependencies.timeline.note({ subject: '', rule: CHANGE.waited, text }, now);
   }
 }
 

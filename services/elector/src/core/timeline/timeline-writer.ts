@@ -45,20 +45,20 @@ export interface MastershipDependencies {
 }
 
 export class TimelineWriter {
-  private readonly dependencies: Omit<MastershipDependencies, 'timeline'>;
+  readonly #dependencies: Omit<MastershipDependencies, 'timeline'>;
   /** The changes that were seen since the last version. */
   waiting: readonly FreshEvent[] = [];
   /** When the oldest waiting change gets a version of its own. */
   deadline: Instant = NEVER;
   /** Whether a version that contains only changes waits for its commit. */
-  private underWay = false;
+  #underWay = false;
 
   constructor(dependencies: Omit<MastershipDependencies, 'timeline'>) {
-    this.dependencies = dependencies;
+    this.#dependencies = dependencies;
   }
 
-  private eventOf(kind: EventKind, note: EventNote, now: Instant, change: Partial<Charter> = {}) {
-    const { replication, wallOffset, group } = this.dependencies;
+  #eventOf(kind: EventKind, note: EventNote, now: Instant, change: Partial<Charter> = {}) {
+    const { replication, wallOffset, group } = this.#dependencies;
     const { epoch = replication.draft.epoch } = change;
     const context = { kind, term: replication.term, epoch, at: wallOffset() + now };
     return eventOf(note, group === undefined ? context : { ...context, group });
@@ -66,7 +66,7 @@ export class TimelineWriter {
 
   /** Keeps a change until the next version is written. */
   note(note: EventNote, now: Instant): void {
-    this.waiting = [...this.waiting, this.eventOf('change', note, now)];
+    this.waiting = [...this.waiting, this.#eventOf('change', note, now)];
     // `promoted` ends a failover or a switchover. Administrators wait for it, and no decision is due that it could
     // join.
     const patience = note.rule === CHANGE.promoted ? 0 : EVENTS_LATEST;
@@ -80,8 +80,9 @@ export class TimelineWriter {
     now: Instant,
     onCommit?: (charter: Charter, now: Instant) => void,
   ): void {
-    const { replication, outputs } = this.dependencies;
-    const decided = decision === undefined ? [] : [this.eventOf('decision', decision, now, change)];
+    const { replication, outputs } = this.#dependencies;
+    const decided =
+      decision === undefined ? [] : [this.#eventOf('decision', decision, now, change)];
     const fresh = [...this.waiting, ...decided];
     this.waiting = [];
     this.deadline = NEVER;
@@ -95,11 +96,11 @@ export class TimelineWriter {
 
   /** Writes changes that have waited long enough, unless a decision is due soon. */
   flush(decisionAt: Instant, now: Instant): void {
-    if (now < this.deadline || this.underWay || this.dependencies.replication.full) return;
+    if (now < this.deadline || this.#underWay || this.#dependencies.replication.full) return;
     if (decisionAt > now && decisionAt <= now + EVENTS_ASIDE) return;
-    this.underWay = true;
+    this.#underWay = true;
     this.propose({}, undefined, now, () => {
-      this.underWay = false;
+      this.#underWay = false;
     });
   }
 }

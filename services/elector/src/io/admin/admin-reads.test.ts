@@ -130,7 +130,10 @@ test('only an explanation of the present has forecasts', async (t) => {
   const charter = charterOf(7, { master: 'b', masterSession: 'b-1', epoch: 2, runners: ['b'] });
   const report = reportOf(1, { state: 'master', promoted: true, epoch: 2 });
   a.state.present = {
-    ...{ options: optionsFor('a'), term: 7, charter, electors: ['a', 'b', 'c'] },
+    options: optionsFor('a'),
+    term: 7,
+    charter,
+    electors: ['a', 'b', 'c'],
     runners: [{ name: 'b', session: 'b-1', digest: 'times', report }],
   };
   const present = await b.client.explain({});

@@ -39,14 +39,14 @@ function valueIn(view: object, name: string): unknown {
 }
 
 /** `value` is of the field's type, or an element of its list. */
-function valueToWire({ message, enum: words, scalar }: DescField, value: unknown): unknown {
+function valueToWire({ message, enum: enumType, scalar }: DescField, value: unknown): unknown {
   if (value === undefined) return undefined;
   if (message?.typeName === DurationSchema.typeName) return durationToWire(Number(value));
   if (message?.typeName === TimestampSchema.typeName) return wallToWire(Number(value));
   if (message !== undefined) return viewToWire(message, Object(value));
-  if (words !== undefined) {
+  if (enumType !== undefined) {
     const name = String(value).replaceAll('-', '_').toUpperCase();
-    return words.values.find(({ localName }) => localName === name)?.number;
+    return enumType.values.find(({ localName }) => localName === name)?.number;
   }
   return scalar === ScalarType.UINT64 ? countToWire(Number(value)) : value;
 }

@@ -9,7 +9,9 @@ import { createHttpAnswers, type HttpAnswersOptions } from './http-answers.ts';
 
 function answersOf(core: Partial<HttpAnswersOptions['core']>, feed = (_input: unknown) => {}) {
   return createHttpAnswers({
-    ...{ self: { cluster: 'shop', name: 'a' }, clock, feed },
+    self: { cluster: 'shop', name: 'a' },
+    clock,
+    feed,
     core: {
       cluster: () => emptyView,
       publicRolesOf: () => ({ master: () => undefined, of: () => 'none' }),

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { text as textOf } from 'node:stream/consumers';
 import { createClock } from '@koi/lib/loop/clock';
 import test, { type ExecutionContext } from 'ava';
-import { readHealthPath } from './http-answers.ts';
+import { readHealthPath } from './health-paths.ts';
 import { listenHttp } from './http-server.ts';
 
 async function freePort(): Promise<number> {

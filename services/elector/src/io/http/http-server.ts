@@ -99,8 +99,11 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   }
 
   const bounds = {
-    ...{ headersTimeout: REQUEST_MAX, requestTimeout: REQUEST_MAX, keepAliveTimeout: IDLE_MAX },
-    ...{ maxHeaderSize: HEADER_BYTES_MAX, noDelay: true },
+    headersTimeout: REQUEST_MAX,
+    requestTimeout: REQUEST_MAX,
+    keepAliveTimeout: IDLE_MAX,
+    maxHeaderSize: HEADER_BYTES_MAX,
+    noDelay: true,
     // HAProxy and others send HTTP/1.1 without a Host header by default.
     requireHostHeader: false,
   };
@@ -130,7 +133,8 @@ function write({ status, type = 'text/plain', headers, text }: Reply, response: 
   response.sendDate = false;
   const body = Buffer.from(method === 'OPTIONS' ? '' : text);
   const meaning = {
-    ...{ 'content-type': `${type}; charset=utf-8`, 'x-content-type-options': 'nosniff' },
+    'content-type': `${type}; charset=utf-8`,
+    'x-content-type-options': 'nosniff',
     'cache-control': 'no-store',
   };
   const length = { 'content-length': body.length };

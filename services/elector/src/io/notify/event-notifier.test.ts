@@ -21,7 +21,9 @@ function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, notify: Not
   const changes = createChangeSignal();
   const warned: string[] = [];
   const notifier = createEventNotifier({
-    ...{ cluster: 'shop', changes, retryAfter: [10, 10] },
+    cluster: 'shop',
+    changes,
+    retryAfter: [10, 10],
     notify: () => notify,
     core: kept,
     keep: (number) => {
@@ -37,7 +39,9 @@ function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, notify: Not
   };
   t.teardown(end);
   return {
-    ...{ notifier, warned, end },
+    notifier,
+    warned,
+    end,
     happens(...events: readonly Decision[]) {
       kept.events.push(...events);
       changes.raise();

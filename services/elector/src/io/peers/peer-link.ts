@@ -71,7 +71,7 @@ function checkWelcome({ message }: ConverseResponse, peer: string, self: Identit
 }
 
 /** Messages that are worthless once a newer one of their kind exists. */
-const NEWS: readonly Body['kind'][] = ['heartbeat', 'coordinator', 'store', 'heard'];
+const REPLACEABLE: readonly Body['kind'][] = ['heartbeat', 'coordinator', 'store', 'heard'];
 
 /**
  * Returns the key under which a newer message replaces an unsent one. A relayed message replaces only those about the
@@ -79,5 +79,5 @@ const NEWS: readonly Body['kind'][] = ['heartbeat', 'coordinator', 'store', 'hea
  */
 export function outboxKind(body: Body): string | undefined {
   if ('runner' in body) return `${body.kind} ${body.runner} ${body.group ?? ''}`;
-  return NEWS.includes(body.kind) ? body.kind : undefined;
+  return REPLACEABLE.includes(body.kind) ? body.kind : undefined;
 }

@@ -114,8 +114,8 @@ export function reasonToCut(
     case 'status': {
       if (orders.leaving) return 'the daemon ends';
       // A service that has not followed any master yet must report its state first.
-      const word = service.knownMaster === undefined ? undefined : masterStep(service, orders);
-      const step = permittedStep(service, all, orders, goingDown) ?? word;
+      const follow = service.knownMaster === undefined ? undefined : masterStep(service, orders);
+      const step = permittedStep(service, all, orders, goingDown) ?? follow;
       return step && `${step.action} is more urgent: ${step.reason}`;
     }
     case 'start':

@@ -15,8 +15,13 @@ interface Occasion {
 }
 
 const NOTHING: ReplicationReport = {
-  ...{ sealed: 0, inForce: 0, ended: 0, position: '' },
-  ...{ commits: undefined, replicas: [], acceptsLoss: false },
+  sealed: 0,
+  inForce: 0,
+  ended: 0,
+  position: '',
+  commits: undefined,
+  replicas: [],
+  acceptsLoss: false,
 };
 
 export class Replicas {

@@ -147,7 +147,10 @@ export class ScriptScheduler {
     const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;
     this.#emit({
       kind: 'run',
-      ...{ run: this.#run, service: service.name, action, timeout },
+      run: this.#run,
+      service: service.name,
+      action,
+      timeout,
       environment: {
         ...orders.environment,
         time,

@@ -104,7 +104,8 @@ export class DeadmanLink {
       log.error(`${name}: its scripts are unknown, so koi-deadman cannot demote it`);
       return [];
     }
-    const [tree, named] = [state.trees.treeOf(name), state.reportFiles.cgroupsOf(name)];
+    const tree = state.trees.treeOf(name);
+    const named = state.reportFiles.cgroupsOf(name);
     return [{ name, priority, demote, stop, tree, named }];
   }
 

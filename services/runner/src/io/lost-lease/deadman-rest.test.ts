@@ -34,7 +34,8 @@ test('while nothing is promoted koi-deadman is asked only in some heartbeats', a
   await deadman.open();
   await until('it to answer', () => deadman.armed || undefined);
   const asked = () => readFileSync(letters, 'utf8').length;
-  const [before, since] = [asked(), performance.now()];
+  const before = asked();
+  const since = performance.now();
   await until('it to be asked again', () => asked() >= before + 5 || undefined);
   const beats = (performance.now() - since) / HEARTBEAT;
   t.true(beats >= 4 * REST_BEATS - 1, `5 times within ${beats.toFixed(0)} heartbeats`);

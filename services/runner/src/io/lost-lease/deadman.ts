@@ -94,7 +94,7 @@ export class Deadman {
       await sleep(ACT_LOOK);
     }
     // From now on only the koi-deadman that is started next may act.
-    const words = this.#appoint();
+    const appointment = this.#appoint();
     const incumbent = incumbentIn(this.#directory);
     if (incumbent !== undefined) {
       killLiving(incumbent, 'process');
@@ -104,7 +104,7 @@ export class Deadman {
     this.#demotion.clear(epoch);
     // Earlier versions did not write the deadlines into this file.
     this.#writeLease();
-    this.#start(words);
+    this.#start(appointment);
   }
 
   /**
@@ -173,21 +173,21 @@ export class Deadman {
   }
 
   /**
-   * Appoints the koi-deadman that is started with these words as the only one that may act. An earlier one
-   * finds other words in the file, and does nothing more; nor do scripts that it was about to run.
+   * Appoints the koi-deadman that is started with these arguments as the only one that may act. An earlier one
+   * finds other arguments in the file, and does nothing more; nor do scripts that it was about to run.
    */
   #appoint(): readonly string[] {
     this.#count += 1;
-    const words = [String(this.#self.pid), this.#self.start, String(this.#count)];
-    writeText(join(this.#directory, 'runner'), `${words.join(' ')}\n`);
-    return words;
+    const appointment = [String(this.#self.pid), this.#self.start, String(this.#count)];
+    writeText(join(this.#directory, 'runner'), `${appointment.join(' ')}\n`);
+    return appointment;
   }
 
-  #start(words: readonly string[]): void {
+  #start(appointment: readonly string[]): void {
     const { stateDirectory, heartbeat, program = findDeadmanProgram() } = this.#options;
     const started = new DeadmanProcess({
       program,
-      parameters: [stateDirectory, ...words],
+      parameters: [stateDirectory, ...appointment],
       heartbeat,
       onExit: (how) => this.#onExit(started, how),
     });
@@ -219,12 +219,12 @@ export class Deadman {
   #onExit(process: DeadmanProcess, how: string): void {
     if (this.#closed || process !== this.#process) return;
     this.#options.log.error(`koi-deadman is not running: ${how}`);
-    const words = this.#appoint();
+    const appointment = this.#appoint();
     endJobs(this.#directory);
     // If it has died during a demotion, this process continues that, before there is another koi-deadman.
     const { epoch } = this.#lease;
     if (!this.#demotion.isFree(epoch)) this.#demotion.look(epoch);
-    if (process.answered) this.#start(words);
+    if (process.answered) this.#start(appointment);
     else this.#lookAfter(START_EVERY);
   }
 

@@ -60,8 +60,8 @@ function tryOut(trial: string): void {
   mkdirSync(trial, { recursive: true });
   try {
     if (!existsSync(join(trial, 'cgroup.kill'))) throw new Error('this kernel has no cgroup.kill');
-    const words = ['-c', 'echo 0 >"$1"', 'sh', `${trial}/cgroup.procs`];
-    const { status, stderr } = spawnSync('/bin/sh', words, { encoding: 'utf8' });
+    const args = ['-c', 'echo 0 >"$1"', 'sh', `${trial}/cgroup.procs`];
+    const { status, stderr } = spawnSync('/bin/sh', args, { encoding: 'utf8' });
     if (status !== 0) throw new Error(`${trial} cannot be entered: ${stderr.trim()}`);
   } finally {
     removeCgroup(trial);

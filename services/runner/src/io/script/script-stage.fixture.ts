@@ -14,7 +14,7 @@ import type { ScriptEnd } from '../../core/facts/input.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
 import { readProcess } from '../process/living-process.ts';
 import { writeText } from '../process/text-file.ts';
-import { type KnownScript, type ScriptNews, type ScriptOrder, ScriptRunner } from './script.ts';
+import { type KnownScript, type ScriptEvent, type ScriptOrder, ScriptRunner } from './script.ts';
 
 export const FIXTURES = fileURLToPath(
   new URL('../../../../../test/fixtures/services', import.meta.url),
@@ -37,7 +37,7 @@ export interface StageOptions {
 }
 
 export class Stage {
-  readonly news: ScriptNews[] = [];
+  readonly news: ScriptEvent[] = [];
   readonly lines: Line[] = [];
   readonly stateDirectory: string;
   readonly services: string;

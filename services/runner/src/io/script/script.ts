@@ -19,14 +19,14 @@ export type ScriptOrder = Omit<Extract<Effect, { kind: 'run' }>, 'kind'>;
 /** A script that an earlier process has started. */
 export type KnownScript = Pick<ScriptOrder, 'run' | 'service' | 'action'>;
 
-export type ScriptNews = Extract<
+export type ScriptEvent = Extract<
   Input,
   { kind: 'script-started' | 'script-ended' | 'killed' | 'status-wanted' }
 >;
 
 export interface ScriptRunnerOptions extends ScriptStateOptions, ScriptPlanOptions {
   /** Called for every event, but never before the causing call has returned. */
-  readonly tell: (news: ScriptNews) => void;
+  readonly tell: (event: ScriptEvent) => void;
 }
 
 export class ScriptRunner {

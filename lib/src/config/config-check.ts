@@ -1,0 +1,64 @@
+import { NAME_PATTERN } from '../base/name-pattern.ts';
+import type { Config, Daemon, ElectorEntry } from './config.ts';
+import { isLoopback, readAddress } from './config-address.ts';
+import type { ConfigProblem } from './config-error.ts';
+import type { ConfigSource, KeyPath } from './config-source.ts';
+import { checkTimes } from './timing-rules.ts';
+
+/**
+ * Checks how the keys fit together: no name or address twice, safe times, only loopback without TLS, and this host in
+ * the elector list. The schema checks single keys. `listed` are the electors in the order of the file; `config` has
+ * them sorted. Only an elector must find itself in the list.
+ */
+export function checkConfig(
+  config: Config,
+  listed: readonly ElectorEntry[],
+  source: ConfigSource,
+  daemon: Daemon | undefined,
+): ConfigProblem[] {
+  const { name, timing, tls, elector } = config;
+  const problems = checkDuplicates(listed, source);
+  const refuse = (path: KeyPath, text: string) => problems.push(source.atValue(path, text));
+  if (!NAME_PATTERN.test(name)) {
+    refuse(['name'], `is missing, and this host's own name "${name}" cannot be used: write one`);
+  }
+  for (const { key, text } of checkTimes(timing, listed.length)) refuse(['timing', key], text);
+  const open = listed.findIndex(({ address }) => !isLoopback(address));
+  if (tls === 'absent' && open >= 0) {
+    // One report is enough: one decision repairs all of them.
+    refuse(['electors', open, 'address'], `${listed[open]?.address} ${NO_TLS}`);
+  } else if (tls === 'absent' && elector.listen !== undefined && !isLoopback(elector.listen)) {
+    refuse(['elector', 'listen'], `${elector.listen} ${NO_TLS}`);
+  }
+  const names = listed.map((one) => one.name);
+  if (daemon === 'elector' && !names.includes(name)) {
+    const text = `${name} is not in the elector list (${names.join(', ')}), so no elector can run here`;
+    refuse(['name'], `${text}: correct it, or add this host to the list`);
+  }
+  return problems;
+}
+
+const NO_TLS =
+  'is not a loopback address, and without tls only 127.0.0.0/8, ::1 and localhost are allowed: ' +
+  'write "tls: insecure" if the network itself is trusted, or loopback addresses for a trial';
+
+function checkDuplicates(listed: readonly ElectorEntry[], source: ConfigSource): ConfigProblem[] {
+  return (['name', 'address'] as const).flatMap((key) => {
+    const values = listed.map((elector) =>
+      key === 'name' ? elector.name : canonical(elector.address),
+    );
+    return values.flatMap((value, index) => {
+      const first = values.indexOf(value);
+      if (first === index) return [];
+      const { line } = source.atValue(['electors', first, key], '');
+      const text = `${listed[index]?.[key]} is taken by the elector on line ${line}: each needs its own ${key}`;
+      return [source.atValue(['electors', index, key], text)];
+    });
+  });
+}
+
+/** Two spellings of one address: host names ignore case, and ports ignore leading zeros. */
+function canonical(address: string): string {
+  const read = readAddress(address);
+  return typeof read === 'string' ? address : `${read.host.toLowerCase()} ${read.port}`;
+}

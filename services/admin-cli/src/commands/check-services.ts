@@ -1,0 +1,61 @@
+// Checks the services directory for `koi-admin check-config`, as koi-runner does when it starts.
+import { existsSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { groupOfFolder } from '@koi/lib/base/group-name';
+import type { Config } from '@koi/lib/config/config';
+import { ConfigError, type ConfigProblem } from '@koi/lib/config/config-error';
+import type { FolderEntry } from '@koi/lib/services/service-place';
+import { createFolderReader } from '@koi/lib/services/services-folder';
+import { findAgentsFolder } from '@koi/lib/settings/agent-file';
+import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { checkVirtualAddresses } from './check-virtual-ip.ts';
+
+/** Checks the services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml. */
+export async function checkServices({ runner, electors }: Config, warnings: string[]) {
+  const { servicesDirectory: directory } = runner;
+  const entries = await readdir(directory).catch(() => []);
+  const groups = entries.toSorted().filter((entry) => groupOfFolder(entry) !== undefined);
+  const services = [];
+  const problems: ConfigProblem[] = [];
+  for (const folder of [directory, ...groups.map((entry) => join(directory, entry))]) {
+    const found = await stat(folder).catch(() => undefined);
+    // A host without koi-runner needs no services directory.
+    if (found === undefined) continue;
+    const isOwner = [0, found.uid].includes(process.geteuid?.() ?? 0);
+    const text = `the scripts in ${folder} were not fully checked: run the command as root`;
+    if (!isOwner) warnings.push(text);
+    const warn = (warning: string) => isOwner && warnings.push(warning);
+    const contents = await createFolderReader(folder, { warn }).read();
+    if (contents.kind === 'folder-failed') {
+      warnings.push(`services directory ${folder}: ${contents.reason}`);
+      continue;
+    }
+    const group = groupOfFolder(basename(folder));
+    for (const entry of contents.services) {
+      const { name, priority = null, disabled, place } = entry;
+      const mistakes = await mistakesIn(entry, electors);
+      problems.push(...mistakes);
+      const complaint = entry.objection ?? entry.noWayDown;
+      // Errors in koi-service.yaml are reported already.
+      if (complaint !== undefined && mistakes.length === 0) warn(`${name}: ${complaint}`);
+      const agent = place.kind === 'directory' ? basename(place.settings?.agent ?? '') : '';
+      // Null: the service uses no agent, or its koi-service.yaml is wrong.
+      services.push({ name, priority, disabled, agent: agent || null, ...(group && { group }) });
+    }
+  }
+  return { services, problems };
+}
+
+async function mistakesIn({ place }: FolderEntry, electors: Config['electors']) {
+  if (place.kind === 'executable') return [];
+  const file = join(place.directory, SERVICE_FILE);
+  if (!existsSync(file)) return [];
+  try {
+    const settings = await readServiceFile(file, findAgentsFolder());
+    return await checkVirtualAddresses(file, settings, electors);
+  } catch (error) {
+    if (error instanceof ConfigError) return error.problems;
+    throw error;
+  }
+}

@@ -1,0 +1,81 @@
+// Follows the cluster for `koi-admin watch`, and describes what has changed with each update.
+import type { WatchClusterResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
+import { groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/format.ts';
+import { line, type Page, span } from '../render/page.ts';
+import type { CommandRun } from '../terminal/terminal.ts';
+
+export interface WatchView {
+  /** The last state that an elector sent; undefined: none yet. */
+  readonly state: WatchClusterResponse | undefined;
+  /** A problem with the connection to the electors; empty: none. */
+  readonly trouble: string;
+  /** A line for each change, oldest first. */
+  readonly history: Page;
+}
+
+/** Calls `show` at each update, with the changes since the last one. */
+export async function followCluster(
+  session: CommandRun,
+  signal: AbortSignal,
+  show: (view: WatchView) => void,
+) {
+  let state: WatchClusterResponse | undefined;
+  let before: Cluster | undefined;
+  const update = (trouble: string, changes = [trouble]) => {
+    const time = span(new Date(session.terminal.wall()).toISOString().slice(11, 19), 'quiet');
+    show({ state, trouble, history: changes.map((text) => line(time, ` ${text}`)) });
+  };
+  for await (state of watchReconnecting(session, clusterStream, signal, update)) {
+    update('', differences(before, state.cluster));
+    before = state.cluster ?? before;
+  }
+}
+
+/** The facts that are shown at the start. */
+const ESSENTIAL = ['leader', 'master', 'automatic failover'];
+
+/** A line for each fact that has changed, the most important first. */
+function differences(before: Cluster | undefined, now: Cluster | undefined): string[] {
+  if (now === undefined) return [];
+  const facts = factsOf(now);
+  if (before === undefined) return ESSENTIAL.map((what) => `${what}: ${facts.get(what)}`);
+  const old = factsOf(before);
+  const all = new Set([...facts.keys(), ...old.keys()]);
+  const changed = [...all].filter((what) => facts.get(what) !== old.get(what));
+  return changed.map((what) => `${what}: ${facts.get(what) ?? 'removed'}`);
+}
+
+/** The facts whose changes are shown. Ages are left out, because they would change all the time. */
+function factsOf(cluster: Cluster): ReadonlyMap<string, string> {
+  const { leader, term, maintenance, electors } = cluster;
+  const facts = new Map([
+    ['leader', leader === '' ? 'nobody' : `${leader} (term ${term})`],
+    ['maintenance', maintenance ? 'on' : 'off'],
+  ]);
+  for (const { name: group, view } of groupsOf(cluster)) {
+    const prefix = groupPrefix(group);
+    const { master, epoch, manual, runners } = view;
+    const reasons = obstacles({ ...view, groups: [] }).join('; ');
+    facts.set(`${prefix}master`, master === '' ? 'nobody' : `${master} (epoch ${epoch})`);
+    facts.set(`${prefix}automatic failover`, reasons === '' ? 'READY' : `BLOCKED: ${reasons}`);
+    facts.set(`${prefix}manual mode`, manual ? 'on' : 'off');
+    for (const { name, state, stopped, services } of runners) {
+      const order = stopped ? ', stopped by an administrator' : '';
+      facts.set(`${prefix}runner ${name}`, `${runnerStateSpan(state).text}${order}`);
+      for (const service of services) {
+        const failure = service.failure === '' ? '' : ` (${service.failure})`;
+        const text = `${serviceStateSpan(service.state).text}${failure}`;
+        facts.set(`${prefix}service ${service.name} of ${name}`, text);
+      }
+    }
+  }
+  for (const elector of electors) {
+    const { name, heard, charter, problem } = elector;
+    const notes = [roleSpan(elector).text, heard && !charter ? 'no charter' : '', problem];
+    facts.set(`elector ${name}`, notes.filter(Boolean).join(', '));
+  }
+  return facts;
+}
