@@ -1,3 +1,4 @@
+// Checks how the keys of a configuration fit together. The schema checks single keys.
 import { NAME_PATTERN } from '../base/name-pattern.ts';
 import type { Config, Daemon, ElectorEntry } from './config.ts';
 import { isLoopback, readAddress } from './config-address.ts';
@@ -6,9 +7,8 @@ import type { ConfigSource, KeyPath } from './config-source.ts';
 import { checkTimes } from './timing-rules.ts';
 
 /**
- * Checks how the keys fit together: no name or address twice, safe times, only loopback without TLS, and this host in
- * the elector list. The schema checks single keys. `listed` are the electors in the order of the file; `config` has
- * them sorted. Only an elector must find itself in the list.
+ * Demands no name or address twice, safe times, only loopback without TLS, and this host in the elector list. `listed`
+ * are the electors in the order of the file; `config` has them sorted. Only an elector must find itself in the list.
  */
 export function checkConfig(
   config: Config,

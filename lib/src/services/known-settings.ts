@@ -1,3 +1,4 @@
+// Remembers the last valid koi-service.yaml of each service: if the file is wrong later, these settings stay in force.
 import { join } from 'node:path';
 import { ConfigError, describeProblem } from '../config/config-error.ts';
 import { AGENT_FILE } from '../settings/agent-file.ts';

@@ -8,7 +8,7 @@ const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
 const lostRecord = editorOf(`${CORE}/lease/lost-record.ts`);
 const service = editorOf(`${CORE}/service/service.ts`);
 const runner = editorOf(`${CORE}/runner.ts`);
-const inputHandler = editorOf(`${CORE}/input-handler.ts`);
+const inputRouter = editorOf(`${CORE}/input-router.ts`);
 const recordKeeper = editorOf(`${CORE}/record-keeper.ts`);
 const runnerOrders = editorOf(`${CORE}/orders.ts`);
 const record = editorOf(`${CORE}/facts/record.ts`);
@@ -233,7 +233,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     name: 'a runner that is told to detach stops everything',
     rule: 'M6',
     edits: [
-      inputHandler(
+      inputRouter(
         '    detach: () => {\n',
         '    detach: (_input, now) => {\n      if (now >= 0) return this.#onStop(now);\n',
       ),

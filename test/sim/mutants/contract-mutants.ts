@@ -6,7 +6,7 @@ const RUNNER = 'services/runner/src/core';
 const ELECTOR = 'services/elector/src/core';
 
 const runner = editorOf(`${RUNNER}/runner.ts`);
-const inputHandler = editorOf(`${RUNNER}/input-handler.ts`);
+const inputRouter = editorOf(`${RUNNER}/input-router.ts`);
 const options = editorOf(`${RUNNER}/facts/options.ts`);
 const declining = editorOf(`${RUNNER}/lease/declining.ts`);
 const permission = editorOf(`${RUNNER}/service/permission.ts`);
@@ -149,7 +149,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
         'A backup does not report a value. Kept because the leader knows better which host is master now.',
       edits: [
         HANDS_NOTHING_OVER,
-        inputHandler('else if (this.#parts.promoted) subscriber', 'else subscriber'),
+        inputRouter('else if (this.#parts.promoted) subscriber', 'else subscriber'),
       ],
     },
   },
@@ -203,7 +203,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a status that a service requests waits for the next round',
     rule: 'M11',
-    edits: [inputHandler('=> this.#parts.supervision.demandStatusOf(service)', '=> void service')],
+    edits: [inputRouter('=> this.#parts.supervision.demandStatusOf(service)', '=> void service')],
     trap: { scenario: 'a-status-that-is-asked-for' },
     promise: { mustHold: 'r-b is master at the end' },
   },

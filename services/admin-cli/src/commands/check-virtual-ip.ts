@@ -1,3 +1,4 @@
+// Compares the settings of the agent virtual-ip with koi.yaml, which the agent itself cannot see.
 import { basename } from 'node:path';
 import type { Config } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';

@@ -1,3 +1,4 @@
+// Shows the cluster live on the whole screen, for `koi-admin watch`. At the end the terminal is restored.
 import { clusterBlocks } from '../render/cluster-page.ts';
 import { cutLine, type Line, layOut, line, span, writeLine } from '../render/page.ts';
 import type { CommandRun, Screen } from '../terminal/terminal.ts';

@@ -1,3 +1,5 @@
+// The model of a runner in a forecast. It starts from the last report and continues as a healthy runner would. Its
+// scripts take no time, so the measured time is only koi's share of a failover.
 import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Assignment, Lease, Report } from '@koi/lib/protocol/report';
 

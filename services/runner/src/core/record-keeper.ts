@@ -1,3 +1,4 @@
+// M6: finds out what has to be stored for the next process after a step: the lease, the record, or both.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Effect, LeaseUpdate } from './facts/effect.ts';
 import type { RunnerRecord } from './facts/record.ts';

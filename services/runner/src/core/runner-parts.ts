@@ -1,3 +1,4 @@
+// Creates the parts of koi-runner's core, and has the few facts and actions that need several of them.
 import type { Instant } from '@koi/lib/base/time';
 import type { RunnerState } from '@koi/lib/protocol/report';
 import type { Effect, Say } from './facts/effect.ts';

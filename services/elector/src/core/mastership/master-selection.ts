@@ -17,8 +17,7 @@ import {
 import type { CharterBook } from '../choice/replication.ts';
 import type { Roster, RosterEntry } from '../choice/roster.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
-import type { Chosen } from '../choice/rules.ts';
-import { choose } from '../choice/rules.ts';
+import { type Chosen, choose } from '../choice/rules.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
 import {
   acceptedLoss,

@@ -1,3 +1,4 @@
+// The health checks of load balancers: which path asks which question about which host.
 import type { RunnerState } from '@koi/lib/protocol/report';
 import type { PublicRole } from '../../core/choice/public-role.ts';
 

@@ -1,3 +1,4 @@
+// Turns an event of the timeline into a notification.
 import { describeDuration } from '@koi/lib/base/time';
 import type { Decision } from '../../core/facts/charter.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';

@@ -36,8 +36,8 @@ export class Margins {
     const margin = Math.abs(demoteGrace - down);
     // Electors of earlier releases read the epoch and the margin from this wording.
     const took = `down ${describeDuration(down)} after the lease ended`;
-    const side = late ? 'after somebody' : 'before anybody';
-    const left = `${describeDuration(margin)} ${side} else could be promoted`;
+    const side = late ? 'after somebody else could be' : 'before anybody else could be';
+    const left = `${describeDuration(margin)} ${side} promoted`;
     const summary = `${took}, ${left}${describeUnseen(services.unseen)}`;
     return {
       service: '',

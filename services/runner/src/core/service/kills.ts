@@ -1,3 +1,4 @@
+// Kills services: at once if their time is over, or as soon as the deadman allows it if a script has failed (M4).
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import { beginKill, endKill, isKillUnfinished } from './kill-transitions.ts';

@@ -1,3 +1,5 @@
+// Holds the state of one service, and tells which script it needs next. script-transitions.ts and kill-transitions.ts
+// change that state. Priorities, leases and other services are not considered here.
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { InDoubtStep, Level, ServiceRecord } from '../facts/record.ts';
 import type { Action, ServiceDefinition } from '../facts/service-definition.ts';

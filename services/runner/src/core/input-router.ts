@@ -1,3 +1,4 @@
+// Passes each input of koi-runner's core to the parts that it concerns.
 import { actByKind, type ByKind } from '@koi/lib/base/by-kind';
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { Assignment } from '@koi/lib/protocol/report';
@@ -5,7 +6,7 @@ import type { Input } from './facts/input.ts';
 import type { RunnerParts } from './runner-parts.ts';
 import { hasDeclined } from './service/script-outcome.ts';
 
-export class InputHandler {
+export class InputRouter {
   readonly #parts: RunnerParts;
   /** The leader's count of `reconfigure` commands. Undefined before the first assignment. */
   #reconfigure: number | undefined;
@@ -14,7 +15,7 @@ export class InputHandler {
     this.#parts = parts;
   }
 
-  handle(input: Input, now: Instant): void {
+  route(input: Input, now: Instant): void {
     actByKind(this.#inputs, input, now);
   }
 
