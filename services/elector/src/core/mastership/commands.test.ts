@@ -3,7 +3,7 @@
 import type { Report } from '@koi/lib/protocol/report';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
-import { type Driver, charterOf, goOn, LED_AT, lead } from '../elector-core.fixture.ts';
+import { charterOf, type Driver, goOn, LED_AT, lead } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { Command } from '../facts/input.ts';
 

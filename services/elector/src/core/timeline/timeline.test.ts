@@ -1,7 +1,14 @@
 // Tests the timeline's limits: how many events of each kind it keeps, and how long each may be.
 import test from 'ava';
 import { charterOf } from '../elector-core.fixture.ts';
-import { type Charter, type EventKind, type Rejection, CHANGES_MAX, DECISION_BYTES_MAX, DECISIONS_MAX } from '../facts/charter.ts';
+import {
+  CHANGES_MAX,
+  type Charter,
+  DECISION_BYTES_MAX,
+  DECISIONS_MAX,
+  type EventKind,
+  type Rejection,
+} from '../facts/charter.ts';
 import { type EventContext, eventOf, withEvents } from './timeline-writer.ts';
 
 function context(kind: EventKind): EventContext {
