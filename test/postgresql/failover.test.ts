@@ -1,9 +1,23 @@
 // Tests PostgreSQL on three hosts with koi, from nothing, and a client that writes all the time. After each failure
 // of the primary, the client finds the next one, and every confirmed row is there.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { ExecutionContext } from 'ava';
+import { ROOT } from '../agents/trial-service.ts';
+import { koiAdmin } from '../cli/koi-admin.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { test } from './namespaced-test.ts';
-import { cluster, missingRows, serverOf, useWrittenCluster, writer } from './written-cluster.ts';
+import {
+  cluster,
+  cutPower,
+  hosts,
+  missingRows,
+  serverOf,
+  untilInSync,
+  useWrittenCluster,
+  writer,
+} from './written-cluster.ts';
 
 const patience = 60_000;
 useWrittenCluster(patience);
@@ -47,4 +61,59 @@ test('its host dies, and comes back', async (t) => {
   });
   cluster.host(dead).start();
   await cluster.untilSettled();
+});
+
+/** The arguments of koi-admin in the numbered steps of the section "Total outage". */
+function outageCommands(): readonly (readonly string[])[] {
+  const page = readFileSync(join(ROOT, 'docs/OPERATIONS.md'), 'utf8');
+  const [section = ''] = /^## Total outage\n[\s\S]*?^## /m.exec(page) ?? [];
+  const steps = section.match(/^\d\. .*(?:\n {3}.*)*/gm)?.join('\n') ?? '';
+  return [...steps.matchAll(/`koi-admin ([^`]+)`/g)].map(([, words = '']) => words.split(' '));
+}
+
+/** Cuts the power of all hosts while the client writes. Returns the last master. */
+async function cutAllPower(): Promise<string> {
+  await cluster.untilSettled();
+  const { master } = await untilInSync();
+  await writer.untilWrites(performance.now(), patience);
+  for (const host of hosts) cutPower(host);
+  return master;
+}
+
+test('after a total outage koi waits for enough hosts, and then continues by itself', async (t) => {
+  const last = await cutAllPower();
+  for (const host of hosts) cluster.host(host).start(host === last);
+  await cluster.until('koi waits for the other hosts', (now) => {
+    return /postgresql waits for . and .: the last confirmed commits/.test(now.waiting);
+  });
+  for (const host of hosts) cluster.host(host).start();
+  const { master } = await cluster.untilSettled();
+  await writer.untilWrites(performance.now(), patience);
+  t.deepEqual(missingRows(master), []);
+});
+
+test('the steps of OPERATIONS after a total outage make the last master master again', async (t) => {
+  const last = await cutAllPower();
+  const [demote = [], events = [], getCluster = [], promote = []] = outageCommands();
+  const type = async (words: readonly string[]) => {
+    const elector = `unix:${cluster.socket('a', 'elector')}`;
+    const filled = words.map((word) => (word === 'HOST' ? last : word));
+    const { exit, out, err } = await koiAdmin(['--elector', elector, ...filled]);
+    t.is(exit, 0, `${filled.join(' ')}: ${out}${err}`);
+    return out;
+  };
+  for (const host of hosts) cluster.host(host).start(false);
+  await cluster.until('an elector leads', () => true);
+  await type(demote);
+  const promotions = [...(await type(events)).matchAll(/all services of (\w) are promoted/g)];
+  t.is(promotions.at(-1)?.[1], last);
+  for (const host of hosts) cluster.host(host).start();
+  await cluster.until('all hosts stand by', ({ runners }) => {
+    return runners.every(({ state }) => state === RunnerState.STANDBY);
+  });
+  await type(getCluster);
+  await type(promote);
+  await cluster.untilSettled(last);
+  await writer.untilWrites(performance.now(), patience);
+  t.deepEqual(missingRows(last), []);
 });

@@ -28,12 +28,22 @@ export function useWrittenCluster(patience: number, hasOwnMounts = false): void 
     await cluster?.close();
     network?.close();
     files?.remove();
-    for (const name of readdirSync('/run')) {
-      if (cluster !== undefined && name.startsWith(`koi-${cluster.name}-`)) {
-        rmSync(join('/run', name), { recursive: true, force: true });
-      }
-    }
+    if (cluster !== undefined) for (const host of hosts) emptyRun(host);
   });
+}
+
+/** Removes what the agent remembers until a host boots. */
+function emptyRun(host: string): void {
+  for (const name of readdirSync('/run')) {
+    if (name.startsWith(`koi-${cluster.name}-${host}-`)) {
+      rmSync(join('/run', name), { recursive: true, force: true });
+    }
+  }
+}
+
+export function cutPower(host: string): void {
+  cluster.host(host).kill();
+  emptyRun(host);
 }
 
 async function start(patience: number, hasOwnMounts: boolean): Promise<void> {
