@@ -3,8 +3,8 @@ description: |
   The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
   [POSTGRESQL](POSTGRESQL.md) explains the installation, the guarantees and the limits.
 
-  koi uses the server's own configuration, adds a line for the role koi to its pg_hba.conf, and starts the server
-  instead of the distribution.
+  koi uses the server's own configuration, admits the role koi in its pg_hba.conf from the cluster's hosts only, and
+  starts the server instead of the distribution.
 settings:
   first-host:
     summary: the host that is the first primary, and whose data all others copy
@@ -48,6 +48,12 @@ settings:
     summary: the server's port, the same on all hosts
     type: number
     default: 5432
+  peer-networks:
+    summary: further networks from which the role koi may connect, if a host's connections come from another address than koi knows
+    type: address
+    prefix: true
+    many: true
+    example: 198.51.100.0/28
   tls:
     summary: how the servers connect to each other, as in libpq's sslmode
     type: choice

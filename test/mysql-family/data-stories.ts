@@ -1,12 +1,20 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
-
-import { readFileSync, statSync, truncateSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlTrial } from './sql-trial.ts';
+
+const LOGS_EVERYTHING = `general_log = 1
+general_log_file = general.log
+slow_query_log = 1
+slow_query_log_file = slow.log
+long_query_time = 0
+performance_schema = ON
+performance_schema_consumer_events_statements_current = ON
+performance_schema_consumer_events_statements_history_long = ON`;
 
 export function testData(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
@@ -42,15 +50,28 @@ export function testData(kind: ServerKind): void {
     t.is(trial.rows('b'), '0 1');
   });
 
-  test('an anonymous account does not lock the other hosts out', async (t) => {
+  test('a takeover ends the running server, removes accounts that lock koi out, and logs no password', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
-    const end = await trial.startByHand('a');
+    for (const host of HOSTS) trial.configure(host, LOGS_EVERYTHING);
+    await trial.startByHand('a');
+    const old = trial.files.serverOf('a');
     const address = trial.network.addressOf('a');
     trial.sql('a', `create user ''@'${address}'; create user ''@'%'`);
-    await end();
     await trial.settle();
+    t.true(trial.said('a').includes(`that runs without koi: process ${old}`));
+    t.not(trial.files.serverOf('a'), old);
     t.true(trial.said('a').includes(`removes the anonymous account for ${address}`));
     t.is(trial.sql('b', "select host from mysql.user where user = '' and host <> ''"), '%');
+    for (const host of HOSTS) {
+      const data = join(trial.files.folder, host, 'data');
+      const logs = readdirSync(data).filter((name) => /\.log$|^koi-(bin|relay)|^binlog/.test(name));
+      t.true(logs.includes('general.log'));
+      for (const name of logs) {
+        t.notRegex(readFileSync(join(data, name), 'latin1'), /# secret/, `${host}: ${name}`);
+      }
+      const history = 'select sql_text from performance_schema.events_statements_history_long';
+      t.notRegex(trial.sql(host, `${history} where sql_text like '%secret%'`), /# secret/, host);
+    }
   });
 
   test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {

@@ -2,12 +2,13 @@
 // cluster's, and copies only what is missing.
 
 import { spawn } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
+import { PASSWORD } from './sql-files.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
 const test = skipIfMissing(anyTest.serial, MARIADB.missing);
@@ -130,4 +131,37 @@ test('a standby that cannot read its relay log starts only while a primary has e
   t.regex(said, /cannot execute its relay log, and fetches it from a again/);
   await trial.untilHas('b', 'a');
   t.is(trial.rows('b'), 'first');
+});
+
+test("users order neither copies nor commands of koi's client", async (t) => {
+  const trial = await SqlTrial.openFor(t, MARIADB);
+  await trial.settle();
+  trial.sql('a', "create user guest identified by 'guest'; grant all on shop.* to guest");
+  const login = ['mariadb', '--no-defaults', `--host=${trial.network.addressOf('a')}`];
+  const order = (user: string, password: string, host: string) => {
+    const statement = `do 'koi copy ${host} 4444 ${'0'.repeat(64)}', sleep(3)`;
+    const words = [`--user=${user}`, `--password=${password}`, '-e', statement];
+    trial.network.run('c', ...login, ...words);
+  };
+  const before = trial.said('a').length;
+  order('guest', 'guest', 'c');
+  t.throws(() => order('koi', PASSWORD, 'stranger'), { message: /ERROR (1927|2013)/ });
+  t.is(trial.said('a').slice(before), 'refuses a copy for a host that koi does not know yet\n');
+
+  // The server ends this text at the backslash. The client does not, and takes the next text for its own command.
+  const file = join(trial.files.folder, 'a/ran');
+  const insert = `insert into shop.deed values ('y\\'), ('\n\\! touch ${file}\n')`;
+  trial.sql('b', 'stop slave sql_thread');
+  const hex = Buffer.from(insert).toString('hex');
+  trial.sql(
+    'a',
+    `set sql_mode = no_backslash_escapes; execute immediate convert(x'${hex}' using utf8)`,
+  );
+  const log = trial.lastRelayLog('b');
+  await trial.until('b has the rows', () => readFileSync(log, 'latin1').includes(file), ['a']);
+  trial.kill('b');
+  trial.run('b', 'start');
+  t.false(existsSync(file));
+  await trial.untilHas('b', 'a');
+  t.is(trial.rows('b'), trial.rows('a'));
 });

@@ -26,7 +26,10 @@ function missingOf(files: readonly string[], remedy: string): string | undefined
 }
 
 export const MARIADB: ServerKind = {
-  ...{ agent: 'mariadb', name: 'MariaDB', server: 'mariadbd', client: 'mariadb' },
+  agent: 'mariadb',
+  name: 'MariaDB',
+  server: 'mariadbd',
+  client: 'mariadb',
   missing: missingOf(
     ['/usr/sbin/mariadbd', '/usr/bin/mariadb-backup'],
     'MariaDB (apt install mariadb-server mariadb-backup)',
@@ -43,7 +46,10 @@ export const MYSQL_PROGRAMS = process.env['KOI_TEST_MYSQL'] ?? '/var/cache/koi-t
 const server = join(MYSQL_PROGRAMS, 'mysqld');
 
 export const MYSQL: ServerKind = {
-  ...{ agent: 'mysql', name: 'MySQL', server, client: join(MYSQL_PROGRAMS, 'mysql') },
+  agent: 'mysql',
+  name: 'MySQL',
+  server,
+  client: join(MYSQL_PROGRAMS, 'mysql'),
   missing: missingOf([server], 'MySQL (set KOI_TEST_MYSQL to the directory of its programs)'),
   initialize: [server, '--no-defaults', '--initialize-insecure', '--innodb-redo-log-capacity=8M'],
   configuration: 'innodb_redo_log_capacity = 8M\nmysqlx = OFF\n',

@@ -54,7 +54,9 @@ export class SqlCluster {
     const files = new SqlFiles(kind, hosts);
     const network = await TestNetwork.open(hosts);
     const koi = await TestCluster.start({
-      ...{ network, patience, web: false },
+      network,
+      patience,
+      web: false,
       addServices: (host, services) => {
         // The database must be the only service, since only it is measured.
         rmSync(join(services, '10-store'), { recursive: true });

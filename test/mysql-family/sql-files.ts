@@ -15,7 +15,7 @@ import type { Settings } from '../agents/trial-service.ts';
 import type { ServerKind } from './server-kind.ts';
 
 /** SQL, shells and configuration files read some of these characters differently. */
-const PASSWORD = `it's "a" \\ $HOME # secret`;
+export const PASSWORD = `it's "a" \\ $HOME # secret`;
 
 /** As on Debian, the server listens only on loopback. The rest makes it small. */
 const CONFIGURATION = `bind-address = 127.0.0.1
@@ -54,8 +54,11 @@ export class SqlFiles {
   /** The settings of a host's service. */
   settingsOf(host: string, changes: Settings = {}): Settings {
     return {
-      ...{ 'first-host': 'a', 'password-file': join(this.folder, 'password'), port: '3306' },
-      ...{ synchronous: 'available', configuration: this.#place(host, 'my.cnf') },
+      'first-host': 'a',
+      'password-file': join(this.folder, 'password'),
+      port: '3306',
+      synchronous: 'available',
+      configuration: this.#place(host, 'my.cnf'),
       ...this.kind.settings,
       ...changes,
     };

@@ -4,7 +4,6 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { asPostgres } from './postgres-files.ts';
@@ -75,12 +74,6 @@ test('a copy follows the links to other disks, for the data and for the WAL', as
 
 /** Runs a host's scripts as koi would until its log has these words, and then kills its processes. */
 async function untilSays(trial: PostgresTrial, host: Host, words: RegExp): Promise<void> {
-  const before = trial.said(host).length;
-  const deadline = performance.now() + 45_000;
-  while (!words.test(trial.said(host).slice(before))) {
-    if (trial.run(host, 'status').code === 92) trial.run(host, 'start');
-    if (performance.now() > deadline) throw new Error(`${host} never says that\n${trial.tell()}`);
-    await sleep(100);
-  }
+  await trial.untilSaid(host, words);
   trial.kill(host);
 }

@@ -24,6 +24,26 @@ test('an existing server becomes the primary with all its data, and runs until t
   t.is(trial.rows('b'), 'before meanwhile');
 });
 
+test("koi's password appears neither in the server's log nor in its statistics", async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const settings = `shared_preload_libraries = 'pg_stat_statements'
+log_statement = all
+log_min_duration_sample = 0
+log_transaction_sample_rate = 1
+`;
+  const file = join(trial.files.folder, 'a/configuration/postgresql.conf');
+  writeFileSync(file, settings, { flag: 'a' });
+  trial.files.copyTemplate('a');
+  trial.run('a', 'start');
+  trial.mustPromote('a');
+  const secrets = /secret|SCRAM-SHA-256\$/;
+  t.notRegex(readFileSync(trial.files.logOf('a'), 'utf8'), secrets);
+  trial.sql('a', 'create extension pg_stat_statements');
+  const statements = trial.sql('a', 'select query from pg_stat_statements');
+  t.regex(statements, /pg_control_system/);
+  t.notRegex(statements, secrets);
+});
+
 test('no data are overwritten: a new server is kept aside, and databases are refused', async (t) => {
   const trial = await PostgresTrial.openFor(t);
   makeServer(trial, 'b');

@@ -98,6 +98,11 @@ from17('a logical slot follows the primary, and is replaced on the old one', asy
     }
   };
   await untilCopied('a', 'b');
+  // A status that changes nothing must not reload the configuration: `watch` would ask for the next one.
+  const loadTime = () => trial.sql('a', 'select pg_conf_load_time()');
+  const loaded = loadTime();
+  trial.run('a', 'status');
+  t.is(loadTime(), loaded);
   trial.write('a', 'new');
   trial.kill('a');
   trial.mustPromote('b');

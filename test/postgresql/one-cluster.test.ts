@@ -8,6 +8,8 @@ import './in-step.ts';
 import './lost-commits.ts';
 import './old-primary.ts';
 import './own-settings.ts';
+import './peers.ts';
 import './planned-switchover.ts';
+import './privileges.ts';
 
 test.after.always('remove', closeSharedTrial);

@@ -46,8 +46,13 @@ export function beginServer(trial: PostgresTrial, host: Host): void {
 
 function run(trial: PostgresTrial, host: Host, program: string, ...parameters: string[]): void {
   const [command = '', ...words] = [
-    ...[...trial.network.enter(host), 'runuser', '-u', 'postgres', '--'],
-    ...[`${BIN}/${program}`, ...parameters],
+    ...trial.network.enter(host),
+    'runuser',
+    '-u',
+    'postgres',
+    '--',
+    `${BIN}/${program}`,
+    ...parameters,
   ];
   const { status } = spawnSync(command, words, { cwd: '/', stdio: 'ignore' });
   if (status !== 0) throw new Error(`failed on ${host}: ${program} ${parameters.join(' ')}`);

@@ -108,7 +108,7 @@ test('a replaced pg_hba.conf does not shut out the other servers', async (t) => 
   writeFileSync(file, 'local all all peer\nhost all app all trust\n');
   trial.sql(b, 'select pg_reload_conf()');
   t.is(trial.run(b, 'status').code, 91);
-  t.regex(trial.said(b), /adds to .*pg_hba\.conf: host all,replication koi all scram-sha-256/);
+  t.regex(trial.said(b), /admits the role koi in .*pg_hba\.conf from: 192\.0\.2\.1\/32 /);
   t.is(readFileSync(file, 'utf8'), before);
   trial.kill(a);
   trial.mustPromote(b);

@@ -60,11 +60,18 @@ export class PostgresFiles {
   settingsOf(host: string, changes: Settings = {}): Settings {
     const place = (name: string): string => join(this.folder, host, name);
     return {
-      ...{ 'first-host': 'a', passfile: this.passfile, port: '5432' },
+      'first-host': 'a',
+      passfile: this.passfile,
+      port: '5432',
       cluster: `${VERSION}/main`,
-      ...{ synchronous: 'available', 'accept-loss': '', tls: 'prefer', 'tls-ca': '' },
-      ...{ data: place('data'), configuration: place('configuration') },
-      ...{ sockets: place('sockets'), log: this.logOf(host) },
+      synchronous: 'available',
+      'accept-loss': '',
+      tls: 'prefer',
+      'tls-ca': '',
+      data: place('data'),
+      configuration: place('configuration'),
+      sockets: place('sockets'),
+      log: this.logOf(host),
       ...changes,
     };
   }

@@ -71,6 +71,13 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
     }
   }
 
+  /** Runs a host's scripts until they print these words. */
+  async untilSaid(host: Host, words: RegExp): Promise<void> {
+    const before = this.said(host).length;
+    const hasSaid = () => words.test(this.said(host).slice(before));
+    await this.until(`${host} says ${words}`, hasSaid, [host]);
+  }
+
   async untilAnswers(host: Host, statement: string, answer: string): Promise<void> {
     const deadline = performance.now() + waitMax;
     while (this.sql(host, statement) !== answer) {

@@ -51,9 +51,14 @@ export class RedisFiles {
   /** The settings of a host's service, all of them. */
   settingsOf(host: string, changes: Settings = {}): Settings {
     return {
-      ...{ 'password-file': join(this.folder, 'password'), program: 'redis-server', port: '6379' },
-      ...{ 'min-replicas-to-write': '0', 'accept-loss': '', user: '' },
-      ...{ configuration: join(this.folder, `${host}.conf`), ...changes },
+      'password-file': join(this.folder, 'password'),
+      program: 'redis-server',
+      port: '6379',
+      'min-replicas-to-write': '0',
+      'accept-loss': '',
+      user: '',
+      configuration: join(this.folder, `${host}.conf`),
+      ...changes,
     };
   }
 

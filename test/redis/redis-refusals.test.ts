@@ -30,6 +30,20 @@ test('wrong settings are refused at the start', (t) => {
   t.regex(second.said, /^port 6379 is taken: /);
 });
 
+test('a server that runs with the same configuration on another port is refused', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'port 6380');
+  const old = network.start('a', 'redis-server', join(trial.files.folder, 'a.conf'));
+  t.teardown(() => old.kill('SIGKILL'));
+  while (ask(network, 'a', '-p', '6380', 'ping') !== 'PONG') {
+    if (old.exitCode !== null) throw new Error('the old server has ended');
+    await sleep(20);
+  }
+  const { code, said } = trial.run('a', 'start');
+  t.is(code, 1);
+  t.regex(said, new RegExp(`^process ${old.pid} is a server for .* that koi has not started`));
+});
+
 test('a host with another password logs that', (t) => {
   const trial = new RedisTrial(t);
   trial.begin();

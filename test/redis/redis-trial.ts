@@ -45,10 +45,17 @@ export class RedisTrial {
     const promoted = host === this.#master;
     const members = hosts.map((name) => ({ name, address: network.addressOf(name) }));
     const words = wordsFor({
-      ...{ promoted, state: promoted ? 'master' : 'standby', epoch: this.#epoch, members },
-      ...{ master: this.#master, masterEpoch: promoted ? undefined : this.#epoch, time: 10_000 },
-      ...{ value: this.value, kept: this.value !== '' },
-      ...{ seal: this.leader.isSealing && !promoted, inSync: this.leader.set },
+      promoted,
+      state: promoted ? 'master' : 'standby',
+      epoch: this.#epoch,
+      members,
+      master: this.#master,
+      masterEpoch: promoted ? undefined : this.#epoch,
+      time: 10_000,
+      value: this.value,
+      kept: this.value !== '',
+      seal: this.leader.isSealing && !promoted,
+      inSync: this.leader.set,
     });
     this.leader.begins(host, action);
     const end = service.with(settings).run(action, { KOI_NODE: host, ...words, ...changes });
