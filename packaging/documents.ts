@@ -4,9 +4,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { DescService } from '@bufbuild/protobuf';
-import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
 import { ROLES } from '@koi/lib/base/identity';
-import { REFLECTION_ALPHA } from '@koi/lib/server/reflection';
+import { ServerReflectionAlpha } from '@koi/lib/server/reflection';
 import { RIGHTS, rolesFor } from '@koi/lib/server/rights';
 import { type Agent, agentNames, readAgent } from '@koi/lib/settings/agent-file';
 import type { Setting } from '@koi/lib/settings/setting';
@@ -102,7 +101,7 @@ export interface KnownService {
   readonly methods: readonly string[];
 }
 
-/** All services in the generated code. One of them has a second name. */
+/** All services in the generated code, and the older version of reflection. */
 export async function knownServices(): Promise<readonly KnownService[]> {
   const folder = join(ROOT, 'gen/src');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
@@ -114,8 +113,8 @@ export async function knownServices(): Promise<readonly KnownService[]> {
       found.push({ name: value.typeName, methods: value.methods.map(({ name }) => name) });
     }
   }
-  const reflection = found.find(({ name }) => name === ServerReflection.typeName);
-  return [...found, { name: REFLECTION_ALPHA, methods: reflection?.methods ?? [] }];
+  const { typeName, methods } = ServerReflectionAlpha;
+  return [...found, { name: typeName, methods: methods.map(({ name }) => name) }];
 }
 
 function isService(value: unknown): value is DescService {

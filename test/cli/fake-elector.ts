@@ -89,7 +89,7 @@ export async function startFake(
   const listener = await listen(server, address);
   let dead: Promise<void> | undefined;
   const die = () => {
-    dead ??= listener.stop(0);
+    dead ??= listener.destroy();
     return dead;
   };
   t.teardown(async () => {

@@ -63,7 +63,10 @@ test('an invalid gRPC answer gives a clear error', async (t) => {
   const proxy = await startProxy(t, { ':status': 200, 'content-type': 'application/grpc' }, PAGE);
   const { exit, err } = await koiAdmin(['get-cluster', '--elector', proxy]);
   t.is(exit, 1);
-  t.regex(err, /^koi-admin: error: .* answered INTERNAL: its answer cannot be read: .*\n$/);
+  t.regex(
+    err,
+    /^koi-admin: error: .* answered RESOURCE_EXHAUSTED: Received message larger than .*\n$/,
+  );
 });
 
 /** Forwards a command, and breaks the connection before the answer. */

@@ -99,7 +99,7 @@ export class ServedCluster {
         this.#served.set(elector.name, await this.#listen(elector));
       } else if (!elector.alive && served !== undefined) {
         this.#served.delete(elector.name);
-        await Promise.all(served.listeners.map((listener) => listener.stop(0)));
+        await Promise.all(served.listeners.map((listener) => listener.destroy()));
       }
     }
   }

@@ -51,9 +51,8 @@ export function describeConnectError(error: Error, to: Address | undefined): str
   return known ?? `the connection failed (${code === '' ? error.message : code})`;
 }
 
-/** Why a connection ended before the server had answered. */
-export function describeNoGreeting(error: Error | undefined): string {
-  const code = error !== undefined && 'code' in error ? String(error.code) : '';
-  if (code === 'ERR_HTTP2_ERROR') return 'the server there is not a koi daemon: is the port right?';
+/** Why a connection ended before the server had spoken HTTP/2. `received`: how many bytes it has sent. */
+export function describeNoGreeting(received: number): string {
+  if (received > 0) return 'the server there is not a koi daemon: is the port right?';
   return 'it closed the connection without an answer';
 }

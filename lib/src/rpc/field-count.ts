@@ -4,6 +4,9 @@ import type { DescMessage } from '@bufbuild/protobuf';
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { FIELDS_MAX } from './limits.ts';
 
+/** The message is valid, but too large. */
+export class TooManyFields extends Error {}
+
 /** Throws a sentence if a message has more than `FIELDS_MAX` fields, nested ones included. */
 export function checkFields(desc: DescMessage, bytes: Uint8Array): void {
   // Each field has at least two bytes.
@@ -15,7 +18,7 @@ export function checkFields(desc: DescMessage, bytes: Uint8Array): void {
     while (reader.pos < end) {
       const [number, type] = reader.tag();
       left -= 1;
-      if (left < 0) throw new Error(`it has more than ${FIELDS_MAX} fields`);
+      if (left < 0) throw new TooManyFields(`it has more than ${FIELDS_MAX} fields`);
       const inner = fields.find((field) => field.number === number)?.message;
       if (inner === undefined || type !== WireType.LengthDelimited) reader.skip(type, number);
       else {

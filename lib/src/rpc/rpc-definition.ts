@@ -29,14 +29,12 @@ export type GrpcDefinition<Service extends DescService> = {
   [Name in keyof Service['method']]: GrpcMethod<Service['method'][Name]>;
 };
 
-/** Converts a generated service. `name`: the name in its path. */
 export function grpcDefinition<Service extends DescService>(
   service: Service,
-  name: string = service.typeName,
 ): GrpcDefinition<Service> {
   const methods = Object.entries<DescMethod>(service.method).map(([key, method]) => [
     key,
-    methodOf(method, `/${name}/${method.name}`),
+    methodOf(method, `/${service.typeName}/${method.name}`),
   ]);
   // TypeScript loses the type of each method here.
   return Object.fromEntries(methods) as GrpcDefinition<Service>;

@@ -4,6 +4,7 @@ import type { Clock } from '../base/time.ts';
 import { type Rate, TokenBucket } from '../base/token-bucket.ts';
 import { koiError } from '../rpc/errors.ts';
 import * as limits from '../rpc/limits.ts';
+import { CallQueue } from './call-queue.ts';
 import { type Caller, namesOf } from './caller.ts';
 
 /** The part of a large message that counts as one more message. */
@@ -14,30 +15,38 @@ const ELECTION = '/koi.election.v1.ElectionService/';
 
 export class CallerRates {
   readonly #clock: Clock;
-  /** By certificate. The CA has not signed more of them than there are hosts and administrators. */
+  /** By certificate and method. The CA has not signed more certificates than there are hosts and administrators. */
   readonly #buckets = new Map<string, TokenBucket>();
-  /** The number of open calls, by certificate and method. */
-  readonly #open = new Map<string, number>();
+  /** The number of open streams, by certificate and method. */
+  readonly #streams = new Map<string, number>();
+  /** By certificate and service. */
+  readonly #queues = new Map<string, CallQueue>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Counts a new call. False: the caller makes too many. */
-  countCall(caller: Caller): boolean {
-    if (caller.trust !== 'certificates') return true;
-    return this.#bucket(namesOf(caller), limits.CALLS_PER_CALLER).take(this.#clock.now());
+  /**
+   * The queue in which a caller's calls wait; undefined: they never wait. Each service has its own, so that the calls
+   * that an elector relays do not delay its votes, or the reports of its host's runner.
+   */
+  queueOf(caller: Caller, service: string): CallQueue | undefined {
+    if (caller.trust !== 'certificates') return undefined;
+    const key = `${namesOf(caller)} ${service}`;
+    const found = this.#queues.get(key) ?? new CallQueue(this.#clock);
+    this.#queues.set(key, found);
+    return found;
   }
 
-  /** Counts an open call, or throws if there are too many. Returns the function to call at its end. */
-  enter(caller: Caller, path: string): () => void {
+  /** Counts an open stream, or throws if there are too many. Returns the function to call at its end. */
+  enterStream(caller: Caller, path: string): () => void {
     const key = `${namesOf(caller)} ${path}`;
-    const open = this.#open.get(key) ?? 0;
-    if (caller.trust === 'certificates' && open >= limits.CALLS_OPEN_MAX) {
+    const open = this.#streams.get(key) ?? 0;
+    if (caller.trust === 'certificates' && open >= limits.STREAMS_PER_CALLER_MAX) {
       throw koiError('OVERLOADED', `${open} such calls with one certificate are open: end some`);
     }
-    this.#open.set(key, open + 1);
-    return () => void this.#open.set(key, (this.#open.get(key) ?? 1) - 1);
+    this.#streams.set(key, open + 1);
+    return () => void this.#streams.set(key, (this.#streams.get(key) ?? 1) - 1);
   }
 
   /**

@@ -1,6 +1,6 @@
 // The caller of a call, as its listener has identified it, and the roles and names that it may use.
 import type { DescService } from '@bufbuild/protobuf';
-import type { ServiceImplementation } from 'nice-grpc';
+import type { CallContext as GrpcContext, ServiceImplementation } from 'nice-grpc';
 import { type Identity, type IdentityRole, writeIdentity } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
 import type { GrpcDefinition } from '../rpc/rpc-definition.ts';
@@ -21,12 +21,9 @@ export interface Caller {
   readonly address: string;
 }
 
-/** What a service knows about a call besides its request. */
-export interface CallContext {
-  readonly metadata: { get(key: string): unknown; has(key: string): boolean };
+/** What a service knows about a call besides its request. `signal` is aborted when the caller has left. */
+export interface CallContext extends Pick<GrpcContext, 'metadata' | 'signal'> {
   readonly caller: Caller;
-  /** Aborted when the caller has left. */
-  readonly signal: AbortSignal;
 }
 
 /** The functions that answer the calls of a service. */

@@ -10,11 +10,11 @@ import { createChangeSignal } from '../base/change-signal.ts';
 import { openChannel, openClient } from '../rpc/channel.fixture.ts';
 import { grpcDefinition } from '../rpc/rpc-definition.ts';
 import { EchoService } from './echo-service.fixture.ts';
-import { REFLECTION_ALPHA } from './reflection.ts';
+import { ServerReflectionAlpha } from './reflection.ts';
 import { createServer, listen } from './server.ts';
 import { addStandardServices } from './standard-services.ts';
 
-const reflectionAlphaDefinition = grpcDefinition(ServerReflection, REFLECTION_ALPHA);
+const reflectionAlphaDefinition = grpcDefinition(ServerReflectionAlpha);
 const reflectionDefinition = grpcDefinition(ServerReflection);
 
 type Question = NonNullable<
@@ -60,6 +60,7 @@ for (const [version, definition] of [
       EchoService.typeName,
       'grpc.health.v1.Health',
       'grpc.reflection.v1.ServerReflection',
+      'grpc.reflection.v1alpha.ServerReflection',
     ]);
     for (const value of names) {
       const found = await ask({ case: 'fileContainingSymbol', value });
@@ -82,17 +83,22 @@ test('files, messages, enums and methods are found by name, and unknown names ar
   t.is(await cases({ case: 'fileByFilename', value: file }), found);
   for (const value of [
     'google.protobuf.StringValue',
+    'google.protobuf.StringValue.value',
+    'google.rpc.ErrorInfo',
     'grpc.health.v1.HealthCheckResponse.ServingStatus',
     `${EchoService.typeName}.CountUp`,
   ]) {
     t.is(await cases({ case: 'fileContainingSymbol', value }), found, value);
   }
-  const unknown = await ask({ case: 'fileContainingSymbol', value: 'x.Y' });
-  t.like(unknown, { case: 'errorResponse', value: { errorCode: 5 } });
-  t.like(await ask({ case: 'fileByFilename', value: 'x.proto' }), { case: 'errorResponse' });
-  const extension = { containingType: 'x.Y', extensionNumber: 1 };
-  t.like(await ask({ case: 'fileContainingExtension', value: extension }), {
-    case: 'errorResponse',
-  });
+  const extension = { containingType: 'google.protobuf.StringValue', extensionNumber: 1 };
+  for (const question of [
+    { case: 'fileContainingSymbol', value: 'x.Y' },
+    { case: 'fileContainingSymbol', value: `${EchoService.typeName}.Nothing` },
+    { case: 'fileByFilename', value: 'x.proto' },
+    { case: 'fileContainingExtension', value: extension },
+    { case: 'allExtensionNumbersOfType', value: 'x.Y' },
+  ] as const) {
+    t.like(await ask(question), { case: 'errorResponse', value: { errorCode: 5 } }, question.case);
+  }
   t.like(await ask({ case: undefined }), { case: 'errorResponse', value: { errorCode: 3 } });
 });

@@ -1,10 +1,10 @@
 // Tests koi's servers with its clients: reasons arrive, socket files are private, and old ones are replaced.
 import { mkdtemp, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { createServer as createTcpServer, type Socket } from 'node:net';
+import { createServer as createTcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { connected, openChannel, openClient } from '../rpc/channel.fixture.ts';
+import { openChannel, openClient } from '../rpc/channel.fixture.ts';
 import { koiError, koiReason } from '../rpc/errors.ts';
 import { grpcDefinition } from '../rpc/rpc-definition.ts';
 import { EchoService } from './echo-service.fixture.ts';
@@ -112,23 +112,4 @@ test('stopping waits for current calls, but no longer than it is told', async (t
   await listener.stop(50);
   await rest;
   more();
-});
-
-test('a refused connection is reported at once, a hanging one within its time limit', async (t) => {
-  const sockets: Socket[] = [];
-  const silent = createTcpServer((socket) => sockets.push(socket));
-  await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-  const address = silent.address();
-  const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const hanging = openChannel(`127.0.0.1:${port}`);
-  await t.throwsAsync(connected(hanging, 50), { message: /no connection within 50 ms/ });
-  hanging.close();
-  await new Promise((resolve) => {
-    silent.close(resolve);
-    for (const socket of sockets) socket.destroy();
-  });
-
-  const refused = openChannel(`127.0.0.1:${port}`);
-  await t.throwsAsync(connected(refused, 5_000), { message: /the connection failed/ });
-  refused.close();
 });

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { shownOf } from '../../attacks/attack-orders.ts';
 import { dial } from '../../attacks/raw-caller.ts';
-import { callAsDaemon, dialWith, pkiWith, serveHealth, WAIT_MAX } from '../../tls/tls-stage.ts';
+import { callHealth, dialWith, pkiWith, serveHealth, WAIT_MAX } from '../../tls/tls-stage.ts';
 import { RAW_ATTACKS, type RawAttack } from '../raw-attack.ts';
 
 /** How long a connection that may stay open is watched, in milliseconds. */
@@ -48,7 +48,7 @@ test('broken HTTP/2 with a good certificate ends its own connection at the most'
     t.log(`${one.name}: ${came}`);
     if (one.closes) t.is(came, 'closed', one.name);
   }
-  t.is(await callAsDaemon(address, honest), 'served');
+  t.is(await callHealth(address, honest), 'served');
 });
 
 test('broken bytes without a certificate, or without TLS, reach nobody', async (t) => {
@@ -61,5 +61,5 @@ test('broken bytes without a certificate, or without TLS, reach nobody', async (
       await attack(one, listener.port, addressOf(index), shown);
     }
   }
-  t.is(await callAsDaemon(address, honest), 'served');
+  t.is(await callHealth(address, honest), 'served');
 });

@@ -133,5 +133,5 @@ export async function serveAdmin(
     await listener.stop(0);
   });
   const client = openClient(adminDefinition, channel);
-  return { state, book, changes, client, die: () => listener.stop(0) };
+  return { state, book, changes, client, die: () => listener.destroy() };
 }
