@@ -38,6 +38,11 @@ test('in a strict run a skipped test fails, unless Debian cannot meet its need',
   t.regex(text, /\n1 passed, 2 failed, 1 skipped\n$/);
 });
 
+test('a strict run fails if it leaves out a part', (t) => {
+  t.false(summaryOf({ isStrict: true }).hasFailed);
+  t.true(summaryOf({ isStrict: true, parts: ['unit'] }).hasFailed);
+});
+
 test('each second try is printed', (t) => {
   t.deepEqual(summaryOf({ retried: [LATE] }), {
     text: 'Second try after a missed deadline:\n  b.test.ts: is fast\n\n1 passed, 0 failed\n',

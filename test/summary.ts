@@ -1,5 +1,5 @@
 // Writes the end of a test run: the omitted parts, skipped tests, second tries, failures and counts.
-import { PARTS } from './parts.ts';
+import { PARTS, type Part } from './parts.ts';
 import { isFailure, type Result } from './results.ts';
 import { SEED } from './seed.ts';
 import type { SuiteResults } from './suite.ts';
@@ -20,16 +20,18 @@ export function summarize(run: Run): { readonly text: string; readonly hasFailed
   const forbidden = skipped.filter(
     ({ missing = '' }) => run.isStrict && !TOLERATED.includes(missing),
   );
+  const leftOut = PARTS.filter(({ name }) => !run.parts.includes(name));
   const failures = [
     ...run.results.filter(isFailure).map(describeFailure),
     ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
+    ...(run.isStrict ? leftOut.map(({ name }) => `${name} (left out of a strict run)`) : []),
   ];
   if (passed.length === 0 && failures.length === 0) failures.push('no test has run');
   const counts = [`${passed.length} passed`, `${failures.length} failed`];
   if (skipped.length > forbidden.length)
     counts.push(`${skipped.length - forbidden.length} skipped`);
   const lines = [
-    ...section('Parts that were left out:', partsLeftOut(run.parts)),
+    ...section('Parts that were left out:', leftOut.flatMap(describePart)),
     ...skippedSections(skipped),
     ...section('Second try after a missed deadline:', run.retried.map(nameOf)),
     ...section(`Failed, with KOI_SEED=${SEED}:`, failures),
@@ -42,11 +44,8 @@ function section(heading: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [heading, ...lines.map((line) => `  ${line}`), ''];
 }
 
-function partsLeftOut(parts: readonly string[]): readonly string[] {
-  return PARTS.filter(({ name }) => !parts.includes(name)).flatMap(({ name, tests, needs }) => [
-    `${name}: ${tests}. Needs ${needs}.`,
-    `  KOI_TEST_ALSO=${name} npm test`,
-  ]);
+function describePart({ name, tests, needs }: Part): readonly string[] {
+  return [`${name}: ${tests}. Needs ${needs}.`, `  KOI_TEST_ALSO=${name} npm test`];
 }
 
 function skippedSections(skipped: readonly Result[]): readonly string[] {
