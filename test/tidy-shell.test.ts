@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { projectRoot, readProject } from './tidy/source-text.ts';
@@ -18,9 +18,11 @@ const shellFiles = readProject()
 
 /** What ShellCheck has against a file, or why it has failed. Empty if all is well. */
 function complaintsAbout(file: string): Promise<string> {
-  const parameters = ['--external-sources', '--source-path=SCRIPTDIR', '--format=gcc', file];
+  const parameters = ['--external-sources', '--format=gcc', basename(file)];
+  // It finds the files that a script sources from there.
+  const cwd = dirname(file);
   return new Promise((resolve) => {
-    execFile('shellcheck', parameters, { cwd: projectRoot }, (error, stdout, stderr) => {
+    execFile('shellcheck', parameters, { cwd }, (error, stdout, stderr) => {
       const end = `ShellCheck ended with ${error?.code ?? error?.signal}`;
       resolve(error === null ? '' : `${stdout}${stderr}${end}`);
     });
@@ -45,9 +47,8 @@ withShellCheck('a finding of ShellCheck counts, and so does its own failure', as
   t.regex(await complaintsAbout(file), /SC2086/);
 });
 
-// One process for each file: a single one for all of them would need gigabytes of memory.
 for (const file of shellFiles) {
   withShellCheck(`ShellCheck has nothing against ${file}`, async (t) => {
-    t.is(await complaintsAbout(file), '');
+    t.is(await complaintsAbout(join(projectRoot, file)), '');
   });
 }
