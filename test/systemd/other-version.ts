@@ -1,18 +1,12 @@
 // Makes packages of other versions for tests of upgrades and downgrades: the current one with another number,
 // the first version, and a possible later one. The last one is made quickly by replacing the programs in the
 // current package.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { ROOT } from '../../packaging/bundles.ts';
+import { build, FIRST_RELEASE, git, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
-
-/**
- * The commit of the first version. Every later one takes over its state, and hosts are upgraded from it one by
- * one.
- */
-const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
 
 /** The changes that make a later version: file, old text, new text. */
 const LATER: readonly (readonly [string, string, string])[] = [
@@ -48,7 +42,7 @@ export class PackageMaker {
   /** The package of the first version, with another number. */
   async first(version: string): Promise<string> {
     const place = this.#makeFolder('first');
-    unpackFirstRelease(place);
+    unpackRelease(FIRST_RELEASE, place);
     const made = `${git('show', '--no-patch', '--format=%ct', FIRST_RELEASE)}`.trim();
     const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
     const said = await inside(place, command, { SOURCE_DATE_EPOCH: made });
@@ -106,28 +100,4 @@ export class PackageMaker {
     mkdirSync(path);
     return path;
   }
-}
-
-/** Whether the repository contains the first version. A shallow clone does not. */
-export function hasFirstRelease(): boolean {
-  const words = ['cat-file', '-e', `${FIRST_RELEASE}^{commit}`];
-  return spawnSync('git', words, { cwd: ROOT }).status === 0;
-}
-
-/** Builds the bundles of the first version in an empty directory. */
-export async function buildFirstRelease(place: string): Promise<void> {
-  unpackFirstRelease(place);
-  await build(place);
-}
-
-function unpackFirstRelease(place: string): void {
-  execFileSync('tar', ['-x', '-C', place], { input: git('archive', FIRST_RELEASE) });
-}
-
-function git(...words: readonly string[]): Buffer {
-  return execFileSync('git', words, { cwd: ROOT, maxBuffer: 1 << 28 });
-}
-
-async function build(place: string): Promise<void> {
-  await inside(place, ['node_modules/.bin/node', 'packaging/build.ts']);
 }

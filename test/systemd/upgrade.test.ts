@@ -6,8 +6,9 @@ import { VERSION } from '@koi/lib/base/version';
 import test, { type ExecutionContext } from 'ava';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, guestNames } from './guest-cluster.ts';
-import { hasFirstRelease, PackageMaker } from './other-version.ts';
+import { PackageMaker } from './other-version.ts';
 import { makeArchive, ORIGIN } from './package-archive.ts';
+import { FIRST_RELEASE, missingRelease } from './released-programs.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -20,12 +21,8 @@ const LATER = `${VERSION}+z.later`;
 /** Long enough that koi-runner returns within its lease on a busy machine. On others the default is enough. */
 const MASTER_LEASE = '8s';
 
-const withHistory = hasFirstRelease();
-const hereWithHistory = skipIfMissing(
-  test.serial,
-  missingForGuests(),
-  withHistory ? undefined : 'a clone with the whole history (git fetch --unshallow)',
-);
+const missingHistory = missingRelease(FIRST_RELEASE);
+const hereWithHistory = skipIfMissing(test.serial, missingForGuests(), missingHistory);
 
 /** The current package in each guest. */
 const PRESENT = '/root/koi.deb';
@@ -39,7 +36,7 @@ test.before('install', async (t) => {
   const present = trialPackage();
   cluster = await GuestCluster.openReady(present, MASTER_LEASE);
   maker = new PackageMaker(cluster.shared, present);
-  if (withHistory) released = await maker.first(BEFORE);
+  if (missingHistory === undefined) released = await maker.first(BEFORE);
 });
 test.after.always('remove', async () => await cluster?.close());
 test.afterEach.always('one master at a time', (t) => {

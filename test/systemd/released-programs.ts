@@ -1,0 +1,43 @@
+// Builds the programs of released commits from the git history, for tests of upgrades and for measurements.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Missing } from '@koi/lib/base/needs.fixture';
+import { ROOT } from '../../packaging/bundles.ts';
+import { inside } from './source-copy.ts';
+
+/** Every later version takes over the state of these, and hosts are upgraded from them one by one. */
+export const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
+export const LAST_RELEASE = '05514e29d45487aa12e4b378cde929bb87e0ff55';
+
+/** A shallow clone and a source archive lack the releases. */
+export function missingRelease(commit: string): Missing {
+  const { status } = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT });
+  return status === 0 ? undefined : 'the git history (git fetch --unshallow)';
+}
+
+/** Writes the files of a commit into an empty directory. */
+export function unpackRelease(commit: string, place: string): void {
+  execFileSync('tar', ['-x', '-C', place], { input: git('archive', commit) });
+}
+
+/** Builds a release in an empty directory. Returns its bundles, and the text of its launcher. */
+export async function buildRelease(commit: string, place: string) {
+  unpackRelease(commit, place);
+  await build(place);
+  return {
+    elector: join(place, 'services/elector/dist/koi-elector.js'),
+    runner: join(place, 'services/runner/dist/koi-runner.js'),
+    admin: join(place, 'services/admin-cli/dist/koi-admin.js'),
+    launcher: readFileSync(join(place, 'packaging/koi-daemon'), 'utf8'),
+  };
+}
+
+export function git(...words: readonly string[]): Buffer {
+  return execFileSync('git', words, { cwd: ROOT, maxBuffer: 1 << 28 });
+}
+
+/** Builds the bundles in a copy of the sources. */
+export async function build(place: string): Promise<void> {
+  await inside(place, ['node_modules/.bin/node', 'packaging/build.ts']);
+}
