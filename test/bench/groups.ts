@@ -139,7 +139,10 @@ async function openCluster() {
   const folders = new GroupFolders();
   const cluster = await inMemory(() =>
     TestCluster.start({
-      ...{ network, http: true, web: false, beside: true },
+      network,
+      http: true,
+      web: false,
+      beside: true,
       times: { preset: 'default', status: 10_000 },
       addServices: (host, directory, folder) => folders.note(host, directory, folder),
     }),

@@ -7,7 +7,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
-import { median } from './figure.ts';
+import { median, worst } from './figure.ts';
 import { cpuWithChildren } from './host-cost.ts';
 import { SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 
@@ -31,12 +31,10 @@ export interface Subject {
   statusesOf?(host: string): number;
 }
 
-/** The median host of a subject in one round. */
+/** The dearest host of a subject in one round. With koi, that is the master or the leader. */
 export interface IdleCost {
   /** In seconds a minute. */
   readonly cpu: number;
-  /** The same for all three hosts together. The median host is a standby, and the master costs more. */
-  readonly clusterCpu: number;
   /** In MB. */
   readonly memory: number;
   /** Status scripts a minute; 0 if they are not counted. */
@@ -46,7 +44,10 @@ export interface IdleCost {
 /** Starts koi on three hosts, with only the services of `addServices`. Returns a function that ends it. */
 export async function openKoi(options: ClusterOptions): Promise<() => Promise<void>> {
   const cluster = await TestCluster.start({
-    ...{ times: { status: STATUS_DEFAULT }, ...options, web: false, beside: true },
+    times: { status: STATUS_DEFAULT },
+    ...options,
+    web: false,
+    beside: true,
     addServices: (host, services, folder) => {
       rmSync(join(services, '10-store'), { recursive: true });
       options.addServices?.(host, services, folder);
@@ -135,9 +136,8 @@ async function measureRound(all: readonly Running[]): Promise<readonly IdleCost[
   return all.map(({ network }, at) => {
     const growth = (key: 'cpu' | 'statuses') =>
       after[at]?.map((host, index) => host[key] - (before[at]?.[index]?.[key] ?? 0)) ?? [];
-    const memory = median(SERVER_HOSTS.map((host) => memoryOf(processesOf(host, network))));
-    const clusterCpu = growth('cpu').reduce((sum, time) => sum + time, 0);
-    return { cpu: median(growth('cpu')), clusterCpu, memory, statuses: median(growth('statuses')) };
+    const memory = worst(SERVER_HOSTS.map((host) => memoryOf(processesOf(host, network))));
+    return { cpu: worst(growth('cpu')), memory, statuses: median(growth('statuses')) };
   });
 }
 

@@ -27,7 +27,8 @@ function withPacemaker(name: string, isScripted: boolean): Candidate {
 
 function withPostgres(name: string, manager: PostgresManager): Candidate {
   return {
-    ...{ name, missing: manager.missing },
+    name,
+    missing: manager.missing,
     async open(network) {
       const servers = await manager.open(network);
       await servers.untilReady();
@@ -81,11 +82,13 @@ function resultsOf(
     const isOurs = name.startsWith('koi');
     const bound =
       name === 'koi, PostgreSQL' ? Number((theirs * CPU_MAX).toFixed(1)) : Number.POSITIVE_INFINITY;
-    const what = `${name}: an idle host`;
+    const what = `${name}: the dearest idle host`;
     return [
       { what: `${what}, CPU a minute`, value: cpu, unit: 's', bound, remark: '' },
       {
-        ...{ what: `${what}, memory without PostgreSQL`, value: memory, unit: 'MB' },
+        what: `${what}, memory without PostgreSQL`,
+        value: memory,
+        unit: 'MB',
         ...{ bound: isOurs ? MEMORY_MAX : Number.POSITIVE_INFINITY, remark: '' },
       },
     ];

@@ -10,12 +10,12 @@ import { costsFigure } from './costs.ts';
 import { electorRestartFigure } from './elector-restart.ts';
 import { failoverFigure } from './failover.ts';
 import { describeResult, type Figure, keeps, type Result } from './figure.ts';
-import { firstVersionFigure } from './first-version.ts';
 import { getClusterFigure } from './get-cluster-time.ts';
 import { groupCostFigure, groupFailoverFigure } from './groups.ts';
 import { handoverSystemdFigure } from './handover-systemd.ts';
 import { hostFigures } from './hosts.ts';
 import { idleFigure } from './idle.ts';
+import { lastReleaseFigure } from './last-release.ts';
 import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
@@ -53,7 +53,7 @@ const figures: readonly Figure[] = [
   attacksFigure,
   costsFigure,
   idleFigure,
-  firstVersionFigure,
+  lastReleaseFigure,
   groupFailoverFigure,
   groupCostFigure,
   ...hostFigures,

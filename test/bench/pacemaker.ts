@@ -57,9 +57,22 @@ export async function openPacemaker(
   const signal = AbortSignal.timeout(patience);
   const starts = SERVER_HOSTS.map(async (host) => {
     const { stdout } = network.start(
-      ...[host, 'setpriv', '--pdeathsig', 'KILL'],
-      ...['unshare', '--pid', '--ipc', '--mount-proc', '--fork', '--kill-child'],
-      ...['sh', '-c', FIRST, 'sh', ...configurations, isScripted ? 'Started' : 'Online'],
+      host,
+      'setpriv',
+      '--pdeathsig',
+      'KILL',
+      'unshare',
+      '--pid',
+      '--ipc',
+      '--mount-proc',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-c',
+      FIRST,
+      'sh',
+      ...configurations,
+      isScripted ? 'Started' : 'Online',
     );
     if (stdout !== null) await once(stdout, 'data', { signal });
   });
@@ -76,9 +89,15 @@ function corosyncOf(network: TestNetwork): string {
     return ['node {', `name: ${host}`, `nodeid: ${index + 1}`, `ring0_addr: ${address}`, '}'];
   });
   return [
-    ...['totem {', 'version: 2', '}'],
-    ...['quorum {', 'provider: corosync_votequorum', '}'],
-    ...['nodelist {', ...nodes, '}'],
+    'totem {',
+    'version: 2',
+    '}',
+    'quorum {',
+    'provider: corosync_votequorum',
+    '}',
+    'nodelist {',
+    ...nodes,
+    '}',
   ].join('\n');
 }
 

@@ -25,7 +25,9 @@ test('buf curl verifies the elector, and is served as an administrator', async (
     run(
       BUF,
       ['curl', '--protocol', 'grpc', '--cacert', ca, '--cert', certificate, '--key', key].concat([
-        ...['--servername', servername, url],
+        '--servername',
+        servername,
+        url,
       ]),
       { timeout: CALL_MAX },
     );

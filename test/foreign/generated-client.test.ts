@@ -68,7 +68,9 @@ program('a Python client made by the documented commands does what the page says
   if (tls === undefined) return;
   const client = (...args: readonly string[]) =>
     run(PYTHON, [join(ROOT, 'examples/python/client.py'), ...args], {
-      ...{ env: { ...process.env, PYTHONPATH: out }, timeout: RUN_MAX, killSignal: 'SIGKILL' },
+      env: { ...process.env, PYTHONPATH: out },
+      timeout: RUN_MAX,
+      killSignal: 'SIGKILL',
     });
   const uri = (elector: string) => `spiffe://${cluster.name}/elector/${elector}`;
   const { leader, master } = await cluster.untilSettled();

@@ -38,7 +38,11 @@ async function startPeer(t: ExecutionContext, mute: readonly string[] = []) {
         if (!mute.includes(value)) stream.send({ value });
       };
       return serveStream<Word, Word>({
-        ...{ requests, context, clock, onMessage: answer, onEnd: () => {} },
+        requests,
+        context,
+        clock,
+        onMessage: answer,
+        onEnd: () => {},
         onFirst(word, stream) {
           streams.push(word.value);
           answer(word, stream);
@@ -71,7 +75,9 @@ function startLinks(t: ExecutionContext, address: string, names: readonly string
   return names.map((name) => {
     const heard: string[] = [];
     const link = new Link({
-      ...{ address, clock, dial },
+      address,
+      clock,
+      dial,
       reconnect: { ...reconnectPolicyOf(200), silenceMax: SILENCE_MAX, attemptMax: 5_000 },
       method: EchoService.method.converse,
       onOpen: () => link.send({ value: name }),

@@ -34,7 +34,10 @@ async function openKoi(
 ): Promise<ManagedPostgres> {
   const files = new PostgresFiles(SERVER_HOSTS);
   const cluster = await TestCluster.start({
-    ...{ network, patience, web: false, times: { preset } },
+    network,
+    patience,
+    web: false,
+    times: { preset },
     addServices: (host, services) => {
       // PostgreSQL must be the only service, since only it is measured.
       rmSync(join(services, '10-store'), { recursive: true });

@@ -51,9 +51,23 @@ export class OwnHost {
     this.#boots += 1;
     const number = (this.#boots % differentBoots) * numbersPerBoot;
     const [command = '', ...parameters] = [
-      ...[...enter, 'setpriv', '--pdeathsig', 'KILL'],
-      ...['unshare', '--pid', '--ipc', '--mount-proc', '--fork', '--kill-child'],
-      ...['sh', '-c', FIRST, 'sh', String(number), sockets, boot],
+      ...enter,
+      'setpriv',
+      '--pdeathsig',
+      'KILL',
+      'unshare',
+      '--pid',
+      '--ipc',
+      '--mount-proc',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-c',
+      FIRST,
+      'sh',
+      String(number),
+      sockets,
+      boot,
     ];
     const output = openSync(log, 'a');
     const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C.UTF-8' };

@@ -48,7 +48,10 @@ function manage(network: TestNetwork, folder: string, times: PatroniTimes): Host
     const file = join(folder, host, 'patroni.yml');
     const [command = '', ...parameters] = [
       ...network.enter('client'),
-      ...['/usr/bin/patronictl', '-c', file, ...words],
+      '/usr/bin/patronictl',
+      '-c',
+      file,
+      ...words,
     ];
     const env = { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8', HOME: folder };
     return (await promisify(execFile)(command, parameters, { env })).stdout;
@@ -82,12 +85,21 @@ function bootOf(network: TestNetwork, folder: string, host: string): string {
   const address = network.addressOf(host);
   const peers = SERVER_HOSTS.map((name) => `${name}=http://${network.addressOf(name)}:2380`);
   const etcd = [
-    ...['/usr/bin/etcd', '--name', host, '--data-dir', `'${folder}/etcd'`],
-    ...['--listen-peer-urls', `http://${address}:2380`],
-    ...['--initial-advertise-peer-urls', `http://${address}:2380`],
-    ...['--listen-client-urls', `http://${address}:2379`],
-    ...['--advertise-client-urls', `http://${address}:2379`],
-    ...['--initial-cluster', peers.join()],
+    '/usr/bin/etcd',
+    '--name',
+    host,
+    '--data-dir',
+    `'${folder}/etcd'`,
+    '--listen-peer-urls',
+    `http://${address}:2380`,
+    '--initial-advertise-peer-urls',
+    `http://${address}:2380`,
+    '--listen-client-urls',
+    `http://${address}:2379`,
+    '--advertise-client-urls',
+    `http://${address}:2379`,
+    '--initial-cluster',
+    peers.join(),
   ];
   return `${etcd.join(' ')} &
 /usr/bin/patroni '${folder}/patroni.yml' &

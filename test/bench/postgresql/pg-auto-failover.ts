@@ -64,8 +64,19 @@ ${RUN}`;
 function serverBoot(network: TestNetwork, folder: string, host: string): string {
   const monitor = `postgres://autoctl_node@${network.addressOf(MONITOR)}/${DATABASE}`;
   const create = [
-    ...['create', 'postgres', '--name', host, '--hostname', network.addressOf(host)],
-    ...['--monitor', monitor, '--listen', "'*'", '--auth', 'trust', '--no-ssl'],
+    'create',
+    'postgres',
+    '--name',
+    host,
+    '--hostname',
+    network.addressOf(host),
+    '--monitor',
+    monitor,
+    '--listen',
+    "'*'",
+    '--auth',
+    'trust',
+    '--no-ssl',
   ];
   const [first] = SERVER_HOSTS;
   const isFirstThere = `${PROGRAM} show state --monitor ${monitor} | grep -Eq 'single|primary'`;

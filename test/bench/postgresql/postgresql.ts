@@ -103,8 +103,11 @@ class Trial {
     await untilConfirmed(this.#confirmed, performance.now(), patience);
     const standby = SERVER_HOSTS.find((host) => host !== primary) ?? '';
     return {
-      ...{ network: this.#network, servers: this.#servers },
-      ...{ confirmed: this.#confirmed, primary, standby },
+      network: this.#network,
+      servers: this.#servers,
+      confirmed: this.#confirmed,
+      primary,
+      standby,
     };
   }
 }
