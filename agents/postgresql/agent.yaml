@@ -49,7 +49,9 @@ settings:
     type: number
     default: 5432
   peer-networks:
-    summary: further networks from which the role koi may connect, if a host's connections come from another address than koi knows
+    summary: |
+      further networks from which the role koi may connect, if a host's connections come from another address than koi
+      knows
     type: address
     prefix: true
     many: true

@@ -37,6 +37,8 @@ test('an old primary takes back what nobody has confirmed, or is copied, as an e
   await trial.untilInStep('a', 'b', 'c');
   t.is(trial.run('b', 'demote', { KOI_REASON: 'planned' }).code, 0);
   trial.mustPromote('a');
+  // After a switchover, hosts are in sync before they follow the new primary.
+  for (const host of ['b', 'c'] as const) await trial.untilConfirmed(host);
   await trial.untilInStep('a', 'b', 'c');
   trial.network.unplug('a');
   // MariaDB cannot take back a new table.

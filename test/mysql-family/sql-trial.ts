@@ -112,7 +112,8 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     const followers =
       "select count(*) from information_schema.processlist where command like 'Binlog Dump%'";
     const follows = () => this.sql(master, `${followers} and user = 'koi-${standby}'`) === '1';
-    await this.until(`${standby} confirms commits of ${master}`, follows, [standby]);
+    // A standby that was slow to follow has left the hosts in sync. Only the primary's status brings it back.
+    await this.until(`${standby} confirms commits of ${master}`, follows, [standby, master]);
   }
 
   /** Waits until a host has executed everything that another one has now. */
