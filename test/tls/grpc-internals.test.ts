@@ -8,7 +8,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ForeignAnswer, LostAnswer } from '@koi/lib/rpc/call-error';
-import { Connection } from '@koi/lib/rpc/connection';
+import { Connection } from '@koi/lib/rpc/client-connection';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { EchoService } from '@koi/lib/server/echo-service.fixture';
 import { createServer, listen } from '@koi/lib/server/server';
@@ -73,7 +73,7 @@ test("all four kinds of calls pass through nice-grpc's handlers, on a socket tha
 });
 
 for (const tls of [true, false]) {
-  test(`a call that is cancelled in the first packet does no harm, ${tls ? 'with' : 'without'} TLS required`, async (t) => {
+  test(`a call that is cancelled in the first packet does no harm (TLS required: ${tls})`, async (t) => {
     const { target, session } = await serveBounded(t, { tls });
     const warnings: Error[] = [];
     const warned = (warning: Error) => warnings.push(warning);

@@ -2,8 +2,8 @@
 import type { Channel, Client, CompatServiceDefinition } from 'nice-grpc';
 import type { Duration } from '../base/time.ts';
 import type { DialTls } from '../tls/tls-dial.ts';
+import { CHANNEL_OPTIONS } from './client-connection.ts';
 import { clientFactory } from './client-factory.ts';
-import { CHANNEL_OPTIONS } from './connection.ts';
 import { channelOver } from './grpc-internals.ts';
 import { SocketDial } from './socket-dial.ts';
 

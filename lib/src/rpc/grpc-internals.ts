@@ -179,7 +179,7 @@ const UNKNOWN_ENCODING: Trailers = {
 const TIMEOUT_MAX = 2 ** 31 - 1;
 const TIMEOUT_UNITS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000 };
 
-/** A deadline of more than 24 days overflows in grpc-js, which then ends the call at once. The client still keeps it. */
+/** A deadline of more than 24 days overflows in grpc-js, which ends the call at once. The client still keeps it. */
 function dropDistantDeadline(headers: IncomingHttpHeaders): void {
   const timeout = String(headers['grpc-timeout']);
   const unit = TIMEOUT_UNITS[timeout.slice(-1)] ?? 0;

@@ -2,7 +2,7 @@
 // with many calls would exceed the leader's limit on new connections, which this host's daemons need too.
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import type { Connection } from '@koi/lib/rpc/connection';
+import type { Connection } from '@koi/lib/rpc/client-connection';
 
 /**
  * How long a connection takes new calls. That is long enough to stay within HANDSHAKES_PER_ADDRESS, and so short that

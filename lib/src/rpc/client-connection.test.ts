@@ -14,7 +14,7 @@ import { ClientError, ServerError, Status } from 'nice-grpc-common';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { createServer, listen } from '../server/server.ts';
 import { LostAnswer } from './call-error.ts';
-import { Connection } from './connection.ts';
+import { Connection } from './client-connection.ts';
 import { koiError, koiReason } from './errors.ts';
 import { MESSAGE_BYTES_MAX } from './limits.ts';
 
