@@ -26,6 +26,11 @@ test('what was left out is named with its need and its command', (t) => {
   t.regex(text, /\n1 passed, 0 failed, 1 skipped\n$/);
 });
 
+test('many skipped tests of one file share a line', (t) => {
+  const results = [PASSED, ...Array.from({ length: 11 }, () => SKIPPED)];
+  t.regex(summaryOf({ results }).text, /need root:\n {2}c\.test\.ts: 11 tests\n/);
+});
+
 test('in a strict run a skipped test fails, unless Debian cannot meet its need', (t) => {
   const results = [
     PASSED,

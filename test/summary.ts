@@ -7,6 +7,9 @@ import type { SuiteResults } from './suite.ts';
 /** What Debian 12 cannot provide. In a strict run, a test that is skipped for another reason fails. */
 const TOLERATED: readonly string[] = ['PostgreSQL 17 or later'];
 
+/** A file with more skipped tests than this gets one line for all of them. */
+const TITLES_MAX = 10;
+
 export interface Run extends SuiteResults {
   /** The names of the parts that ran. */
   readonly parts: readonly string[];
@@ -50,7 +53,9 @@ function describePart({ name, tests, needs }: Part): readonly string[] {
 
 function skippedSections(skipped: readonly Result[]): readonly string[] {
   return [...Map.groupBy(skipped, ({ missing }) => missing)].flatMap(([missing, results]) => {
-    const names = results.map(nameOf);
+    const names = [...Map.groupBy(results, ({ file }) => file)].flatMap(([file, own]) =>
+      own.length > TITLES_MAX ? [`${file}: ${own.length} tests`] : own.map(nameOf),
+    );
     if (missing === undefined) return section('Skipped without a reason:', names);
     const files = [...new Set(results.map(({ file }) => file))];
     const command = `With that, run: npx ava ${files.join(' ')}`;

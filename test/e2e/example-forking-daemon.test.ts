@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { copyService } from '../cluster/copied-service.ts';
 import { hostProcesses } from '../cluster/host-processes.ts';
@@ -16,6 +17,9 @@ const example = fileURLToPath(new URL('../../examples/forking-daemon/30-scribe',
 const host = 'a';
 const waitMax = 15_000;
 const lookEvery = 20;
+
+/** The example keeps its state in /run. */
+const asRoot = skipIfMissing(test.serial, missingRoot());
 
 let cluster: TestCluster;
 /** A process that has nothing to do with koi. */
@@ -96,7 +100,7 @@ async function untilMaster(): Promise<string> {
   return who();
 }
 
-test.serial('the daemon runs in the background, and writes as master', async (t) => {
+asRoot('the daemon runs in the background, and writes as master', async (t) => {
   await untilMaster();
   t.deepEqual(scribes(), [processId()]);
   const { epoch } = await cluster.untilSettled(host);
@@ -105,7 +109,7 @@ test.serial('the daemon runs in the background, and writes as master', async (t)
   t.is(line, `epoch ${epoch} line 1 by ${processId()}`);
 });
 
-test.serial('koi-runner is killed and restarted: the daemon is the same process', async (t) => {
+asRoot('koi-runner is killed and restarted: the daemon is the same process', async (t) => {
   const before = await untilMaster();
   const since = cluster.host(host).signal('runner', 'SIGKILL');
   cluster.host(host).startDaemon('runner');
@@ -117,7 +121,7 @@ test.serial('koi-runner is killed and restarted: the daemon is the same process'
   t.deepEqual(scribes(), [processId()]);
 });
 
-test.serial('the daemon stops writing when demoted, and continues in a new epoch', async (t) => {
+asRoot('the daemon stops writing when demoted, and continues in a new epoch', async (t) => {
   await untilMaster();
   await cluster.admin.of(host).demoteMaster({});
   await until('it is a backup', () => role() === 'backup');
@@ -132,14 +136,14 @@ test.serial('the daemon stops writing when demoted, and continues in a new epoch
   t.true(added.startsWith(`epoch ${epoch} `), added);
 });
 
-test.serial('a killed daemon is found by its status, and started and promoted again', async (t) => {
+asRoot('a killed daemon is found by its status, and started and promoted again', async (t) => {
   const before = await untilMaster();
   process.kill(processId(), 'SIGKILL');
   await until('there is another one', () => who() !== before && role().startsWith('master'));
   t.deepEqual(scribes(), [processId()]);
 });
 
-test.serial('a hanging daemon has failed, and is replaced', async (t) => {
+asRoot('a hanging daemon has failed, and is replaced', async (t) => {
   const before = await untilMaster();
   const hanging = processId();
   process.kill(hanging, 'SIGSTOP');
@@ -148,7 +152,7 @@ test.serial('a hanging daemon has failed, and is replaced', async (t) => {
   await untilMaster();
 });
 
-test.serial('a stopped daemon leaves no process, and no file except its journal', async (t) => {
+asRoot('a stopped daemon leaves no process, and no file except its journal', async (t) => {
   await untilMaster();
   t.is(await cluster.host(host).stop('runner'), 0);
   t.deepEqual(scribes(), []);
@@ -167,7 +171,7 @@ for (const [what, change] of [
   ['of an earlier boot', { boot: '00000000-0000-4000-8000-000000000000' }],
   ['whose number is another process by now', { start: '1' }],
 ] as const) {
-  test.serial(`a pid file ${what} is ignored`, async (t) => {
+  asRoot(`a pid file ${what} is ignored`, async (t) => {
     writeFileSync(join(home(), 'who'), remembered(change));
     writeFileSync(join(home(), 'pid'), `${innocent.pid}\n`);
     cluster.host(host).startDaemon('runner');

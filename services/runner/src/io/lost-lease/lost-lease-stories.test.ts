@@ -25,7 +25,7 @@ const LEAVES_DAEMON = "( trap '' TERM HUP INT; while :; do note lives; sleep 0.0
 /** A cgroup outside the service's own, like that of a systemd unit. */
 const BESIDE = `koi-lost-lease-${process.pid}`;
 const besideDirectory = join(cgroupMount() ?? '/nowhere', BESIDE);
-const missing = await missingCgroups();
+const missing = missingCgroups();
 if (missing === undefined) {
   test.before(() => mkdirSync(besideDirectory));
   test.after.always(() => rmdirSync(besideDirectory));

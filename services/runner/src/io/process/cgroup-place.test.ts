@@ -52,7 +52,7 @@ for (const [what, mountinfo, cgroups, reason] of missing) {
   });
 }
 
-const withCgroups = skipIfMissing(test, await missingCgroups());
+const withCgroups = skipIfMissing(test, missingCgroups());
 
 async function openState(t: ExecutionContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'koi-place-'));

@@ -9,7 +9,7 @@ import { isRunning, Stage } from '../script/script-stage.fixture.ts';
 import { missingCgroups } from './cgroup-need.fixture.ts';
 import { isGroupOf, livingMembers, readProcess, signalGroup } from './living-process.ts';
 
-const missing = await missingCgroups();
+const missing = missingCgroups();
 /** Whether this host permits cgroups. If not, the tests use process groups. */
 const withCgroups = missing === undefined;
 

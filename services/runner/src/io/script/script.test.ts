@@ -318,7 +318,7 @@ test('a promote script does not start if the lease is over, and its service has 
   const { text, service, action } = serviceLines(stage)[0] ?? {};
   t.deepEqual([service, action], ['ok', 'promote']);
   t.regex(text ?? '', /did not start: its lease was already over/);
-  t.is(stage.lines.length, 1);
+  t.is(serviceLines(stage).length, 1);
 });
 
 test('when a script is ended, the other processes of its group end too', async (t) => {
