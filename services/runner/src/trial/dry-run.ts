@@ -36,8 +36,9 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
   plans.place([entry]);
   const plan = plans.planOf(name, 'status', await environmentOf(setting));
   const env = { ...plan?.environment, KOI_ACTION: DRY_RUN };
-  const child = spawn(file, { cwd: own, env, detached: true, stdio: ['ignore', 1, 1] });
+  // Before the script starts: a signal that arrived in between would end this process, and leave the script running.
   onInterrupt(() => signalGroup(child.pid ?? 0, 'SIGKILL'));
+  const child = spawn(file, { cwd: own, env, detached: true, stdio: ['ignore', 1, 1] });
   return await new Promise((resolve, reject) => {
     child.once('close', resolve).once('error', ({ message }) => reject(new TrialRefusal(message)));
   });
