@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { TESTER } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -19,9 +20,6 @@ const PYTHON = '/usr/bin/python3';
 
 /** The limit of a program on a busy machine, in milliseconds. */
 const RUN_MAX = 60_000;
-
-/** Set to skip this test on a machine without the tools. */
-const { KOI_TEST_WITHOUT_PYTHON: without } = process.env;
 
 /** The code block after a mark in docs/API.md. */
 function documented(mark: string): string {
@@ -45,15 +43,10 @@ async function missing(): Promise<readonly string[]> {
   return [...new Set(packages)];
 }
 
-const program = without === '1' ? test.skip : test;
+const lacking = (await missing()).join(' ');
+const program = skipIfMissing(test, lacking ? `Python's gRPC (apt install ${lacking})` : undefined);
 
 program('a Python client made by the documented commands does what the page says', async (t) => {
-  const lacking = await missing();
-  if (lacking.length > 0) {
-    const names = lacking.join(' ');
-    t.fail(`missing: apt-get install ${names}, or set KOI_TEST_WITHOUT_PYTHON=1 to do without`);
-    return;
-  }
   const out = mkdtempSync(join(tmpdir(), 'koi-client-'));
   t.teardown(() => rmSync(out, { recursive: true, force: true }));
   await run('sh', ['-euc', documented('generate')], {

@@ -1,7 +1,7 @@
 // Attacks with bytes that no gRPC client would send: invalid HTTP/2, floods of frames, endless headers, and
 // wrong gRPC lengths. Each attack has its own connection, and may only affect that connection or a stream on
 // it.
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import {
   callHeaders,
@@ -18,6 +18,15 @@ import {
   reset,
   settings,
 } from '../attacks/raw-frame.ts';
+import { SEED } from '../seed.ts';
+
+let drawn = 0;
+
+/** The same seed gives the same bytes. */
+function randomBytes(length: number): Buffer {
+  drawn += 1;
+  return createHash('shake128', { outputLength: length }).update(`${SEED} ${drawn}`).digest();
+}
 
 export interface RawAttack {
   readonly name: string;

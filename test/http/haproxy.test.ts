@@ -1,17 +1,18 @@
 // Tests Debian's HAProxy in front of a web service that only the master runs. Its configuration is Patroni's own
 // example, with another port for the health checks.
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { freePorts } from '../cluster/free-port.ts';
 import { writeServiceFolder } from '../cluster/service-folder.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 const PROGRAM = '/usr/sbin/haproxy';
-const test = existsSync(PROGRAM) ? anyTest : anyTest.skip;
+const test = skipIfMissing(anyTest, missingProgram(PROGRAM, 'haproxy'));
 const HOSTS = ['a', 'b', 'c'];
 
 /** HAProxy checks every 3 s, and needs two successes. */

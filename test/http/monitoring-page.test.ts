@@ -1,9 +1,10 @@
 // Tests the examples of docs/MONITORING.md: koi, HAProxy and Prometheus accept them.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { parseConfig } from '@koi/lib/config/config-file';
 import test, { type ExecutionContext } from 'ava';
 import { noticeOf } from '../../services/elector/src/io/notify/notice.ts';
@@ -93,8 +94,8 @@ function accepts(
   t.is(status, 0, stderr);
 }
 
-const withHaproxy = existsSync('/usr/sbin/haproxy') ? test : test.skip;
-const withPrometheus = existsSync('/usr/bin/promtool') ? test : test.skip;
+const withHaproxy = skipIfMissing(test, missingProgram('/usr/sbin/haproxy', 'haproxy'));
+const withPrometheus = skipIfMissing(test, missingProgram('/usr/bin/promtool', 'prometheus'));
 
 withHaproxy('HAProxy takes its block', (t) => {
   const defaults = 'defaults\n  timeout connect 4s\n  timeout client 1m\n  timeout server 1m\n';

@@ -5,13 +5,18 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { freePorts } from '../cluster/free-port.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 const PROGRAM = '/usr/bin/prometheus';
 const PROMTOOL = '/usr/bin/promtool';
-const test = existsSync(PROGRAM) && existsSync(PROMTOOL) ? anyTest.serial : anyTest.serial.skip;
+const test = skipIfMissing(
+  anyTest.serial,
+  missingProgram(PROGRAM, 'prometheus'),
+  missingProgram(PROMTOOL, 'prometheus'),
+);
 
 const example = (name: string) => new URL(`../../examples/monitoring/${name}`, import.meta.url);
 
