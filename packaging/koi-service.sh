@@ -168,6 +168,14 @@ koi_write() { # name, text
 
 # Adds a line, since one script can make several such reports.
 koi_tell_replication() { # which of them, line
+  # The text may come from a server, and a second line in it would be a report of its own.
+  case $2 in
+    *"
+"*)
+      koi_complain "$1 wants a text of one line"
+      return 1
+      ;;
+  esac
   koi_can_tell "$1" || return 0
   (umask 077 && printf '%s\n' "$2" >>"$KOI_TELL/replication")
 }

@@ -45,6 +45,17 @@ for (const shell of ['dash', 'bash']) {
     t.deepEqual(say(service, shell, 'koi_keep "$1"', 'é'.repeat(513)), refusal);
   });
 
+  test(title('a position or a host cannot add a report of its own'), (t) => {
+    const service = new TrialService({});
+    t.teardown(() => service.remove());
+    for (const report of ['koi_tell_position', 'koi_tell_replicas']) {
+      const refusal = { code: 1, said: `${report} wants a text of one line` };
+      t.deepEqual(say(service, shell, `${report} "$1"`, '1.2\naccept-loss'), refusal);
+    }
+    t.is(say(service, shell, 'koi_tell_position 1.2').code, 0);
+    t.is(told(service, 'replication'), 'position 1.2\n');
+  });
+
   test(title('declining ends the script'), (t) => {
     const service = new TrialService({});
     t.teardown(() => service.remove());
