@@ -6,7 +6,7 @@ import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { koiError } from '@koi/lib/rpc/errors';
 import { createServer, type Listener, listen } from '@koi/lib/server/server';
 import { createAdminService } from '../../services/elector/src/io/admin/admin-service.ts';
-import type { OpenOrders } from '../../services/elector/src/io/admin/leader-call.ts';
+import type { OpenOrders } from '../../services/elector/src/io/admin/open-orders.ts';
 import { createRelay } from '../../services/elector/src/io/admin/relay.ts';
 import { Cluster } from '../sim/cluster/cluster.ts';
 import type { SimElector } from '../sim/hosts/sim-elector.ts';

@@ -8,7 +8,7 @@ import './in-step.ts';
 import './lost-commits.ts';
 import './old-primary.ts';
 import './own-settings.ts';
-import './peers.ts';
+import './admitted-hosts.ts';
 import './planned-switchover.ts';
 import './privileges.ts';
 

@@ -2,7 +2,7 @@
 
 import type { CommandRefusal } from '../../../services/elector/src/core/facts/effect.ts';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
-import type { OrderAnswer } from '../../../services/elector/src/io/admin/leader-call.ts';
+import type { OrderAnswer } from '../../../services/elector/src/io/admin/open-orders.ts';
 
 /** The result of an order. */
 export interface Outcome extends Partial<OrderAnswer> {

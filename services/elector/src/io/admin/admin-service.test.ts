@@ -6,7 +6,7 @@ import { Metadata } from 'nice-grpc';
 import type { Input } from '../../core/facts/input.ts';
 import { until } from '../elector-io.fixture.ts';
 import { electors, emptyView, serveAdmin as serve } from './admin-stage.fixture.ts';
-import { RELAYED_KEY } from './relay.ts';
+import { RELAYED_KEY } from './call-author.ts';
 
 test('a command to any elector reaches the leader, and its answer comes back', async (t) => {
   const addresses = new Map<string, string>();

@@ -14,7 +14,7 @@ import type { ClusterView, ExplainRefusal, ExplainView } from '../../core/facts/
 import type { ClusterSnapshot } from '../../core/views/view-source.ts';
 import { clock, WAIT_MAX } from '../elector-io.fixture.ts';
 import { createAdminService } from './admin-service.ts';
-import { createOpenOrders, type OpenOrders } from './leader-call.ts';
+import { createOpenOrders, type OpenOrders } from './open-orders.ts';
 import { createRelay } from './relay.ts';
 
 const adminDefinition = grpcDefinition(AdminService);

@@ -6,7 +6,7 @@ import test, { type ExecutionContext } from 'ava';
 import { Metadata } from 'nice-grpc';
 import { until } from '../elector-io.fixture.ts';
 import { eventOf, type StagedElector, serveAdmin } from './admin-stage.fixture.ts';
-import { RELAYED_KEY } from './relay.ts';
+import { RELAYED_KEY } from './call-author.ts';
 
 /** Opens a watch and collects the numbers of its events, and the leader's name at each change. */
 function watch(t: ExecutionContext, { client }: StagedElector, afterNumber = 0n) {

@@ -1,0 +1,77 @@
+// Turns an error of the API into an exit code, a message, and a hint what to do.
+import { groupOption } from '@koi/lib/base/group-name';
+import type { Duration } from '@koi/lib/base/time';
+import { writeDuration } from '@koi/lib/config/config-duration';
+import { ForeignAnswer } from '@koi/lib/rpc/call-error';
+import { KoiError, type KoiReason } from '@koi/lib/rpc/errors';
+import { ClientError, Status } from 'nice-grpc-common';
+import { EXIT, Failure, refused, unreachable } from '../terminal/command-failure.ts';
+
+/** Reasons after which another elector may succeed. The request has had no effect. */
+const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
+  'NO_LEADER',
+  'NO_QUORUM',
+  'LEADER_UNREACHABLE',
+  'STREAM_ENDED',
+]);
+
+const MAJORITY =
+  'start electors, or repair the network, until a majority is connected: ' +
+  '`koi-admin get-cluster` shows the state of each elector';
+
+const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
+  NO_LEADER: MAJORITY,
+  NO_QUORUM: MAJORITY,
+  RUNNER_UNKNOWN: '`koi-admin get-cluster` lists the runners',
+  NODE_UNKNOWN: '`koi-admin get-cluster` lists the electors and runners',
+  EPOCH_UNKNOWN: '`koi-admin events` lists the epochs on record',
+  RUNNER_NOT_ELECTABLE: '`koi-admin why` shows the state of each runner',
+  RUNNER_HELD: '`--force` overrides the promotion hold, but no other reason',
+  MAINTENANCE: '`koi-admin maintenance off` ends it',
+  OUTCOME_UNKNOWN:
+    'before you repeat the command, check with `koi-admin get-cluster` whether it took effect',
+  CONFIGURATION_INVALID: 'the daemon keeps its previous configuration',
+  OVERLOADED: 'try again in a moment',
+  PERMISSION_DENIED:
+    "run the command as root on a host with a running elector, or use --config and an administrator's certificate",
+  PEER_UNAUTHENTICATED: '`koi-admin pki show` lists the certificates and when they expire',
+};
+
+const UNSURE =
+  'if you requested a change, it may have taken effect: check with `koi-admin get-cluster`';
+
+/** Whether to ask the next elector after this error. `repeatable`: whether the request may be carried out twice. */
+export function mayAskAnother(error: unknown, repeatable: boolean): boolean {
+  if (error instanceof KoiError) return ASK_ANOTHER.has(error.reason);
+  if (!repeatable || !(error instanceof ClientError)) return false;
+  return error.code === Status.UNAVAILABLE || error instanceof ForeignAnswer;
+}
+
+/** The failure for an error of the API. `group`: the group of services in the request; empty: none. */
+export function failureOf(error: unknown, address: string, group = ''): Failure {
+  if (error instanceof Failure) return error;
+  if (error instanceof KoiError) {
+    const hint = HINTS[error.reason]?.replace('koi-admin why', `$&${groupOption(group)}`);
+    const exit = ASK_ANOTHER.has(error.reason) ? EXIT.UNREACHABLE : EXIT.REFUSED;
+    return new Failure(exit, error.message, ...(hint === undefined ? [] : [hint]));
+  }
+  if (!(error instanceof ClientError)) throw error;
+  const { code, details } = error;
+  if (error instanceof ForeignAnswer) {
+    const hint = 'check that this is the address of an elector, not of a proxy';
+    return unreachable(`${address} answered ${details}`, hint, UNSURE);
+  }
+  if (code === Status.UNAVAILABLE) {
+    return unreachable(`${address} is not available: ${details}`, UNSURE);
+  }
+  if (code === Status.UNIMPLEMENTED) {
+    const text = `${address} does not support this request`;
+    return refused(text, 'use koi-admin and daemons of the same version');
+  }
+  return refused(`${address} answered ${Status[code] ?? `status ${code}`}: ${details}`);
+}
+
+export function lateFailure(address: string, timeout: Duration): Failure {
+  const text = `${address} did not answer within ${writeDuration(timeout)}`;
+  return unreachable(text, UNSURE, 'wait longer with --timeout');
+}
