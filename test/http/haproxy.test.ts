@@ -23,7 +23,8 @@ test('a replaced master receives no more requests', async (t) => {
   const [front = 0, other = 0, ...ports] = await freePorts(HOSTS.length + 2);
   const portOf = (host: string) => ports[HOSTS.indexOf(host)];
   const cluster = await TestCluster.start({
-    ...{ http: true, web: false },
+    http: true,
+    web: false,
     addServices: (host, directory, folder) =>
       writeServiceFolder({ ...folder, directory, webPort: portOf(host) }),
   });

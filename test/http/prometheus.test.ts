@@ -62,7 +62,8 @@ async function startPrometheus(t: ExecutionContext, targets: readonly string[]) 
     JSON.stringify({ global: times, rule_files: ['koi-alerts.yml'], scrape_configs: [job] }),
   );
   const flags = [
-    ...[`--config.file=${file}`, `--storage.tsdb.path=${folder}/data`],
+    `--config.file=${file}`,
+    `--storage.tsdb.path=${folder}/data`,
     `--web.listen-address=127.0.0.1:${port}`,
   ];
   const child = spawn(PROGRAM, flags, { stdio: 'ignore' });
