@@ -5,9 +5,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { Connection } from '@koi/lib/rpc/client-connection';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
+import { untilMax } from '../cluster/cluster-options.ts';
+import { testerDial } from '../cluster/cluster-pki.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { buildRelease, LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
@@ -27,9 +31,21 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
   const since = Date.now();
   Object.assign(programs, builtPrograms);
 
+  /** The leader hears a restarted elector before its own stream to that elector is open again. */
+  async function untilFollows(name: string, leader: string): Promise<void> {
+    const signal = AbortSignal.timeout(untilMax);
+    const tls = testerDial(cluster.pki, cluster.name)(name);
+    const connection = await Connection.dial(cluster.address(name), { within: untilMax, tls });
+    t.teardown(() => connection.close());
+    for await (const view of connection.client(AdminService).watchCluster({}, { signal })) {
+      if (view.cluster?.leader === leader) return;
+    }
+  }
+
   /** Both versions of koi-admin ask each elector, which relays the call unless it leads. */
   async function askAll(): Promise<void> {
     const { leader } = await cluster.untilSettled(before.master);
+    for (const name of HOSTS) await untilFollows(name, leader);
     for (const admin of [released.admin, builtPrograms.admin]) {
       for (const name of HOSTS) {
         const elector = `unix:${cluster.socket(name, 'elector')}`;
