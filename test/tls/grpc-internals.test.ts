@@ -1,7 +1,7 @@
 // Tests each thing that lib/src/rpc/grpc-internals.ts takes from the libraries, and each of their faults that koi
 // avoids. If one of these tests fails after an upgrade, read that file.
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
@@ -10,15 +10,19 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ForeignAnswer, LostAnswer } from '@koi/lib/rpc/call-error';
 import { Connection } from '@koi/lib/rpc/client-connection';
 import { koiReason } from '@koi/lib/rpc/errors';
+import { CALLS_PER_CONNECTION_MAX } from '@koi/lib/rpc/limits';
 import { EchoService } from '@koi/lib/server/echo-service.fixture';
 import { createServer, listen } from '@koi/lib/server/server';
 import anyTest, { type ExecutionContext } from 'ava';
 import { Status } from 'nice-grpc';
+import { RawCaller } from '../attacks/raw-caller.ts';
 import {
   callHeaders,
+  FrameType,
   grpcMessage,
   openStream,
   PREFACE,
+  ping,
   reset,
   settings,
 } from '../attacks/raw-frame.ts';
@@ -112,6 +116,25 @@ test("more cancelled calls than Node's own limit leave a connection open", async
     for (const stream of watches) stream.close(constants.NGHTTP2_CANCEL);
   }
   t.is((await call(one, CHECK, EMPTY)).status, Status.OK);
+});
+
+test('calls that replace as many cancelled ones in one packet leave a connection open', async (t) => {
+  const { connect } = await serveBounded(t, { tls: false });
+  const pongs = new EventEmitter();
+  const caller = new RawCaller(await connect('r'), {
+    onFrame: ({ type }) => type === FrameType.ping && pongs.emit('pong'),
+  });
+  const isAnswered = (...frames: readonly Buffer[]) => {
+    caller.write(...frames, ping());
+    return Promise.race([once(pongs, 'pong').then(() => true), caller.gone.then(() => false)]);
+  };
+  const newStreams = () =>
+    Array.from({ length: CALLS_PER_CONNECTION_MAX }, () => caller.nextStream());
+  const opening = (stream: number) => openStream(stream, callHeaders(CHECK));
+  const first = newStreams();
+  t.true(await isAnswered(...first.map(opening)));
+  t.true(await isAnswered(...first.map(reset), ...newStreams().map(opening)));
+  t.true(await isAnswered());
 });
 
 /** Listens with the shortest queue and accepts nothing, so the kernel soon ignores each SYN. */

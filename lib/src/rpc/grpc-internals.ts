@@ -116,6 +116,9 @@ export function injectScreened(
   Object.assign(required(server['commonServerOptions'], 'commonServerOptions'), {
     streamResetRate: CANCELLED_CALLS.rate,
     streamResetBurst: CANCELLED_CALLS.burst,
+    // Node counts cancelled calls as open until its next turn, and rejects those that replace them. By default it would
+    // close the connection after a hundred.
+    maxSessionRejectedStreams: CANCELLED_CALLS.burst,
   });
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const [found] = required<Map<Http2Server, unknown>>(
