@@ -1,5 +1,15 @@
 // Tests from which addresses the role koi may connect.
-import { readFileSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
@@ -69,4 +79,55 @@ test("an earlier release's line for any address goes, and every standby stays ad
   t.true(after.includes(` ${trial.network.addressOf(c)}/32 `), after);
   t.is(trial.sql(a, senders), connections);
   writeFileSync(file, before);
+});
+
+test('a pg_hba.conf that is a link stays one if postgres may write its target', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const file = join(trial.files.folder, b, 'configuration/pg_hba.conf');
+  const { uid, gid } = statSync(file);
+  const directory = join(trial.files.folder, 'managed');
+  const target = join(directory, 'rules');
+  const own = 'local all all peer\n';
+  mkdirSync(directory);
+  renameSync(file, `${file}.before`);
+  symlinkSync(target, file);
+  for (const ownerOfDirectory of [uid, 0]) {
+    writeFileSync(target, own);
+    chownSync(target, uid, gid);
+    chownSync(directory, ownerOfDirectory, 0);
+    trial.run(b, 'status');
+    t.true(lstatSync(file).isSymbolicLink());
+    t.true(readFileSync(target, 'utf8').endsWith(`# koi: all others\n${own}`));
+  }
+
+  writeFileSync(target, own);
+  chownSync(target, 0, 0);
+  t.regex(
+    trial.run(b, 'status').said,
+    /replaces the link .* postgres cannot write .*managed\/rules/,
+  );
+  t.is(readFileSync(target, 'utf8'), own);
+  t.true(readFileSync(file, 'utf8').endsWith(`# koi: all others\n${own}`));
+  renameSync(`${file}.before`, file);
+  rmSync(directory, { recursive: true });
+});
+
+test('a line that is added while koi rewrites pg_hba.conf stays', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const file = join(trial.files.folder, b, 'configuration/pg_hba.conf');
+  const before = readFileSync(file, 'utf8');
+  const own = 'local all all peer\n';
+  const added = 'host shop shop samenet scram-sha-256';
+  // koi syncs the new file before it renames it: that is the moment for the line.
+  const programs = join(trial.files.folder, 'programs');
+  mkdirSync(programs);
+  const sync = `#!/bin/sh\n[ "$1" != ./pg_hba.conf.new ] || echo ${added} >>${file}\nexec /bin/sync "$@"\n`;
+  writeFileSync(join(programs, 'sync'), sync, { mode: 0o755 });
+  writeFileSync(file, own);
+  trial.run(b, 'status', { PATH: `${programs}:${process.env['PATH']}` });
+  t.is(readFileSync(file, 'utf8'), `${own}${added}\n`);
+  trial.run(b, 'status');
+  t.true(readFileSync(file, 'utf8').endsWith(`# koi: all others\n${own}${added}\n`));
+  writeFileSync(file, before);
+  rmSync(programs, { recursive: true });
 });
