@@ -99,6 +99,18 @@ test('replication made by hand continues without a copy, and other data are not 
   t.is(trial.rows('c'), 'before later');
 });
 
+test('a copy that cannot be written ends with the cause, and is tried again', async (t) => {
+  const trial = await SqlTrial.openFor(t, MARIADB);
+  trial.mustPromote('a');
+  // As on a full disk, a write fails.
+  trial.enter('b', ['env', '--ignore-signal=XFSZ', 'prlimit', '--fsize=1000000']);
+  const hasFailed = () => /mbstream cannot write the copy .*File too large/.test(trial.said('b'));
+  await trial.until('the copy fails', hasFailed, ['a', 'b']);
+  trial.enter('b');
+  await trial.untilInStep('a', 'b');
+  t.is(trial.sql('b', 'select @@read_only'), '1');
+});
+
 test('commits that the standbys received before they confirmed any do not wait forever', async (t) => {
   const trial = await SqlTrial.openFor(t, MARIADB);
   await trial.settle();
