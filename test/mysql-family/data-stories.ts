@@ -1,5 +1,13 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
-import { readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
@@ -128,6 +136,39 @@ export function testData(kind: ServerKind): void {
       t.is(trial.run(host, 'stop', { KOI_REASON: 'planned' }).code, 0);
       t.is(shutdowns(host), before + more, host);
     }
+  });
+
+  test('a file that only root can read prevents a takeover, but not a later start', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    const main = join(trial.files.folder, 'a/my.cnf');
+    const directory = join(trial.files.folder, 'a/conf.d');
+    const included = join(directory, 'own.cnf');
+    mkdirSync(directory);
+    writeFileSync(included, '[mysqld]\nmax_connections = 77\n');
+    trial.configure('a', `!includedir ${directory}/`);
+    await trial.startByHand('a');
+    const old = trial.files.serverOf('a');
+    for (const file of [main, directory, included]) {
+      const { mode } = statSync(file);
+      chmodSync(file, mode & 0o700);
+      for (const action of ['start', 'promote'] as const) {
+        const { code, said } = trial.run('a', action);
+        t.not(code, 0);
+        t.true(said.includes(`mysql, who cannot read ${file}: let that user read it`), said);
+      }
+      chmodSync(file, mode);
+    }
+    t.is(trial.files.serverOf('a'), old);
+    trial.mustPromote('a');
+    t.is(trial.sql('a', 'select @@max_connections'), '77');
+
+    chmodSync(included, 0o600);
+    trial.cutPower('a');
+    trial.master = '';
+    const { code, said } = trial.run('a', 'start');
+    t.is(code, 0, said);
+    t.regex(said, /warning: .* cannot read .*own\.cnf/);
+    t.is(trial.sql('a', 'select @@max_connections'), '151');
   });
 
   test('a host is refused if it would lack data as a standby, or lose its own', async (t) => {
