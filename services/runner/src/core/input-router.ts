@@ -1,5 +1,6 @@
 // Passes each input of koi-runner's core to the parts that it concerns.
 import { actByKind, type ByKind } from '@koi/lib/base/by-kind';
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { Assignment } from '@koi/lib/protocol/report';
 import type { Input } from './facts/input.ts';
@@ -95,8 +96,12 @@ export class InputRouter {
     const sentAt = reporting.sentAt(assignment.number);
     if (!ownLease.accept(assignment, sentAt, now)) return;
     reporting.answered(assignment.number, elector, now);
+    const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     const { data, replicas, services } = supervision;
+    if (!deepEqual(members, subscriber.members)) {
+      for (const { status } of services) status.endRest(now);
+    }
     replicas.ask(assignment.seal ?? 0, services);
     data.ask(assignment.dataRound ?? 0, services);
     if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();

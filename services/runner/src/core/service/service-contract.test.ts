@@ -84,6 +84,26 @@ function rest(trial: Trial, code: number, length: number) {
   return trial.feed({ kind: 'script-ended', run, end, reported: { rest: length } });
 }
 
+test('a change of the members ends the rest of a service, also one that its running status is about to ask for', (t) => {
+  const trial = Trial.standby(changed({ status: { every: 1_000 } }));
+  const tell = (number: number, ...names: readonly string[]) => {
+    const members = names.map((name) => ({ name, address: '192.0.2.1' }));
+    trial.assign({ bulletin: { number, members, values: [], inSync: [] } });
+  };
+  trial.pass(1_000);
+  rest(trial, 91, 60_000);
+  tell(1, 'a');
+  t.deepEqual(trial.scripts, ['web status']);
+  tell(2, 'a', 'b');
+  rest(trial, 91, 60_000);
+  trial.pass(1_000);
+  t.is(trial.script('web').environment.members?.length, 2);
+  rest(trial, 91, 60_000);
+  tell(3, 'a', 'b');
+  trial.pass(30_000);
+  t.deepEqual(trial.scripts, [], 'other changes of the bulletin do not count');
+});
+
 test('a service that watches itself needs no status for the time that it names, unless it asks for one', (t) => {
   const trial = Trial.standby(changed({ status: { every: 1_000 } }));
   trial.pass(1_000);

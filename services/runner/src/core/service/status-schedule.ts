@@ -10,6 +10,8 @@ export class StatusSchedule {
   /** Whether the status script runs as soon as the service has nothing else to do. */
   due = true;
   #restsUntil: Instant = 0;
+  /** False: the next result may come from a script that has started before the members changed. */
+  #mayRest = true;
   #bad = 0;
   #good = 0;
 
@@ -26,11 +28,20 @@ export class StatusSchedule {
   }
 
   /** Takes in for how long the service needs no status, by its last one. */
-  rest(length: Duration = 0, { every }: StatusRule = {}, now: Instant): void {
+  rest(wanted: Duration = 0, { every }: StatusRule = {}, now: Instant): void {
+    const length = this.#mayRest ? wanted : 0;
+    this.#mayRest = true;
     this.#restsUntil = now + Math.min(length, REST_MAX);
     if (every === undefined) return;
     if (length > 0) this.deadline = Math.max(this.#restsUntil, now + every);
     else this.deadline = Math.min(this.deadline, now + every);
+  }
+
+  /** Ends a rest, because the members have changed: a service that watches itself cannot see that. */
+  endRest(now: Instant): void {
+    if (now < this.#restsUntil) this.due = true;
+    this.#restsUntil = 0;
+    this.#mayRest = false;
   }
 
   /** Makes the status due, unless the service has an interval of its own. */
