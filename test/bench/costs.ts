@@ -13,6 +13,7 @@ import { TestNetwork } from '../cluster/test-network.ts';
 import { BareStreams } from './bare-streams.ts';
 import type { Figure, Result } from './figure.ts';
 import { costOf, type HostCost, PARTS, readHost } from './host-cost.ts';
+import { MEMORY_MAX } from './idle-hosts.ts';
 import { inMemory } from './in-memory.ts';
 
 const HOSTS = ['a', 'b', 'c'] as const;
@@ -26,13 +27,10 @@ const WARM_UP: Duration = 90_000;
 /** The length of one round, in which six status scripts run, one every ten seconds. */
 const LASTS: Duration = 60_000;
 
-/** Memory of one host in MB. Pacemaker takes 132 MB. */
-const MEMORY_MAX = 80;
-/**
- * CPU time as a multiple of that of bare streams: koi takes 1.5 s a minute when they take 1.04 s, and Pacemaker takes
- * 0.42 s.
- */
-const CPU_MAX = 1.44;
+/** `last-release` has the bound on CPU time. */
+const CPU_MAX = Number.POSITIVE_INFINITY;
+
+/** In KB a second. */
 const SENT_MAX = 8;
 
 export const costsFigure: Figure = {

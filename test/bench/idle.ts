@@ -71,17 +71,13 @@ export const idleFigure: Figure = {
   },
 };
 
-/** koi's CPU time with PostgreSQL as a multiple of Patroni's. */
-const CPU_MAX = 2;
-
 function resultsOf(
   table: ReadonlyMap<string, { readonly cpu: number; readonly memory: number }>,
 ): readonly Result[] {
-  const theirs = table.get('Patroni with etcd, PostgreSQL')?.cpu ?? Number.POSITIVE_INFINITY;
   return [...table].flatMap(([name, { cpu, memory }]) => {
     const isOurs = name.startsWith('koi');
-    const bound =
-      name === 'koi, PostgreSQL' ? Number((theirs * CPU_MAX).toFixed(1)) : Number.POSITIVE_INFINITY;
+    // `last-release` has the bound on CPU time.
+    const bound = Number.POSITIVE_INFINITY;
     const what = `${name}: the dearest idle host`;
     return [
       { what: `${what}, CPU a minute`, value: cpu, unit: 's', bound, remark: '' },
@@ -89,7 +85,8 @@ function resultsOf(
         what: `${what}, memory without PostgreSQL`,
         value: memory,
         unit: 'MB',
-        ...{ bound: isOurs ? MEMORY_MAX : Number.POSITIVE_INFINITY, remark: '' },
+        bound: isOurs ? MEMORY_MAX : Number.POSITIVE_INFINITY,
+        remark: '',
       },
     ];
   });
