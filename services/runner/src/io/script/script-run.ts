@@ -138,7 +138,7 @@ export class ScriptRun {
       if (wanted > over) this.#waitUntil(wanted);
       // While this process was paused, the script may have ended in time.
       else if (this.directory.exit === undefined) {
-        this.end({ kind: 'timed-out', after: timeout + over - deadline });
+        this.end({ kind: 'timed-out', after: timeout + (over - deadline) });
       }
     };
     this.#timer = setTimeout(look, Math.max(0, over - uptime()));
