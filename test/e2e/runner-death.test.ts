@@ -80,7 +80,9 @@ test.serial(
     // The leader may not know of the failure yet.
     await cluster.until('somebody is promoted anew', ({ epoch }) => epoch > before.epoch);
     await cluster.untilSettled();
-    t.deepEqual(disturbances(before.master, since).slice(0, 2), ['web demote', 'store demote']);
+    // Once web is demoted, it may start again at the same time as the store's demote.
+    const demotes = disturbances(before.master, since).filter((line) => line.endsWith('demote'));
+    t.deepEqual(demotes.slice(0, 2), ['web demote', 'store demote']);
   },
 );
 

@@ -12,7 +12,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { missingCgroups } from './cgroup-need.fixture.ts';
 import { cgroupMount, killNamed, namedCgroups } from './cgroup-place.ts';
 
 function listOf(t: ExecutionContext, ...lines: readonly string[]): string {
@@ -23,7 +25,9 @@ function listOf(t: ExecutionContext, ...lines: readonly string[]): string {
   return file;
 }
 
-test('all processes in a named cgroup are killed', async (t) => {
+const withCgroups = skipIfMissing(test, missingCgroups());
+
+withCgroups('all processes in a named cgroup are killed', async (t) => {
   const mount = cgroupMount();
   if (mount === undefined) throw new Error('this test needs cgroups of version 2');
   const name = `koi-named-${process.pid}`;

@@ -16,7 +16,7 @@ test('surplus lines are dropped and counted, and the script can still be ended',
   await stage.line(/\d+ more lines dropped/);
   stage.scripts.cutShort(run);
   t.deepEqual(await stage.ended(run), { kind: 'cut-short' });
-  const notice = stage.lines.findIndex(({ text }) => text.includes('more lines dropped'));
+  const notice = stage.serviceLines.findIndex(({ text }) => text.includes('more lines dropped'));
   t.is(notice, LINES_PER_SECOND);
 });
 
@@ -38,7 +38,7 @@ test.serial(
     const lines = Math.ceil(FLOOD_BYTES / 'one of very many lines\n'.length);
     // The rest of the pipe is still read, and the count of the last second is still to come.
     const counted = await stage.until('every line', () => {
-      const counts = stage.lines.map(({ text }) => {
+      const counts = stage.serviceLines.map(({ text }) => {
         return Number(/(\d+) more lines dropped/.exec(text)?.[1] ?? 1);
       });
       const sum = counts.reduce((total, count) => total + count, 0);
@@ -53,9 +53,9 @@ test('an endless line is cut, and the next one is complete', async (t) => {
   const stage = await Stage.open(t);
   await stage.ended(stage.run('floods-output', 'stop'));
   await stage.line(/^the end$/);
-  const [long] = stage.lines;
+  const [long] = stage.serviceLines;
   t.is(long?.text, `${'x'.repeat(LINE_MAX)} … (cut)`);
-  t.is(stage.lines.length, 2);
+  t.is(stage.serviceLines.length, 2);
 });
 
 test('the end of a script does not wait for a daemon that keeps its output open', async (t) => {
@@ -74,7 +74,7 @@ test('the output of a remaining daemon and that of the next script both arrive',
   await stage.line(/^line 0$/);
   await stage.ended(stage.run('says-more', 'start'));
   const both = (): true | undefined =>
-    stage.lines.filter(({ text }) => text === 'line 5').length === 2 ? true : undefined;
+    stage.serviceLines.filter(({ text }) => text === 'line 5').length === 2 ? true : undefined;
   t.true(await stage.until('both', both));
 });
 
@@ -94,7 +94,7 @@ test('status scripts share one opening of their FIFO, and an unfinished line sti
   await status('printf four');
   await stage.line(/^four$/);
   t.deepEqual(
-    stage.lines.map(({ text }) => text),
+    stage.serviceLines.map(({ text }) => text),
     ['one', 'two', 'three', 'four'],
   );
   stage.scripts.detach();

@@ -80,6 +80,11 @@ export class Stage {
     this.scripts.place(this.#entries.filter(({ name }) => this.#used.has(name)));
   }
 
+  /** The lines about services, without those about the host, such as that this user may create no cgroups. */
+  get serviceLines(): readonly Line[] {
+    return this.lines.filter(({ service }) => service !== undefined);
+  }
+
   /** Simulates a restart: a new script runner takes over the scripts that the old one has left running. */
   succeed(known: readonly KnownScript[]): void {
     this.scripts.detach();
