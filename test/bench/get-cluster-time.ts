@@ -10,6 +10,9 @@ import { type Figure, median } from './figure.ts';
 /** The first runs are not counted, since they read the programs from disk. */
 const WARM_UP = 3;
 
+/** As a multiple of an empty Node program. Loading the gRPC libraries takes about as long as Node's own start. */
+const TIME_MAX = 3.7;
+
 /** The longest time for one run. */
 const RUN_MAX: Duration = 20_000;
 
@@ -32,7 +35,7 @@ export const getClusterFigure: Figure = {
       const [long, short] = [median(whole), median(bare)];
       const value = long / short;
       const remark = `${long.toFixed(1)} ms, bare ${short.toFixed(1)} ms, medians of ${rounds}`;
-      return [{ what: 'get-cluster, of a bare Node', value, unit: '×', bound: 2.7, remark }];
+      return [{ what: 'get-cluster, of a bare Node', value, unit: '×', bound: TIME_MAX, remark }];
     } finally {
       await cluster.close();
     }
