@@ -84,7 +84,7 @@ function rest(trial: Trial, code: number, length: number) {
   return trial.feed({ kind: 'script-ended', run, end, reported: { rest: length } });
 }
 
-test('a change of the members ends the rest of a service, also one that its running status is about to ask for', (t) => {
+test('a change of the members ends the rest of a service, also one that a running status asks for', (t) => {
   const trial = Trial.standby(changed({ status: { every: 1_000 } }));
   const tell = (number: number, ...names: readonly string[]) => {
     const members = names.map((name) => ({ name, address: '192.0.2.1' }));
