@@ -4,14 +4,12 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import { Connection } from '@koi/lib/rpc/client-connection';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { untilMax } from '../cluster/cluster-options.ts';
-import { testerDial } from '../cluster/cluster-pki.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { buildRelease, LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
@@ -31,14 +29,12 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
   const since = Date.now();
   Object.assign(programs, builtPrograms);
 
-  /** The leader hears a restarted elector before its own stream to that elector is open again. */
+  /** The leader still counts a restarted elector as heard before that one listens, or knows the leader. */
   async function untilFollows(name: string, leader: string): Promise<void> {
     const signal = AbortSignal.timeout(untilMax);
-    const tls = testerDial(cluster.pki, cluster.name)(name);
-    const connection = await Connection.dial(cluster.address(name), { within: untilMax, tls });
-    t.teardown(() => connection.close());
-    for await (const view of connection.client(AdminService).watchCluster({}, { signal })) {
-      if (view.cluster?.leader === leader) return;
+    const ask = () => cluster.admin.of(name).getCluster({}, { signal });
+    while ((await ask().catch(() => undefined))?.elector !== leader) {
+      await sleep(50, undefined, { signal });
     }
   }
 
