@@ -98,6 +98,21 @@ for (const tls of [true, false]) {
   });
 }
 
+test('many calls of a refused caller in one packet cause no warning', async (t) => {
+  const { target } = await serveBounded(t);
+  const warnings: Error[] = [];
+  const warned = (warning: Error) => warnings.push(warning);
+  process.on('warning', warned);
+  t.teardown(() => void process.off('warning', warned));
+  const calls = Array.from({ length: 20 }, (_, n) => openStream(2 * n + 1, callHeaders(CHECK)));
+  const socket = connect(target).on('error', () => {});
+  socket.write(Buffer.concat([PREFACE, settings(), ...calls]));
+  await once(socket, 'data');
+  await delay(50);
+  socket.destroy();
+  t.deepEqual(warnings, []);
+});
+
 test('a deadline of 30 days or more does not end a call', async (t) => {
   const one = await (await serveBounded(t, { tls: false })).session('r');
   for (const timeout of ['720H', '43200M', '2592000S', '99999999H']) {

@@ -145,7 +145,12 @@ export function injectScreened(
     });
   });
   injector.injectConnection(socket);
-  return () => injector.destroy();
+  let isToldAlready = false;
+  return () => {
+    // Each further time would add a listener, and Node would warn of a leak.
+    if (!isToldAlready) injector.destroy();
+    isToldAlready = true;
+  };
 }
 
 /** Answers a stream unless it was reset. An exception would end the process, so it only ends the stream. */
