@@ -28,6 +28,16 @@ koi_is_promoted() {
   [ "${KOI_IS_PROMOTED:-0}" = 1 ]
 }
 
+# In `promote`: whether the lease for this promotion still holds. Ask just before the step that makes the service
+# writable. True if no koi-runner has set KOI_LEASE.
+koi_has_lease() {
+  [ -n "${KOI_LEASE:-}" ] || return 0
+  read -r koi_epoch koi_over koi_maintenance <"$KOI_LEASE/lease" || return 1
+  if [ "$koi_epoch" != "$KOI_EPOCH" ] || [ -e "$KOI_LEASE/lock.$koi_epoch" ]; then return 1; fi
+  if [ "$koi_maintenance" = 1 ]; then return 0; fi
+  read -r koi_now _ </proc/uptime && [ "${koi_now%.*}${koi_now#*.}9" -lt "$koi_over" ]
+}
+
 # In `status`: reports how much data this host has. koi prefers the host with the most data as master. The argument is
 # up to 8 whole numbers with dots between them, compared one after the other.
 koi_tell_data() { # 3.16777216
@@ -63,12 +73,18 @@ koi_keep() { # up to 1024 bytes
   koi_write value "$1"
 }
 
-# The next four are for services that replicate their data: koi then chooses a master that has every confirmed commit.
+# The next five are for services that replicate their data: koi then chooses a master that has every confirmed commit.
 #
 # In `status`, while KOI_SEAL is 1: reports that this service has stopped following any master, and has all data up to
 # this position on disk. In `demote`, after the master has shut down in order: reports the last position of its data.
 koi_tell_position() { # 3.16777216
   koi_tell_replication koi_tell_position "position $1"
+}
+
+# In `status`: reports that this host follows the present master or is it, and has all data up to this position on disk.
+# If it later seals with less, as after its disk was set back to a snapshot, that does not count as a seal.
+koi_tell_durable() { # 3.16777216
+  koi_tell_replication koi_tell_durable "durable $1"
 }
 
 # In `status` on the master: reports whether commits wait for replicas, and which hosts keep up.
@@ -97,6 +113,46 @@ koi_tell_pending() { # max_connections
   elif [ -n "${1:-}" ]; then
     koi_write pending "$1"
   fi
+}
+
+# The next three report the service's health in `status`, with any exit code. A status that does not repeat a report
+# takes it back.
+#
+# Reports a named check, and how many milliseconds ago it was tried. A host with a failed check does not count as ready.
+koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy
+  case ${1:-} in
+    '' | [0-9-]* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*)
+      koi_complain "koi_tell_check wants a name such as disk-takes-writes instead of \"${1:-}\""
+      return 1
+      ;;
+  esac
+  case ${2:-} in
+    passed | warning | failed) ;;
+    *)
+      koi_complain "koi_tell_check wants passed, warning or failed instead of \"${2:-}\""
+      return 1
+      ;;
+  esac
+  koi_is_number koi_tell_check milliseconds "${3:-}" || return 1
+  koi_tell_health koi_tell_check "check $1 $2 $3 ${4:-}"
+}
+
+# On the master: reports how many bytes a standby does not have on disk yet, and how many it has not replayed yet.
+koi_tell_lag() { # host, bytes, bytes if known
+  case ${1:-} in
+    '' | *[!A-Za-z0-9._-]*)
+      koi_complain "koi_tell_lag wants the name of a host instead of \"${1:-}\""
+      return 1
+      ;;
+  esac
+  koi_is_number koi_tell_lag bytes "${2:-}" && koi_is_number koi_tell_lag bytes "${3:-0}" || return 1
+  koi_tell_health koi_tell_lag "lag $1 $2 ${3:--}"
+}
+
+# Reports long work, and how many of its bytes are done.
+koi_tell_progress() { # copies the data of a; bytes done, if known; bytes in all, if known
+  koi_is_number koi_tell_progress bytes "${2:-0}" && koi_is_number koi_tell_progress bytes "${3:-0}" || return 1
+  koi_tell_health koi_tell_progress "progress ${2:--} ${3:--} ${1:-}"
 }
 
 # Makes koi run `status` at once. Programs that the service has started can call this, too.
@@ -177,7 +233,33 @@ koi_tell_replication() { # which of them, line
       ;;
   esac
   koi_can_tell "$1" || return 0
-  (umask 077 && printf '%s\n' "$2" >>"$KOI_TELL/replication")
+  if [ ! -e "$KOI_TELL/replication" ]; then (umask 077 && : >>"$KOI_TELL/replication") || return 1; fi
+  printf '%s\n' "$2" >>"$KOI_TELL/replication"
+}
+
+# Adds a line, and starts no process. A line break becomes a space, since refusing the text would hide a failed check.
+koi_tell_health() { # which of them, line
+  koi_can_tell "$1" || return 0
+  # koi-runner creates and empties the file. An earlier version does neither, and the file would grow for ever.
+  [ -e "$KOI_TELL/health" ] || return 0
+  koi_told=$2 koi_break='
+'
+  while :; do
+    case $koi_told in
+      *"$koi_break"*) koi_told="${koi_told%%"$koi_break"*} ${koi_told#*"$koi_break"}" ;;
+      *) break ;;
+    esac
+  done
+  printf '%s\n' "$koi_told" >>"$KOI_TELL/health"
+}
+
+koi_is_number() { # which of them, unit, text
+  case $3 in
+    '' | *[!0-9]*)
+      koi_complain "$1 wants a whole number of $2 instead of \"$3\""
+      return 1
+      ;;
+  esac
 }
 
 koi_complain() { # sentence

@@ -29,6 +29,7 @@ const replication = fc.record({
   replicas: names,
   ended: count,
   position: fc.constantFrom('', '3.16777216'),
+  durable: fc.constantFrom(undefined, '3.16777000'),
   acceptsLoss: fc.boolean(),
 });
 

@@ -45,6 +45,8 @@ export interface ReplicationReport {
   readonly ended: number;
   /** The last record on its disk (service-data.ts); empty unless it is sealed or has shut down in order. */
   readonly position: string;
+  /** By its last status, it follows the present master or is it, and has all data up to here on disk. */
+  readonly durable?: string | undefined;
   /** D7: its settings accept that this host becomes master without commits that only others have. */
   readonly acceptsLoss: boolean;
 }

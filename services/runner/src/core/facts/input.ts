@@ -23,6 +23,8 @@ export type ScriptEnd =
 export interface ScriptReplicationReport {
   /** The last record on disk. It is final: the service follows no master any more, or was master and has shut down. */
   readonly position?: string;
+  /** The service follows the present master or is it, and has all data up to here on disk. */
+  readonly durable?: string;
   /** On a master: whether commits wait for replicas, which hosts keep up, and the number of the set in force. */
   readonly commits?: CommitPolicy;
   readonly replicas?: readonly string[];

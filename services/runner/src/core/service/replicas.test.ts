@@ -51,3 +51,14 @@ test('a shutdown in order is reported until the service says something else', (t
   runs(replicas, 'status', undefined);
   t.like(replicas.reportOf(DATABASE), { ended: 4, position: '4.9' });
 });
+
+test('the durable position is that of the last status, whatever the leader has asked', (t) => {
+  const replicas = new Replicas();
+  runs(replicas, 'status', { durable: '4.7' });
+  replicas.ask(7, []);
+  t.like(replicas.reportOf(DATABASE), { durable: '4.7', sealed: 0, position: '' });
+  runs(replicas, 'demote', { position: '4.9', durable: '4.8' });
+  t.like(replicas.reportOf(DATABASE), { durable: '4.7', position: '4.9' });
+  runs(replicas, 'status', undefined);
+  t.is(replicas.reportOf(DATABASE)?.durable, undefined);
+});

@@ -111,8 +111,9 @@ export class Replicas {
       commits,
       acceptsLoss = false,
     } = reported ?? {};
-    const told = { ...NOTHING, commits, replicas, acceptsLoss };
     const before = this.#reports.get(service) ?? NOTHING;
+    const durable = action === 'status' ? reported?.durable : before.durable;
+    const told = { ...NOTHING, commits, replicas, acceptsLoss, ...(durable && { durable }) };
     if (action === 'demote' && position !== '') {
       this.#reports.set(service, { ...told, ended: epoch, position });
     } else if (position !== '') {

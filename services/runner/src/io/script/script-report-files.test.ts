@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { ScriptReportFiles } from './script-report-files.ts';
+import { replicationIn, ScriptReportFiles } from './script-report-files.ts';
 
 test('a value that cannot be read is ignored, so that it does not replace the value in the cluster', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
@@ -38,4 +38,9 @@ test('the time until the next status is a number of milliseconds', (t) => {
   t.deepEqual(reportFiles.take('web'), { rest: 10_000 });
   writeFileSync(file, 'soon');
   t.deepEqual(reportFiles.take('web'), {});
+});
+
+test('a durable position is read beside a sealed one, and only if it is a position', (t) => {
+  t.deepEqual(replicationIn('durable 3.7\nposition 3.9\n'), { durable: '3.7', position: '3.9' });
+  t.deepEqual(replicationIn('durable 0/16B3748\n'), {});
 });

@@ -117,6 +117,7 @@ export function replicationIn(text: string): ScriptReplicationReport {
   for (const line of text.split('\n')) {
     const [kind, first = '', ...rest] = line.split(' ').filter((word) => word !== '');
     if (kind === 'position' && isServiceData(first)) reported = { ...reported, position: first };
+    if (kind === 'durable' && isServiceData(first)) reported = { ...reported, durable: first };
     if (kind === 'in-force' && /^\d{1,15}$/.test(first))
       reported = { ...reported, inForce: Number(first) };
     if (kind === 'accept-loss') reported = { ...reported, acceptsLoss: true };
