@@ -120,12 +120,13 @@ koi_tell_pending() { # max_connections
 #
 # Reports a named check, and how many milliseconds ago it was tried. A host with a failed check does not count as ready.
 koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy
-  case ${1:-} in
-    '' | [0-9-]* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*)
-      koi_complain "koi_tell_check wants a name such as disk-takes-writes instead of \"${1:-}\""
-      return 1
-      ;;
-  esac
+  koi_told=${1:-}
+  # In some locales the range of the lower-case letters has capitals in it.
+  case $koi_told in -* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*) koi_told='' ;; esac
+  if [ -z "$koi_told" ] || [ "${#koi_told}" -gt 64 ]; then
+    koi_complain "koi_tell_check wants a name such as disk-takes-writes instead of \"${1:-}\""
+    return 1
+  fi
   case ${2:-} in
     passed | warning | failed) ;;
     *)

@@ -62,7 +62,7 @@ test('it shows the master, and updates during a failover', async (t) => {
   const after = await untilSays(page, /Failover from \w to \w: nobody was master for \d/);
   const next = (await cluster.untilSettled()).master;
   t.true(after.includes(`${next} is master`));
-  t.regex(after, /No other host can take over now: 1 of 3 electors would be left/);
+  t.regex(after, /Not ready for a failover: 1 of 3 electors would be left/);
   t.is(await page.title(), `${next} is master · ${cluster.name}`);
   cluster.host(master).start();
   await untilSays(page, /another host takes over/);

@@ -4,6 +4,7 @@ import { objectionToServiceName } from '../base/name-pattern.ts';
 import { COUNT_MAX } from '../rpc/wire-value.ts';
 import type { InSyncSet } from './in-sync-set.ts';
 import type { Assignment, Report } from './report.ts';
+import { CHECK_RESULTS } from './service-health.ts';
 
 const count = fc.nat().chain((small) => fc.constantFrom(small, COUNT_MAX - small));
 const name = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
@@ -47,6 +48,25 @@ export const anyInSyncSet: fc.Arbitrary<InSyncSet> = fc.record({
   end: dataPoint,
 });
 
+const check = fc.record({
+  name: fc.constantFrom('disk', '2nd-login'),
+  result: fc.constantFrom(...CHECK_RESULTS),
+  text: fc.string({ unit: 'grapheme' }),
+  age: fc.option(duration, { nil: undefined }),
+});
+
+const bytes = fc.option(count, { nil: undefined });
+
+const readings = fc.record({
+  service: serviceName,
+  statusAge: duration,
+  checks: fc.array(check, { maxLength: 3 }),
+  lags: fc.array(fc.record({ host: name, bytes: count, replayBytes: bytes }), { maxLength: 3 }),
+  progress: fc.option(fc.record({ text: fc.string(), doneBytes: bytes, totalBytes: bytes }), {
+    nil: undefined,
+  }),
+});
+
 const service = fc.record({
   name: serviceName,
   priority: fc.option(fc.nat({ max: 99 }), { nil: undefined }),
@@ -68,6 +88,7 @@ const service = fc.record({
   data: fc.constantFrom(undefined, '0', '3.16777216'),
   replication: fc.option(replication, { nil: undefined }),
   pendingRestart: fc.constantFrom(undefined, 'max_connections'),
+  checks: fc.option(fc.array(check, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
 
 const scriptTimes = fc.array(
@@ -105,6 +126,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   unanswered: duration,
   leaseLeft: fc.option(duration, { nil: undefined }),
   scriptTimes: fc.option(scriptTimes, { nil: undefined }),
+  readings: fc.option(fc.array(readings, { minLength: 1, maxLength: 2 }), { nil: undefined }),
 });
 
 export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({

@@ -1,5 +1,6 @@
 // Translates messages between koi's types and protobuf, both ways, by a table with one entry for each field.
 import type { Duration } from '../base/time.ts';
+import { koiError } from './errors.ts';
 import {
   boundedList,
   boundedText,
@@ -36,6 +37,20 @@ export const word = plain(wordFromWire);
 export const text = { toWire: boundedText, fromWire: (wire: string) => boundedText(wire) };
 export const count = { toWire: countToWire, fromWire: countFromWire };
 export const duration = { toWire: durationToWire, fromWire: durationFromWire };
+
+/** A text that is refused unless it has a certain form. `problem` completes the error message. */
+export function checked(
+  isValid: (text: string) => boolean,
+  problem: string,
+): Codec<string, string> {
+  return {
+    toWire: (text) => text,
+    fromWire(text, field) {
+      if (isValid(text)) return text;
+      throw koiError('REQUEST_INVALID', `${field} ${problem}`);
+    },
+  };
+}
 
 /** A duration that is mostly 0, and is then not sent. */
 export const rareDuration = {

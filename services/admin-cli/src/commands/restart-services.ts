@@ -14,6 +14,7 @@ import {
 import { requestChange } from '../changes/request-change.ts';
 import { askCluster } from '../electors/ask-elector.ts';
 import { clusterOf, groupPrefix, groupsOf } from '../render/cluster-page.ts';
+import { hasFailedCheck } from '../render/health-page.ts';
 import { printNotice } from '../render/print.ts';
 import { Failure, refused, unreachable } from '../terminal/command-failure.ts';
 import type { CommandRun, Run } from '../terminal/terminal.ts';
@@ -125,11 +126,13 @@ function hostsFor(session: CommandRun, cluster: Cluster, names: readonly string[
   return hosts.toSorted((one, other) => roles(one) - roles(other));
 }
 
-/** Who takes over from the master of a group: if possible, a host that is restarted already. */
+/** Who takes over from the master of a group: if possible, a host without a failed check that is restarted already. */
 function nextMaster(group: string, view: Cluster, done: readonly string[] = []): string {
   const { master, blocked } = view;
   const others = successorsOf(view, master).toSorted((a, b) => b.priority - a.priority);
-  const next = others.find(({ name }) => done.includes(name)) ?? others[0];
+  const ready = others.filter(({ services }) => !services.some(hasFailedCheck));
+  const best = ready.length > 0 ? ready : others;
+  const next = best.find(({ name }) => done.includes(name)) ?? best[0];
   if (next !== undefined) return next.name;
   const remedy = `\`koi-admin stop ${master}\` and \`koi-admin start ${master}\` restart it without another master`;
   const text = `${groupPrefix(group)}no other host could take over from ${master}`;

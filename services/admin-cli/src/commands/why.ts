@@ -4,7 +4,8 @@ import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { readinessLine, replicatedLines } from '../render/cluster-page.ts';
 import { writeSecond } from '../render/format.ts';
-import { type Page, type Row, section, span } from '../render/page.ts';
+import { healthLines } from '../render/health-page.ts';
+import { line, type Page, type Row, section, span } from '../render/page.ts';
 import type { Run } from '../terminal/terminal.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
@@ -53,12 +54,15 @@ function eventRow({ eventTime, rule, text }: Event): Row {
 }
 
 function candidateRow(candidate: Candidate, next: boolean): Row {
-  const { runner, master, electable, rule, reason, since } = candidate;
+  const { runner, master, electable, rule, reason, since, services } = candidate;
   const able = next ? span('next', 'good') : span('electable');
   const unable = span('not electable', 'bad');
   const standing = master ? span('master', 'good') : electable ? able : unable;
   const why = since === undefined ? reason : `${reason} (since ${writeSecond(since)})`;
-  return { cells: [runner, standing, span(rule, 'quiet'), why] };
+  const below = services.flatMap((service) =>
+    healthLines(service, 'full').map((text) => line(`${service.name}: `, text)),
+  );
+  return { cells: [runner, standing, span(rule, 'quiet'), why], below };
 }
 
 function forecastRow({ text, master, blocked }: Forecast, wide: boolean): Row {

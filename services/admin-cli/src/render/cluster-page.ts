@@ -14,6 +14,7 @@ import {
   writeMode,
   writeSecond,
 } from './format.ts';
+import { healthLines } from './health-page.ts';
 import type { Line, Span } from './page.ts';
 import { line, type Page, type Row, span, tree } from './page.ts';
 
@@ -116,7 +117,7 @@ export function runnerRow(runner: Runner, wide: boolean, live = false): Row {
       ...warningsOf(runner, live).map(warning),
       // The services of a silent runner may have changed since its last report.
       silent && services.length > 0 && span('when it was last heard:', 'quiet'),
-      tree(services.map((service) => serviceRow(service, wide))),
+      tree(services.map((service) => serviceRow(service, wide, live))),
     ],
   };
 }
@@ -144,8 +145,9 @@ function warningsOf(runner: Runner, live: boolean): readonly string[] {
   ].filter(Boolean);
 }
 
-export function serviceRow(service: Service, wide: boolean): Row {
+export function serviceRow(service: Service, wide: boolean, live = false): Row {
   const { priority, action, processId, promotable, failure, pendingRestart } = service;
+  const detail = wide ? 'full' : 'usual';
   const running = wide ? `${action} runs (process ${processId})` : `${action} runs`;
   return {
     cells: [
@@ -157,6 +159,7 @@ export function serviceRow(service: Service, wide: boolean): Row {
       span(failure, 'bad'),
       span(pendingRestart && `needs a restart for ${pendingRestart}`, 'warning'),
     ],
+    below: healthLines(service, live ? 'live' : detail),
   };
 }
 

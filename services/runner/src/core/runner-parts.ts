@@ -51,8 +51,12 @@ export class RunnerParts {
     this.lostRecord = new LostRecord(options.heartbeat, this.supervision, now, found);
     this.lostLease = new LostLeaseSteps(this.ownLease, this.supervision, emit);
     this.electorContact = new ElectorContact(options.heartbeat, this.say);
-    const { ownLease, recovery, electorContact: electors } = this;
-    this.reporting = new Reporting(this.options, { ownLease, recovery, electors }, now);
+    const { ownLease, recovery, supervision, electorContact: electors } = this;
+    this.reporting = new Reporting(
+      this.options,
+      { ownLease, recovery, supervision, electors },
+      now,
+    );
     this.shutdown = new Shutdown(options.heartbeat, this.say);
     if (this.supervision.failed) this.recovery.resume(now);
   }

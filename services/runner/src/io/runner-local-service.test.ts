@@ -25,7 +25,7 @@ const core: RunnerLocalOptions['core'] = {
   leaseLeft: 1_500,
   ownLease: { epoch: 4, released: 3, told: undefined, bulletin: undefined },
   maintenance: false,
-  services: [
+  serviceViews: [
     {
       name: 'web',
       priority: 7,

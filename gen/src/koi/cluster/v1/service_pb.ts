@@ -6,16 +6,18 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Duration } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
 /**
  * Describes the file koi/cluster/v1/service.proto.
  */
 export const file_koi_cluster_v1_service: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSKKAgoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAlCCwoJX3ByaW9yaXR5IrgBCgtSZXBsaWNhdGlvbhIOCgZzZWFsZWQYASABKAQSEAoIaW5fZm9yY2UYAiABKAQSLQoHY29tbWl0cxgDIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIQCghyZXBsaWNhcxgEIAMoCRINCgVlbmRlZBgFIAEoBBIQCghwb3NpdGlvbhgGIAEoCRIUCgxhY2NlcHRzX2xvc3MYByABKAgSDwoHZHVyYWJsZRgIIAEoCSInCglEYXRhUG9pbnQSDAoEZGF0YRgBIAEoCRIMCgRob3N0GAIgASgJIs0BCglJblN5bmNTZXQSDwoHc2VydmljZRgBIAEoCRIOCgZudW1iZXIYAiABKAQSDwoHbWVtYmVycxgDIAMoCRIMCgRuZXh0GAQgAygJEi0KB2NvbW1pdHMYBSABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSKQoGbmVlZGVkGAYgASgLMhkua29pLmNsdXN0ZXIudjEuRGF0YVBvaW50EiYKA2VuZBgHIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkRhdGFQb2ludCIqCglLZXB0VmFsdWUSDwoHc2VydmljZRgBIAEoCRIMCgR0ZXh0GAIgASgJKqUCCgxTZXJ2aWNlU3RhdGUSHQoZU0VSVklDRV9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNFUlZJQ0VfU1RBVEVfRkFJTEVEEAESGQoVU0VSVklDRV9TVEFURV9GQUlMSU5HEAISGQoVU0VSVklDRV9TVEFURV9TVE9QUEVEEAMSGgoWU0VSVklDRV9TVEFURV9TVE9QUElORxAEEhoKFlNFUlZJQ0VfU1RBVEVfU1RBUlRJTkcQBRIZChVTRVJWSUNFX1NUQVRFX1NUQVJURUQQBhIaChZTRVJWSUNFX1NUQVRFX0RFTU9USU5HEAcSGwoXU0VSVklDRV9TVEFURV9QUk9NT1RJTkcQCBIaChZTRVJWSUNFX1NUQVRFX1BST01PVEVEEAkqewoMQ29tbWl0UG9saWN5Eh0KGUNPTU1JVF9QT0xJQ1lfVU5TUEVDSUZJRUQQABIbChdDT01NSVRfUE9MSUNZX0FWQUlMQUJMRRABEhgKFENPTU1JVF9QT0xJQ1lfU1RSSUNUEAISFQoRQ09NTUlUX1BPTElDWV9PRkYQA2IGcHJvdG8z");
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSKvAwoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CCwoJX3ByaW9yaXR5IngKBUNoZWNrEgwKBG5hbWUYASABKAkSKwoGcmVzdWx0GAIgASgOMhsua29pLmNsdXN0ZXIudjEuQ2hlY2tSZXN1bHQSDAoEdGV4dBgDIAEoCRImCgNhZ2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iTgoDTGFnEgwKBGhvc3QYASABKAkSDQoFYnl0ZXMYAiABKAQSGQoMcmVwbGF5X2J5dGVzGAMgASgESACIAQFCDwoNX3JlcGxheV9ieXRlcyJqCghQcm9ncmVzcxIMCgR0ZXh0GAEgASgJEhcKCmRvbmVfYnl0ZXMYAiABKARIAIgBARIYCgt0b3RhbF9ieXRlcxgDIAEoBEgBiAEBQg0KC19kb25lX2J5dGVzQg4KDF90b3RhbF9ieXRlcyK4AQoLUmVwbGljYXRpb24SDgoGc2VhbGVkGAEgASgEEhAKCGluX2ZvcmNlGAIgASgEEi0KB2NvbW1pdHMYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSEAoIcmVwbGljYXMYBCADKAkSDQoFZW5kZWQYBSABKAQSEAoIcG9zaXRpb24YBiABKAkSFAoMYWNjZXB0c19sb3NzGAcgASgIEg8KB2R1cmFibGUYCCABKAkiJwoJRGF0YVBvaW50EgwKBGRhdGEYASABKAkSDAoEaG9zdBgCIAEoCSLNAQoJSW5TeW5jU2V0Eg8KB3NlcnZpY2UYASABKAkSDgoGbnVtYmVyGAIgASgEEg8KB21lbWJlcnMYAyADKAkSDAoEbmV4dBgEIAMoCRItCgdjb21taXRzGAUgASgOMhwua29pLmNsdXN0ZXIudjEuQ29tbWl0UG9saWN5EikKBm5lZWRlZBgGIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkRhdGFQb2ludBImCgNlbmQYByABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQiKgoJS2VwdFZhbHVlEg8KB3NlcnZpY2UYASABKAkSDAoEdGV4dBgCIAEoCSqlAgoMU2VydmljZVN0YXRlEh0KGVNFUlZJQ0VfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTRVJWSUNFX1NUQVRFX0ZBSUxFRBABEhkKFVNFUlZJQ0VfU1RBVEVfRkFJTElORxACEhkKFVNFUlZJQ0VfU1RBVEVfU1RPUFBFRBADEhoKFlNFUlZJQ0VfU1RBVEVfU1RPUFBJTkcQBBIaChZTRVJWSUNFX1NUQVRFX1NUQVJUSU5HEAUSGQoVU0VSVklDRV9TVEFURV9TVEFSVEVEEAYSGgoWU0VSVklDRV9TVEFURV9ERU1PVElORxAHEhsKF1NFUlZJQ0VfU1RBVEVfUFJPTU9USU5HEAgSGgoWU0VSVklDRV9TVEFURV9QUk9NT1RFRBAJKncKC0NoZWNrUmVzdWx0EhwKGENIRUNLX1JFU1VMVF9VTlNQRUNJRklFRBAAEhcKE0NIRUNLX1JFU1VMVF9QQVNTRUQQARIYChRDSEVDS19SRVNVTFRfV0FSTklORxACEhcKE0NIRUNLX1JFU1VMVF9GQUlMRUQQAyp7CgxDb21taXRQb2xpY3kSHQoZQ09NTUlUX1BPTElDWV9VTlNQRUNJRklFRBAAEhsKF0NPTU1JVF9QT0xJQ1lfQVZBSUxBQkxFEAESGAoUQ09NTUlUX1BPTElDWV9TVFJJQ1QQAhIVChFDT01NSVRfUE9MSUNZX09GRhADYgZwcm90bzM", [file_google_protobuf_duration]);
 
 /**
- * One service of one runner. The runner reports it, and electors pass it on unchanged.
+ * One service of one runner. The runner reports it, and electors add its latest readings (koi.runner.v1.Readings).
  *
  * @generated from message koi.cluster.v1.Service
  */
@@ -91,6 +93,35 @@ export type Service = Message<"koi.cluster.v1.Service"> & {
    * @generated from field: string pending_restart = 10;
    */
   pendingRestart: string;
+
+  /**
+   * The checks of its last status, the worst first. Passed checks are left out in a runner's report, and if the readings are
+   * out of date: the runner is not heard, the service has failed, or the status is older than 90 seconds.
+   *
+   * @generated from field: repeated koi.cluster.v1.Check checks = 11;
+   */
+  checks: Check[];
+
+  /**
+   * On the master: how far each standby is behind, by its last status. Empty if the readings are out of date.
+   *
+   * @generated from field: repeated koi.cluster.v1.Lag lags = 12;
+   */
+  lags: Lag[];
+
+  /**
+   * Its long work, by its last status. Absent: there is none, or the readings are out of date.
+   *
+   * @generated from field: koi.cluster.v1.Progress progress = 13;
+   */
+  progress?: Progress | undefined;
+
+  /**
+   * How long ago that status ended. Absent: the service has never reported a check, a lag or progress.
+   *
+   * @generated from field: google.protobuf.Duration status_age = 14;
+   */
+  statusAge?: Duration | undefined;
 };
 
 /**
@@ -99,6 +130,118 @@ export type Service = Message<"koi.cluster.v1.Service"> & {
  */
 export const ServiceSchema: GenMessage<Service> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_service, 0);
+
+/**
+ * Something that a service tries again and again, because its work or a takeover depends on it.
+ *
+ * @generated from message koi.cluster.v1.Check
+ */
+export type Check = Message<"koi.cluster.v1.Check"> & {
+  /**
+   * Its name, unique in the service: lower-case letters, digits and hyphens.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Its last result.
+   *
+   * @generated from field: koi.cluster.v1.CheckResult result = 2;
+   */
+  result: CheckResult;
+
+  /**
+   * The cause and its remedy, for people. Empty if the check has passed.
+   *
+   * @generated from field: string text = 3;
+   */
+  text: string;
+
+  /**
+   * How long ago it was tried. Absent: not known.
+   *
+   * @generated from field: google.protobuf.Duration age = 4;
+   */
+  age?: Duration | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Check.
+ * Use `create(CheckSchema)` to create a new message.
+ */
+export const CheckSchema: GenMessage<Check> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 1);
+
+/**
+ * How far a standby is behind, as the master's service sees it.
+ *
+ * @generated from message koi.cluster.v1.Lag
+ */
+export type Lag = Message<"koi.cluster.v1.Lag"> & {
+  /**
+   * The standby's name.
+   *
+   * @generated from field: string host = 1;
+   */
+  host: string;
+
+  /**
+   * How many bytes it does not have on disk yet.
+   *
+   * @generated from field: uint64 bytes = 2;
+   */
+  bytes: bigint;
+
+  /**
+   * How many bytes it has not replayed yet. Absent: not known.
+   *
+   * @generated from field: optional uint64 replay_bytes = 3;
+   */
+  replayBytes?: bigint | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Lag.
+ * Use `create(LagSchema)` to create a new message.
+ */
+export const LagSchema: GenMessage<Lag> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 2);
+
+/**
+ * Long work of a service, such as a copy of the master's data.
+ *
+ * @generated from message koi.cluster.v1.Progress
+ */
+export type Progress = Message<"koi.cluster.v1.Progress"> & {
+  /**
+   * The work, for people: "copies the data of a".
+   *
+   * @generated from field: string text = 1;
+   */
+  text: string;
+
+  /**
+   * How many bytes are done. Absent: not known.
+   *
+   * @generated from field: optional uint64 done_bytes = 2;
+   */
+  doneBytes?: bigint | undefined;
+
+  /**
+   * How many bytes there are in all. Absent: not known.
+   *
+   * @generated from field: optional uint64 total_bytes = 3;
+   */
+  totalBytes?: bigint | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Progress.
+ * Use `create(ProgressSchema)` to create a new message.
+ */
+export const ProgressSchema: GenMessage<Progress> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 3);
 
 /**
  * A report to the leader by a service that replicates its data (rules D1 to D5).
@@ -170,7 +313,7 @@ export type Replication = Message<"koi.cluster.v1.Replication"> & {
  * Use `create(ReplicationSchema)` to create a new message.
  */
 export const ReplicationSchema: GenMessage<Replication> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 1);
+  messageDesc(file_koi_cluster_v1_service, 4);
 
 /**
  * A position in a service's data, and a host that has all data up to it.
@@ -198,7 +341,7 @@ export type DataPoint = Message<"koi.cluster.v1.DataPoint"> & {
  * Use `create(DataPointSchema)` to create a new message.
  */
 export const DataPointSchema: GenMessage<DataPoint> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 2);
+  messageDesc(file_koi_cluster_v1_service, 5);
 
 /**
  * The hosts that together have every confirmed commit of a service (rule D1).
@@ -261,7 +404,7 @@ export type InSyncSet = Message<"koi.cluster.v1.InSyncSet"> & {
  * Use `create(InSyncSetSchema)` to create a new message.
  */
 export const InSyncSetSchema: GenMessage<InSyncSet> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 3);
+  messageDesc(file_koi_cluster_v1_service, 6);
 
 /**
  * A small text that a service on the master stores in the cluster, for the same service on all hosts.
@@ -289,7 +432,7 @@ export type KeptValue = Message<"koi.cluster.v1.KeptValue"> & {
  * Use `create(KeptValueSchema)` to create a new message.
  */
 export const KeptValueSchema: GenMessage<KeptValue> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 4);
+  messageDesc(file_koi_cluster_v1_service, 7);
 
 /**
  * The state of a service, as its runner last knew it.
@@ -382,6 +525,54 @@ export const ServiceStateSchema: GenEnum<ServiceState> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_service, 0);
 
 /**
+ * The result of a check.
+ *
+ * @generated from enum koi.cluster.v1.CheckResult
+ */
+export const CheckResult = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: CHECK_RESULT_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * All is well.
+   *
+   * @generated from enum value: CHECK_RESULT_PASSED = 1;
+   */
+  PASSED: 1,
+
+  /**
+   * An administrator should look at it. The host still counts as ready.
+   *
+   * @generated from enum value: CHECK_RESULT_WARNING = 2;
+   */
+  WARNING: 2,
+
+  /**
+   * The host does not count as ready for a failover.
+   *
+   * @generated from enum value: CHECK_RESULT_FAILED = 3;
+   */
+  FAILED: 3,
+} as const;
+
+/**
+ * The result of a check.
+ *
+ * @generated from enum koi.cluster.v1.CheckResult
+ */
+export type CheckResult = (typeof CheckResult)[keyof typeof CheckResult] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.CheckResult.
+ */
+export const CheckResultSchema: GenEnum<CheckResult> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_service, 1);
+
+/**
  * Whether a primary waits for its replicas before it confirms a commit.
  *
  * @generated from enum koi.cluster.v1.CommitPolicy
@@ -427,5 +618,5 @@ export type CommitPolicy = (typeof CommitPolicy)[keyof typeof CommitPolicy] | Un
  * Describes the enum koi.cluster.v1.CommitPolicy.
  */
 export const CommitPolicySchema: GenEnum<CommitPolicy> = /*@__PURE__*/
-  enumDesc(file_koi_cluster_v1_service, 1);
+  enumDesc(file_koi_cluster_v1_service, 2);
 

@@ -12,7 +12,7 @@ import type { Failure } from "../../cluster/v1/event_pb.ts";
 import { file_koi_cluster_v1_event } from "../../cluster/v1/event_pb.ts";
 import type { RunnerMode, RunnerState } from "../../cluster/v1/runner_pb.ts";
 import { file_koi_cluster_v1_runner } from "../../cluster/v1/runner_pb.ts";
-import type { InSyncSet, KeptValue, Service } from "../../cluster/v1/service_pb.ts";
+import type { Check, InSyncSet, KeptValue, Lag, Progress, Service } from "../../cluster/v1/service_pb.ts";
 import { file_koi_cluster_v1_service } from "../../cluster/v1/service_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
@@ -20,7 +20,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/runner/v1/runner_service.proto.
  */
 export const file_koi_runner_v1_runner_service: GenFile = /*@__PURE__*/
-  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSLABwoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzQg0KC19kYXRhX3JvdW5kQgsKCV9idWxsZXRpbiJoCgtTY3JpcHRUaW1lcxIPCgdzZXJ2aWNlGAEgASgJEg4KBmFjdGlvbhgCIAEoCRIOCgZjb3VudHMYAyADKA0SKAoFdG90YWwYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iQwoFTGVhc2USDQoFZXBvY2gYASABKAQSKwoIZHVyYXRpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iKQoLTWFpbnRlbmFuY2USCgoCb24YASABKAgSDgoGY2hhbmdlGAIgASgEIrcDCgpBc3NpZ25tZW50EgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDwoHc2Vzc2lvbhgDIAEoCRIOCgZudW1iZXIYBCABKAQSJQoGdGFyZ2V0GAUgASgOMhUua29pLnJ1bm5lci52MS5UYXJnZXQSIwoFbGVhc2UYBiABKAsyFC5rb2kucnVubmVyLnYxLkxlYXNlEg8KB3JlbGVhc2UYByABKAQSDgoGbWFzdGVyGAggASgJEi8KC21haW50ZW5hbmNlGAkgASgLMhoua29pLnJ1bm5lci52MS5NYWludGVuYW5jZRIQCghyZWNvdmVyeRgKIAEoBBITCgtyZWNvbmZpZ3VyZRgLIAEoBBIOCgZyZWFzb24YDCABKAkSNwoPYXNzaWdubWVudF90aW1lGA0gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEICGAESEgoKZGF0YV9yb3VuZBgOIAEoBBIpCghidWxsZXRpbhgPIAEoCzIXLmtvaS5ydW5uZXIudjEuQnVsbGV0aW4SDAoEc2VhbBgQIAEoBBINCgVmZXdlchgRIAEoCCInCgZNZW1iZXISDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJIpkBCghCdWxsZXRpbhIOCgZudW1iZXIYASABKAQSJgoHbWVtYmVycxgCIAMoCzIVLmtvaS5ydW5uZXIudjEuTWVtYmVyEikKBnZhbHVlcxgDIAMoCzIZLmtvaS5jbHVzdGVyLnYxLktlcHRWYWx1ZRIqCgdpbl9zeW5jGAQgAygLMhkua29pLmNsdXN0ZXIudjEuSW5TeW5jU2V0IiYKBUhlYXJkEg4KBm51bWJlchgBIAEoBBINCgVmZXdlchgCIAEoCCpbCgZUYXJnZXQSFgoSVEFSR0VUX1VOU1BFQ0lGSUVEEAASEgoOVEFSR0VUX1NUT1BQRUQQARISCg5UQVJHRVRfU1RBTkRCWRACEhEKDVRBUkdFVF9NQVNURVIQAzJaCg1SdW5uZXJTZXJ2aWNlEkkKBkF0dGFjaBIcLmtvaS5ydW5uZXIudjEuQXR0YWNoUmVxdWVzdBodLmtvaS5ydW5uZXIudjEuQXR0YWNoUmVzcG9uc2UoATABYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSLrBwoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzEikKCHJlYWRpbmdzGB0gAygLMhcua29pLnJ1bm5lci52MS5SZWFkaW5nc0INCgtfZGF0YV9yb3VuZEILCglfYnVsbGV0aW4iwAEKCFJlYWRpbmdzEg8KB3NlcnZpY2UYASABKAkSLQoKc3RhdHVzX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZjaGVja3MYAyADKAsyFS5rb2kuY2x1c3Rlci52MS5DaGVjaxIhCgRsYWdzGAQgAygLMhMua29pLmNsdXN0ZXIudjEuTGFnEioKCHByb2dyZXNzGAUgASgLMhgua29pLmNsdXN0ZXIudjEuUHJvZ3Jlc3MiaAoLU2NyaXB0VGltZXMSDwoHc2VydmljZRgBIAEoCRIOCgZhY3Rpb24YAiABKAkSDgoGY291bnRzGAMgAygNEigKBXRvdGFsGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKBUxlYXNlEg0KBWVwb2NoGAEgASgEEisKCGR1cmF0aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIikKC01haW50ZW5hbmNlEgoKAm9uGAEgASgIEg4KBmNoYW5nZRgCIAEoBCK3AwoKQXNzaWdubWVudBIMCgR0ZXJtGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEg8KB3Nlc3Npb24YAyABKAkSDgoGbnVtYmVyGAQgASgEEiUKBnRhcmdldBgFIAEoDjIVLmtvaS5ydW5uZXIudjEuVGFyZ2V0EiMKBWxlYXNlGAYgASgLMhQua29pLnJ1bm5lci52MS5MZWFzZRIPCgdyZWxlYXNlGAcgASgEEg4KBm1hc3RlchgIIAEoCRIvCgttYWludGVuYW5jZRgJIAEoCzIaLmtvaS5ydW5uZXIudjEuTWFpbnRlbmFuY2USEAoIcmVjb3ZlcnkYCiABKAQSEwoLcmVjb25maWd1cmUYCyABKAQSDgoGcmVhc29uGAwgASgJEjcKD2Fzc2lnbm1lbnRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBCAhgBEhIKCmRhdGFfcm91bmQYDiABKAQSKQoIYnVsbGV0aW4YDyABKAsyFy5rb2kucnVubmVyLnYxLkJ1bGxldGluEgwKBHNlYWwYECABKAQSDQoFZmV3ZXIYESABKAgiJwoGTWVtYmVyEgwKBG5hbWUYASABKAkSDwoHYWRkcmVzcxgCIAEoCSKZAQoIQnVsbGV0aW4SDgoGbnVtYmVyGAEgASgEEiYKB21lbWJlcnMYAiADKAsyFS5rb2kucnVubmVyLnYxLk1lbWJlchIpCgZ2YWx1ZXMYAyADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSKgoHaW5fc3luYxgEIAMoCzIZLmtvaS5jbHVzdGVyLnYxLkluU3luY1NldCImCgVIZWFyZBIOCgZudW1iZXIYASABKAQSDQoFZmV3ZXIYAiABKAgqWwoGVGFyZ2V0EhYKElRBUkdFVF9VTlNQRUNJRklFRBAAEhIKDlRBUkdFVF9TVE9QUEVEEAESEgoOVEFSR0VUX1NUQU5EQlkQAhIRCg1UQVJHRVRfTUFTVEVSEAMyWgoNUnVubmVyU2VydmljZRJJCgZBdHRhY2gSHC5rb2kucnVubmVyLnYxLkF0dGFjaFJlcXVlc3QaHS5rb2kucnVubmVyLnYxLkF0dGFjaFJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * A message from a runner.
@@ -409,6 +409,13 @@ export type Report = Message<"koi.runner.v1.Report"> & {
    * @generated from field: repeated koi.runner.v1.ScriptTimes script_times = 28;
    */
   scriptTimes: ScriptTimes[];
+
+  /**
+   * The readings of all services that report their health. Only some reports have this: if it is empty, the last ones hold.
+   *
+   * @generated from field: repeated koi.runner.v1.Readings readings = 29;
+   */
+  readings: Readings[];
 };
 
 /**
@@ -417,6 +424,55 @@ export type Report = Message<"koi.runner.v1.Report"> & {
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_koi_runner_v1_runner_service, 4);
+
+/**
+ * The part of a service's health that changes with each status.
+ *
+ * @generated from message koi.runner.v1.Readings
+ */
+export type Readings = Message<"koi.runner.v1.Readings"> & {
+  /**
+   * The service's name.
+   *
+   * @generated from field: string service = 1;
+   */
+  service: string;
+
+  /**
+   * How long ago its last status ended.
+   *
+   * @generated from field: google.protobuf.Duration status_age = 2;
+   */
+  statusAge?: Duration | undefined;
+
+  /**
+   * All its checks with their ages. Their texts are in Service.checks.
+   *
+   * @generated from field: repeated koi.cluster.v1.Check checks = 3;
+   */
+  checks: Check[];
+
+  /**
+   * How far each standby is behind.
+   *
+   * @generated from field: repeated koi.cluster.v1.Lag lags = 4;
+   */
+  lags: Lag[];
+
+  /**
+   * Its long work. Absent: there is none.
+   *
+   * @generated from field: koi.cluster.v1.Progress progress = 5;
+   */
+  progress?: Progress | undefined;
+};
+
+/**
+ * Describes the message koi.runner.v1.Readings.
+ * Use `create(ReadingsSchema)` to create a new message.
+ */
+export const ReadingsSchema: GenMessage<Readings> = /*@__PURE__*/
+  messageDesc(file_koi_runner_v1_runner_service, 5);
 
 /**
  * Counts the runs of a service's script by their duration.
@@ -459,7 +515,7 @@ export type ScriptTimes = Message<"koi.runner.v1.ScriptTimes"> & {
  * Use `create(ScriptTimesSchema)` to create a new message.
  */
 export const ScriptTimesSchema: GenMessage<ScriptTimes> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 5);
+  messageDesc(file_koi_runner_v1_runner_service, 6);
 
 /**
  * Allows a runner to be master in an epoch for a limited time.
@@ -487,7 +543,7 @@ export type Lease = Message<"koi.runner.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 6);
+  messageDesc(file_koi_runner_v1_runner_service, 7);
 
 /**
  * The cluster's maintenance, as committed.
@@ -515,7 +571,7 @@ export type Maintenance = Message<"koi.runner.v1.Maintenance"> & {
  * Use `create(MaintenanceSchema)` to create a new message.
  */
 export const MaintenanceSchema: GenMessage<Maintenance> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 7);
+  messageDesc(file_koi_runner_v1_runner_service, 8);
 
 /**
  * Sets the whole target state of a runner. The runner drops an assignment that is not newer by (term, sequence).
@@ -652,7 +708,7 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
  * Use `create(AssignmentSchema)` to create a new message.
  */
 export const AssignmentSchema: GenMessage<Assignment> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 8);
+  messageDesc(file_koi_runner_v1_runner_service, 9);
 
 /**
  * A runner and the address of its host.
@@ -680,7 +736,7 @@ export type Member = Message<"koi.runner.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 9);
+  messageDesc(file_koi_runner_v1_runner_service, 10);
 
 /**
  * Information about the cluster that every runner passes on to its services.
@@ -722,7 +778,7 @@ export type Bulletin = Message<"koi.runner.v1.Bulletin"> & {
  * Use `create(BulletinSchema)` to create a new message.
  */
 export const BulletinSchema: GenMessage<Bulletin> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 10);
+  messageDesc(file_koi_runner_v1_runner_service, 11);
 
 /**
  * Confirms that a report has arrived.
@@ -750,7 +806,7 @@ export type Heard = Message<"koi.runner.v1.Heard"> & {
  * Use `create(HeardSchema)` to create a new message.
  */
 export const HeardSchema: GenMessage<Heard> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 11);
+  messageDesc(file_koi_runner_v1_runner_service, 12);
 
 /**
  * The state that a runner should reach. The runner chooses the steps itself.

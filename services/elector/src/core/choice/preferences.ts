@@ -4,6 +4,7 @@ import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { Report } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import type { PreferenceRule } from '../facts/rule-names.ts';
+import { failedChecks, hasFailedCheck, namesOf } from './failed-checks.ts';
 import type { ReportedEntry } from './roster.ts';
 
 /** How long ago a runner failed, if it is held back for that. Otherwise undefined. */
@@ -44,6 +45,12 @@ export const PREFERENCES: readonly Preference[] = [
     reason: (report) => `it has the most data (${describeData(report)})`,
     behind: (report) => `it has less data (${describeData(report)})`,
     compare: (a, b) => compareData(a.report, b.report),
+  },
+  {
+    name: 'no-failed-check',
+    reason: () => 'none of its checks has failed',
+    behind: (report) => `it has failed checks (${namesOf(failedChecks(report))})`,
+    compare: (a, b) => Number(hasFailedCheck(b.report)) - Number(hasFailedCheck(a.report)),
   },
   {
     name: 'highest-priority',

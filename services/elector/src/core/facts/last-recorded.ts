@@ -36,6 +36,12 @@ export function recordedStage(
   return event && { stage: event.rule === CHANGE.promoted ? CHANGE.master : event.rule, event };
 }
 
+/** Whether the last event about a runner's checks records a failed one. */
+export function isCheckFailureRecorded(events: readonly Decision[], runner: string): boolean {
+  const event = last(events, runner, [CHANGE.checkFailed, CHANGE.checksPassed]);
+  return event?.rule === CHANGE.checkFailed;
+}
+
 /** The epoch of the last event with one of these rules. 0 if the timeline has none. */
 export function recordedEpoch(
   events: readonly Decision[],

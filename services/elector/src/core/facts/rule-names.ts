@@ -18,6 +18,9 @@ export const CHANGE = {
   leaseLost: 'lease-lost',
   /** A runner has found a problem with the scripts of a service. */
   unsafeScripts: 'unsafe-scripts',
+  /** A check of a runner's service has begun to fail, or none has failed for a while. */
+  checkFailed: 'check-failed',
+  checksPassed: 'checks-passed',
   /** A runner has been silent for so long that the cluster no longer expects it. */
   forgotten: 'forgotten',
   electorHeard: 'elector-heard',
@@ -37,6 +40,7 @@ export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];
 const PREFERENCE_RULES = [
   'not-declined',
   'most-data',
+  'no-failed-check',
   'highest-priority',
   'fewest-roles',
   'longest-uptime',

@@ -9,6 +9,7 @@ import type {
   RunnerState,
   ScriptTimes,
 } from '@koi/lib/protocol/report';
+import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { Charter, Decision, Rejection, Version } from './charter.ts';
 import type { ListedElector } from './options.ts';
 import type { EventRule, WaitRule } from './rule-names.ts';
@@ -42,8 +43,10 @@ export interface RunnerView {
   readonly name: string;
   /** Its state as the leader sees it: `disconnected` if its last report is older than three heartbeats. */
   readonly state: RunnerState;
-  /** Its last report. Absent if there was none since this elector was started. */
-  readonly report: Report | undefined;
+  /** Its last report, with the last readings of its services. Absent if it has not reported to this elector. */
+  readonly report:
+    | (Omit<Report, 'services'> & { readonly services: readonly ServiceView[] })
+    | undefined;
   readonly reportAge: Duration | undefined;
   /** How long its scripts have taken, as it last reported. */
   readonly scriptTimes?: readonly ScriptTimes[] | undefined;
@@ -161,6 +164,8 @@ export interface CandidateView {
   readonly since: WallTime | undefined;
   /** 1 for the runner that would be chosen first. 0 if it cannot be master. */
   readonly rank: number;
+  /** Those of its services that have checks, lags or progress. */
+  readonly services: readonly ServiceView[];
 }
 
 /**

@@ -6,6 +6,7 @@ import { describeState } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
 import {
+  isCheckFailureRecorded,
   recordedCount,
   recordedElector,
   recordedEpoch,
@@ -19,6 +20,7 @@ import {
   type WaitRule,
 } from '../facts/rule-names.ts';
 import type { ElectorView, Waiting } from '../facts/view.ts';
+import { CheckWatch } from './check-watch.ts';
 import { isChoice } from './failovers.ts';
 import { type EventNote, type MastershipDependencies, shorten } from './timeline-writer.ts';
 
@@ -35,6 +37,7 @@ interface ToldRunner {
   failures: readonly FailureReport[] | undefined;
   promoted: number;
   released: number;
+  readonly checks: CheckWatch;
 }
 
 /** The state of an elector as last recorded. */
@@ -87,6 +90,7 @@ export class ChangeWatch {
       // If the timeline knows nothing about a runner, the time of its promotion is lost, so it is not recorded again.
       promoted: stage === undefined ? epoch : promoted,
       released: recordedEpoch(events, name, [CHANGE.demoted]),
+      checks: new CheckWatch(name, isCheckFailureRecorded(events, name)),
     };
     this.#runners.set(name, told);
     return told;
@@ -99,6 +103,7 @@ export class ChangeWatch {
       this.#lookAtFailures(told, entry.report, now);
       this.#lookAtRelease(told, entry.report, now);
     }
+    this.#lookAtChecks(told, entry, now);
     const stage = this.#stageOf(entry, now);
     if (stage === undefined) return;
     const holds = name === charter.master && entry?.report?.epoch === charter.epoch;
@@ -151,6 +156,12 @@ export class ChangeWatch {
     const unknown = failures.slice(recordedCount(this.#charter.decisions, name, texts));
     const wall = this.#dependencies.wallOffset() + now;
     return unknown.filter(({ at }) => wall - at <= FAILURE_AGE_MAX);
+  }
+
+  #lookAtChecks({ checks }: ToldRunner, entry: RosterEntry | undefined, now: Instant): void {
+    const { roster, timeline } = this.#dependencies;
+    const note = checks.look(roster.heard(entry, now) ? entry.report : undefined, now);
+    if (note !== undefined) timeline.note(note, now);
   }
 
   #lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {

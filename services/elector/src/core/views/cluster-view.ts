@@ -1,9 +1,11 @@
 // Makes the view of the cluster that an elector shows. The leader's view is complete. Other electors show the charter
 // that they have and the reports that they receive.
 
-import { NEVER } from '@koi/lib/base/time';
+import { type Instant, NEVER } from '@koi/lib/base/time';
 import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
+import { viewService } from '@koi/lib/protocol/service-view';
 import { rejectionOf } from '../choice/eligibility.ts';
+import type { RosterEntry } from '../choice/roster.ts';
 import { type Charter, foundingCharter } from '../facts/charter.ts';
 import type { ListedElector } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
@@ -83,12 +85,23 @@ function viewRunner(name: string, source: ViewSource): RunnerView {
   return {
     name,
     state: heard ? entry.report.state : 'disconnected',
-    report: entry?.report,
+    report: entry && withReadings(entry, heard, now),
     scriptTimes: entry?.scriptTimes,
     reportAge: entry?.report === undefined ? undefined : now - entry.heardAt,
     stopped: charter?.stopped.includes(name) ?? false,
     rejected: name === charter?.master && heard ? '' : rejected,
   };
+}
+
+function withReadings(
+  { report, readings }: RosterEntry,
+  isHeard: boolean,
+  now: Instant,
+): RunnerView['report'] {
+  if (report === undefined || readings === undefined) return report;
+  const circumstances = { elapsed: now - readings.at, isHeard };
+  const services = report.services.map((one) => viewService(one, readings.all, circumstances));
+  return { ...report, services };
 }
 
 /** The view of an elector about itself: its term, its binding, its charter, and its problem. */

@@ -10,7 +10,7 @@ import { type Rank, ranking } from '../choice/ranking.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
 import { recordedStage } from '../facts/last-recorded.ts';
-import type { CandidateView, ExplainRefusal, ExplainView } from '../facts/view.ts';
+import type { CandidateView, ExplainRefusal, ExplainView, RunnerView } from '../facts/view.ts';
 import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
@@ -32,9 +32,10 @@ export function explain(
 }
 
 function explainPresent(source: ViewSource, runner: string | undefined): ExplainView {
-  const { master, epoch, decisions, waiting, blocked, replicated } = describeCluster(source);
+  const { master, epoch, decisions, waiting, blocked, replicated, runners } =
+    describeCluster(source);
   const { decision, events } = eventsOf(decisions, epoch);
-  const candidates = candidatesOf(source, decision).filter(
+  const candidates = candidatesOf(source, decision, runners).filter(
     (each) => runner === undefined || each.runner === runner,
   );
   const asked = candidates.find((each) => each.runner === runner && !each.master);
@@ -75,7 +76,11 @@ function eventsOf(all: readonly Decision[], epoch: number) {
  * The master first, then the others in the order in which they would be chosen, then those that cannot be master, by
  * name.
  */
-function candidatesOf(source: ViewSource, decision: Decision | undefined): CandidateView[] {
+function candidatesOf(
+  source: ViewSource,
+  decision: Decision | undefined,
+  runners: readonly RunnerView[],
+): CandidateView[] {
   const { charter, roster, options, now } = source;
   if (charter === undefined) return [];
   const input: RuleInput = { charter, roster, options, now };
@@ -84,7 +89,11 @@ function candidatesOf(source: ViewSource, decision: Decision | undefined): Candi
     const against = rejectionOf(name, input);
     const rank = places.findIndex((place) => place.runner === name) + 1;
     const master = name === charter.master;
-    const common = { runner: name, master, electable: against === undefined, rank };
+    const all = runners.find((runner) => runner.name === name)?.report?.services ?? [];
+    const services = all.filter(
+      ({ checks, lags, progress }) => checks?.length || lags?.length || progress,
+    );
+    const common = { runner: name, master, electable: against === undefined, rank, services };
     if (master) {
       const reason = `it holds epoch ${charter.epoch}`;
       return { ...common, rule: decision?.rule ?? '', reason, since: decision?.at };

@@ -1,6 +1,7 @@
 // Finds out whether there would be an automatic failover if the master's host died now, and otherwise why not.
 
 import { rejectionOf } from '../choice/eligibility.ts';
+import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
@@ -13,10 +14,13 @@ export function blockedBy(source: ViewSource, electors: readonly ElectorView[]):
   const { charter, leader } = source;
   if (leader === undefined || charter === undefined) return ['nobody leads'];
   if (charter.maintenance) return ['maintenance is on: nobody is elected'];
+  const input = { ...source, charter };
+  const successors = successorFindings(input);
   return [
     ...masterFindings(charter, source),
-    ...successorFindings({ ...source, charter }),
-    ...dataBlockingFailover({ ...source, charter }),
+    ...successors,
+    ...checkFindings(input, successors.length > 0),
+    ...dataBlockingFailover(input),
     ...electorFindings(source, electors),
   ];
 }
@@ -39,15 +43,41 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
   return found;
 }
 
-/** The reasons of all other runners, if none of them can be master. */
+/** The reasons of all other runners, if each of them cannot be master or has a failed check. */
 function successorFindings(input: RuleInput): readonly string[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
-  const rejections = others.flatMap((name) => rejectionOf(name, input) ?? []);
-  if (rejections.length < others.length) return [];
-  const reasons = rejections.map(({ runner, reason }) => `${runner}: ${reason}`);
-  return [`no other runner can be master: ${reasons.join('; ')}`];
+  const reasons = others.flatMap((name) => {
+    const reason = rejectionOf(name, input)?.reason ?? checkFailureOf(name, input);
+    return reason === undefined ? [] : `${name}: ${reason}`;
+  });
+  if (reasons.length < others.length) return [];
+  const isAnyElectable = others.some((name) => rejectionOf(name, input) === undefined);
+  const lack = isAnyElectable ? 'is ready to be master' : 'can be master';
+  return [`no other runner ${lack}: ${reasons.join('; ')}`];
+}
+
+/**
+ * The failed checks of the master, and of the hosts whose seals a takeover may need (D4). `areSuccessorsNamed`: those
+ * of the electable runners are among the reasons already.
+ */
+function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly string[] {
+  const { runners, master, inSync = [] } = input.charter;
+  return runners.flatMap((name) => {
+    const failure = checkFailureOf(name, input);
+    if (failure === undefined) return [];
+    if (name === master) return `the master ${name}: ${failure}`;
+    if (areSuccessorsNamed && rejectionOf(name, input) === undefined) return [];
+    const isInSync = inSync.some(({ members, next }) => [...members, ...next].includes(name));
+    return isInSync ? `a takeover may need ${name}, which is in sync: ${failure}` : [];
+  });
+}
+
+/** The last checks of a runner that is not heard say nothing about the present. */
+function checkFailureOf(name: string, { roster, now }: RuleInput): string | undefined {
+  const entry = roster.get(name);
+  return roster.fresh(entry, now) ? describeFailedChecks(failedChecks(entry.report)) : undefined;
 }
 
 /** An elector and a runner with the same name are on the same host, and die together. */

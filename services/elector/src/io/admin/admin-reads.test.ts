@@ -120,7 +120,16 @@ test('only an explanation of the present has forecasts', async (t) => {
     decision: eventOf(3),
     events: [],
     candidates: [
-      { runner: 'b', master: true, electable: false, rule: '', reason: '', since: 7, rank: 0 },
+      {
+        runner: 'b',
+        master: true,
+        electable: false,
+        rule: '',
+        reason: '',
+        since: 7,
+        rank: 0,
+        services: [],
+      },
     ],
     replicated: [],
     waiting: '',

@@ -2,6 +2,8 @@
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from '@koi/lib/protocol/report';
+import { CHECK_RESULTS } from '@koi/lib/protocol/service-health';
+import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { Elector } from '../../core/elector.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
@@ -20,6 +22,63 @@ export interface MetricsSource {
 type Labels = Readonly<Record<string, string>>;
 type Value = number | boolean;
 type Sample = readonly [value: Value, labels?: Labels, suffix?: string];
+
+interface HealthGauge {
+  readonly name: string;
+  readonly help: string;
+  /** A value that is not known has no sample. */
+  readonly samples: (service: ServiceView) => readonly (readonly [Value | undefined, Labels?])[];
+}
+
+const secondsOf = (age: Duration | undefined) => age && age / 1_000;
+
+const HEALTH_GAUGES: readonly HealthGauge[] = [
+  {
+    name: 'check_result',
+    help: 'The result of a check of a service: 1 for the current result, 0 for all others.',
+    samples: ({ checks = [] }) =>
+      checks.flatMap(({ name: check, result }) =>
+        CHECK_RESULTS.map((one) => [one === result, { check, result: one }] as const),
+      ),
+  },
+  {
+    name: 'check_age_seconds',
+    help: 'How long ago a check of a service was tried.',
+    samples: ({ checks = [] }) => checks.map(({ name: check, age }) => [secondsOf(age), { check }]),
+  },
+  {
+    name: 'status_age_seconds',
+    help: 'How long ago the status ended from which the checks, lags and progress of a service are.',
+    samples: ({ statusAge }) => [[secondsOf(statusAge)]],
+  },
+  {
+    name: 'standby_lag_bytes',
+    help: 'How much of the data of this master a standby does not have on disk yet.',
+    samples: ({ lags = [] }) => lags.map(({ host, bytes }) => [bytes, { standby: host }]),
+  },
+  {
+    name: 'standby_replay_lag_bytes',
+    help: 'How much of the data of this master a standby has not replayed yet.',
+    samples: ({ lags = [] }) =>
+      lags.map(({ host, replayBytes }) => [replayBytes, { standby: host }]),
+  },
+  {
+    name: 'progress_active',
+    help: 'Whether a service does long work, such as a copy of the data.',
+    samples: ({ statusAge, progress }) =>
+      statusAge === undefined ? [] : [[progress !== undefined]],
+  },
+  {
+    name: 'progress_done_bytes',
+    help: 'How much of the long work of a service is done.',
+    samples: ({ progress }) => [[progress?.doneBytes]],
+  },
+  {
+    name: 'progress_expected_bytes',
+    help: 'The whole size of the long work of a service.',
+    samples: ({ progress }) => [[progress?.totalBytes]],
+  },
+];
 
 /** Returns the function that writes the present metrics. */
 export function createMetrics(source: MetricsSource): () => string {
@@ -112,12 +171,21 @@ function metricsText(
   const failedHelp = 'Notifications that were given up.';
   add('counter', 'koi_notifications_failed_total', failedHelp, source.notificationsFailed());
   const stateHelp = 'The state of a service: 1 for the current state, 0 for all others.';
-  const states = groups.flatMap(({ labels, report: { services = [] } = {} }) =>
-    services.flatMap(({ name: service, state }) =>
-      SERVICE_STATES.map((one): Sample => [one === state, { ...labels, service, state: one }]),
-    ),
+  const services = groups.flatMap(({ labels, report: { services: own = [] } = {} }) =>
+    own.map((service) => ({ service, labels: { ...labels, service: service.name } })),
+  );
+  const states = services.flatMap(({ service, labels }) =>
+    SERVICE_STATES.map((state): Sample => [state === service.state, { ...labels, state }]),
   );
   gauge('service_state', stateHelp, states);
+  for (const { name, help, samples } of HEALTH_GAUGES) {
+    const known = services.flatMap(({ service, labels }) =>
+      samples(service).flatMap(([value, own]): Sample[] =>
+        value === undefined ? [] : [[value, { ...labels, ...own }]],
+      ),
+    );
+    gauge(name, help, known);
+  }
   const times = groups.flatMap(({ labels, scriptTimes }) =>
     scriptTimes.flatMap((script) => histogramOf(script, labels)),
   );

@@ -3,6 +3,7 @@
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { Assignment } from '@koi/lib/protocol/report';
+import type { Health } from '@koi/lib/protocol/service-health';
 import type { ChangeableOptions } from './options.ts';
 import type { ServiceDefinition } from './service-definition.ts';
 
@@ -43,6 +44,7 @@ export interface ScriptReport {
   readonly replication?: ScriptReplicationReport | undefined;
   /** What takes effect only after a restart of the service. */
   readonly pendingRestart?: string | undefined;
+  readonly health?: Health | undefined;
   /** For how long the service needs no status, because it asks for one when something changes. */
   readonly rest?: Duration | undefined;
 }

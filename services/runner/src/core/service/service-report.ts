@@ -2,7 +2,9 @@
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import type { ServiceReport } from '@koi/lib/protocol/report';
+import { type Check, describeCheck } from '@koi/lib/protocol/service-health';
 import type { Say } from '../facts/effect.ts';
+import type { CheckChange } from './last-health.ts';
 import type { ScriptResult } from './script-outcome.ts';
 import type { Service } from './service.ts';
 
@@ -15,6 +17,7 @@ export function reportOf(
   service: Service,
   waits: boolean,
   replication: ReplicationReport | undefined,
+  checks: readonly Check[],
 ): ServiceReport {
   const { definition, state, mayRise, running, data, pendingRestart } = service;
   return {
@@ -28,6 +31,7 @@ export function reportOf(
     ...(data === '' ? {} : { data }),
     ...(replication && { replication }),
     ...(pendingRestart && { pendingRestart }),
+    ...(checks.length > 0 && { checks }),
   };
 }
 
@@ -40,6 +44,11 @@ export function sayResult(say: Say, service: Service, result: ScriptResult, took
   } else if (result.moved) {
     say('info', `${name} is ${state} after ${took}: ${result.reason} (${result.text})`);
   }
+}
+
+export function sayCheck(say: Say, { name }: Service, change: CheckChange): void {
+  if (!('result' in change)) say('info', `${name}: check ${change.name} is no longer reported`);
+  else say(change.result === 'passed' ? 'info' : 'warn', `${name}: ${describeCheck(change)}`);
 }
 
 /** M4: warns about a demote script that was too slow for the time after a lost lease. */

@@ -3,6 +3,7 @@
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { InDoubtStep, Level, ServiceRecord } from '../facts/record.ts';
 import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
+import { LastHealth } from './last-health.ts';
 import type { RunningScript } from './script-outcome.ts';
 import { StatusSchedule } from './status-schedule.ts';
 import { lowerLevel, RESTING, STEPS, type Step, UP } from './transition.ts';
@@ -20,6 +21,7 @@ export class Service {
   /** Whether it has left the services directory. Then it is dropped as soon as it is down. */
   removed = false;
   readonly status = new StatusSchedule();
+  readonly health = new LastHealth();
   /** How much data it has, by its last report. Empty: it does not report that. */
   data = '';
   /** What takes effect only after its restart, by its last status. */

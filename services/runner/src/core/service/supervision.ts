@@ -2,6 +2,7 @@
 // `ScriptScheduler` starts and ends their scripts, and `Kills` kills them.
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { ServiceReport } from '@koi/lib/protocol/report';
+import type { Readings } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import type { RunnerRecord } from '../facts/record.ts';
@@ -10,13 +11,14 @@ import { DataRound } from './data-round.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import { applyDeadmanOutcome } from './kill-transitions.ts';
 import { Kills } from './kills.ts';
+import { ENTRIES_MAX } from './last-health.ts';
 import type { Orders } from './permission.ts';
 import { Replicas } from './replicas.ts';
 import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
 import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
-import { judgeDemote, reportOf, sayResult } from './service-report.ts';
+import { judgeDemote, reportOf, sayCheck, sayResult } from './service-report.ts';
 import { isDownUnseen } from './unproven-state.ts';
 
 export class Supervision {
@@ -61,9 +63,28 @@ export class Supervision {
   }
 
   get reports(): readonly ServiceReport[] {
-    return this.services.map((one) =>
-      reportOf(one, this.#scheduler.waits(one), this.replicas.reportOf(one)),
-    );
+    const share = this.#healthShare;
+    return this.services.map((one) => {
+      const checks = one.health.notPassed(share);
+      return reportOf(one, this.#scheduler.waits(one), this.replicas.reportOf(one), checks);
+    });
+  }
+
+  /** How many checks and lags each service may report. */
+  get #healthShare(): number {
+    const reporting = this.services.filter(({ health }) => health.version > 0);
+    return Math.max(1, Math.floor(ENTRIES_MAX / Math.max(1, reporting.length)));
+  }
+
+  get readingsVersion(): number {
+    return this.services.reduce((sum, { health }) => sum + health.version, 0);
+  }
+
+  readings(now: Instant): readonly Readings[] {
+    const share = this.#healthShare;
+    return this.services
+      .filter(({ health }) => health.version > 0)
+      .map(({ name, health }) => ({ service: name, ...health.readings(share, now) }));
   }
 
   /** When a waiting script may start, or a status is due. */
@@ -145,6 +166,12 @@ export class Supervision {
     service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
+    if (action === 'status') {
+      const changes = service.health.note(reported?.health, end.kind === 'exited', now);
+      for (const change of changes) sayCheck(this.#say, service, change);
+    } else if (result.moved) {
+      service.health.endWork();
+    }
     sayResult(this.#say, service, result, describeDuration(took));
     if (result.kill) this.kills.request(name, result.text);
     return result.failed ? { service: name, action, text: result.text } : undefined;

@@ -1,22 +1,34 @@
 // Reads the reports of scripts that are not exit codes. The functions of koi-service.sh write them to small files, in a
 // directory for each service, and koi-runner reads them when the script has ended. If a service asks for its status
 // script, the kernel reports the new file at once.
-import { type FSWatcher, mkdirSync, readdirSync, readFileSync, rmSync, watch } from 'node:fs';
+import {
+  type FSWatcher,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
+import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
 import { fileNameOf, readText, writeText } from '../process/text-file.ts';
+import { healthIn } from './health-lines.ts';
 
 /** The most characters that are kept of a text for people. */
 const REASON_MAX = 400;
 
 /** In this directory, a service creates a file with its name to ask for its status script. koi-runner removes it. */
 const ASK = 'ask';
+
+/** Scripts only append to this file if it exists, so they need no process to create it with the right mode. */
+const HEALTH = 'health';
 
 export class ScriptReportFiles {
   readonly #directory: string;
@@ -34,6 +46,8 @@ export class ScriptReportFiles {
     const directory = join(this.#directory, name);
     if (!this.#names.has(name)) {
       mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+      // A script of the previous koi-runner may have written to it already.
+      writeFileSync(join(directory, HEALTH), '', { flag: 'a', mode: STATE_FILE_MODE });
       this.#names.set(name, service);
     }
     return directory;
@@ -70,6 +84,8 @@ export class ScriptReportFiles {
     const pendingRestart = read('pending', true)?.trim().slice(0, REASON_MAX);
     // The file stays, so that the next script need not create it.
     if (pendingRestart) writeText(join(directory, 'pending'), '');
+    const health = read(HEALTH, true);
+    if (health !== '') empty(join(directory, HEALTH));
     const replication = read('replication');
     const rest = Number(read('rest'));
     read('until');
@@ -79,6 +95,7 @@ export class ScriptReportFiles {
       ...(value !== undefined && Buffer.byteLength(value) <= VALUE_BYTES_MAX && { value }),
       ...(rest > 0 && { rest }),
       ...(pendingRestart && { pendingRestart }),
+      ...(health && { health: healthIn(health) }),
       ...(replication !== undefined && { replication: replicationIn(replication) }),
     };
   }
@@ -129,6 +146,15 @@ export function replicationIn(text: string): ScriptReplicationReport {
     };
   }
   return reported;
+}
+
+/** Empties a file, or creates it if a script has removed it. */
+function empty(file: string): void {
+  try {
+    writeFileSync(file, '', { mode: STATE_FILE_MODE });
+  } catch {
+    // The directory is gone or broken. The end of the script must be reported all the same.
+  }
 }
 
 /** The names in a directory. None if it does not exist. */

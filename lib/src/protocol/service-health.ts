@@ -1,0 +1,62 @@
+// What a status reports about the health of its service: named checks, the lag of standbys, and the progress of long
+// work. Each report of a runner has the checks that have not passed, because the verdict rests on them. The readings
+// change with each status and decide nothing, so they are sent only when they are new.
+import type { Duration } from '../base/time.ts';
+
+/** The worst comes first. */
+export const CHECK_RESULTS = ['failed', 'warning', 'passed'] as const;
+export type CheckResult = (typeof CHECK_RESULTS)[number];
+
+/** koi_tell_check in koi-service.sh accepts the same names. */
+export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
+
+/** The most checks and lags that are kept of one service. */
+export const CHECKS_MAX = 32;
+export const LAGS_MAX = 64;
+
+/** A status that is older shows nothing about the present. A service may rest for a minute between two. */
+export const READINGS_AGE_MAX: Duration = 90_000;
+
+export interface Check {
+  readonly name: string;
+  readonly result: CheckResult;
+  /** The cause and its remedy. Empty if the check has passed, and in readings. */
+  readonly text: string;
+  /** How long ago it was tried. Absent in the service of a report, whose readings have it. */
+  readonly age?: Duration | undefined;
+}
+
+/** How far a standby is behind, as the master sees it. */
+export interface Lag {
+  readonly host: string;
+  /** What it does not have on disk yet. */
+  readonly bytes: number;
+  /** What it has not replayed yet. Undefined: not known. */
+  readonly replayBytes: number | undefined;
+}
+
+export interface Progress {
+  /** The work, as in "copies the data of a". */
+  readonly text: string;
+  readonly doneBytes: number | undefined;
+  readonly totalBytes: number | undefined;
+}
+
+export interface Health {
+  readonly checks: readonly Check[];
+  readonly lags: readonly Lag[];
+  readonly progress: Progress | undefined;
+}
+
+/** The health of a service by its last status. */
+export interface Readings extends Health {
+  readonly service: string;
+  /** How long ago that status ended. */
+  readonly statusAge: Duration;
+}
+
+/** As in "check disk has failed: it is full". */
+export function describeCheck({ name, result, text }: Check): string {
+  const verb = { failed: 'has failed', warning: 'warns', passed: 'has passed' }[result];
+  return `check ${name} ${verb}${text === '' ? '' : `: ${text}`}`;
+}

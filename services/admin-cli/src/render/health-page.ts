@@ -1,0 +1,64 @@
+// Shows the health of a service in text output: its checks, the lag of its standbys, and the progress of its work.
+import { durationMs } from '@bufbuild/protobuf/wkt';
+import {
+  type Check,
+  CheckResult,
+  type Lag,
+  type Progress,
+  type Service,
+} from '@koi/gen/koi/cluster/v1/service_pb';
+import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { writeAge, writeBytes } from './format.ts';
+import { type Span, span } from './page.ts';
+
+/** Lags and progress that are older than this show their age. */
+const RECENT: Duration = 10_000;
+
+/** `live`: only what does not change all the time. `full`: with the checks that have passed. */
+export type Detail = 'live' | 'usual' | 'full';
+
+export function healthLines(service: Service, detail: Detail): readonly Span[] {
+  const { checks, lags, progress, statusAge } = service;
+  const notPassed = checks
+    .filter(({ result }) => result !== CheckResult.PASSED)
+    .map((check) => checkLine(check, detail !== 'live'));
+  if (detail === 'live') return notPassed;
+  const isOld = statusAge !== undefined && durationMs(statusAge) > RECENT;
+  const when = isOld ? ` (${writeAge(statusAge)} ago)` : '';
+  const work = [...(progress ? [describeProgress(progress)] : []), ...lags.map(describeLag)];
+  const passed = detail === 'full' ? passedLines(checks) : [];
+  return [...notPassed, ...work.map((text) => span(`${text}${when}`)), ...passed];
+}
+
+export function hasFailedCheck({ checks }: Service): boolean {
+  return checks.some(({ result }) => result === CheckResult.FAILED);
+}
+
+function checkLine({ name, result, age, text }: Check, withAge: boolean): Span {
+  const hasFailed = result === CheckResult.FAILED;
+  const when = withAge && age ? ` (tried ${writeAge(age)} ago)` : '';
+  const why = text === '' ? '' : `: ${text}`;
+  const sentence = `check ${name} ${hasFailed ? 'has failed' : 'warns'}${when}${why}`;
+  return span(sentence, hasFailed ? 'bad' : 'warning');
+}
+
+function passedLines(checks: readonly Check[]): readonly Span[] {
+  const passed = checks.filter(({ result }) => result === CheckResult.PASSED);
+  if (passed.length === 0) return [];
+  const oldest = Math.max(...passed.map(({ age }) => (age ? durationMs(age) : 0)));
+  const names = passed.map(({ name }) => name).join(', ');
+  return [span(`passed in the last ${describeDuration(oldest)}: ${names}`, 'quiet')];
+}
+
+function describeLag({ host, bytes, replayBytes }: Lag): string {
+  const replay = replayBytes === undefined ? '' : `, ${writeBytes(replayBytes)} in replay`;
+  return `lag of ${host}: ${writeBytes(bytes)} on disk${replay}`;
+}
+
+function describeProgress({ text, doneBytes, totalBytes }: Progress): string {
+  if (doneBytes === undefined) return text;
+  const done = `${text}: ${writeBytes(doneBytes)}`;
+  // A total is often an estimate.
+  if (!totalBytes || totalBytes < doneBytes) return done;
+  return `${done} of ${writeBytes(totalBytes)} (${(100n * doneBytes) / totalBytes}%)`;
+}
