@@ -44,6 +44,16 @@ const DIRECTORY_ORDER = {
     'io',
     'trial',
   ],
+  'services/agent/src': [
+    'core/facts',
+    'core/rules',
+    'core',
+    'core/postgresql',
+    'io',
+    'postgresql/server',
+    'postgresql/steps',
+    'postgresql',
+  ],
   'services/admin-cli/src': [
     'terminal',
     'render',

@@ -1,0 +1,57 @@
+// What koi asks of the agent in one call: the action, and the environment of koi-service(7).
+import type { Action } from '@koi/lib/base/service-action';
+import type { Duration } from '@koi/lib/base/time';
+import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type { Position } from './position.ts';
+
+export interface Member {
+  readonly name: string;
+  /** Empty while koi does not know it. */
+  readonly address: string;
+}
+
+export interface Master extends Member {
+  readonly epoch: number;
+}
+
+/** The hosts of which a majority has every confirmed commit (D1). */
+export interface InSync {
+  readonly commits: CommitPolicy;
+  readonly members: readonly string[];
+  /** The members that the leader proposes instead (D2); empty if it proposes none. */
+  readonly next: readonly string[];
+}
+
+/** The record that the present master has to have (D4). */
+export interface Needed {
+  readonly host: string;
+  readonly position: Position;
+  /** The record starts at the position, and a primary wrote it as its last one when it shut down in order (D5). */
+  readonly isLast: boolean;
+}
+
+export interface Assignment {
+  readonly action: Action;
+  readonly host: string;
+  readonly members: readonly Member[];
+  /** The state of the host, such as `master` or `stopped`. */
+  readonly state: string;
+  readonly isPromoted: boolean;
+  readonly epoch: number;
+  /** Only if it is another host, and its address is known. */
+  readonly master: Master | undefined;
+  /** Why a service is demoted or stopped, such as `planned` or `failure`. */
+  readonly reason: string;
+  readonly timeLimit: Duration;
+  readonly isSealing: boolean;
+  /** Undefined while the leader keeps no set. */
+  readonly inSync: InSync | undefined;
+  readonly needed: Needed | undefined;
+  /** The text that the last primary has stored in the cluster, and whether a majority of the electors has it. */
+  readonly value: string;
+  readonly isKept: boolean;
+  /** The settings `synchronous`, `first-host` and `accept-loss`. */
+  readonly commits: CommitPolicy;
+  readonly firstHost: string;
+  readonly acceptedLoss: number | undefined;
+}

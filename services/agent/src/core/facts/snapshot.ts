@@ -1,0 +1,171 @@
+// What the agent has just seen of its server and of the data, in words that fit every database.
+import type { Instant } from '@koi/lib/base/time';
+import type { Position } from './position.ts';
+
+/**
+ * The state of the data, from a file next to them:
+ * - none: they are not koi's.
+ * - first: all hosts will copy them. There has been no primary yet.
+ * - good: they are koi's, without a known problem.
+ * - astray: they have changes that the primary does not have.
+ * - rewound: these changes are removed, but the server does not follow the primary yet.
+ * - broken: only a new copy helps.
+ */
+export type MarkState = 'none' | 'first' | 'good' | 'astray' | 'rewound' | 'broken';
+
+export interface Mark {
+  readonly state: MarkState;
+  /** The role that koi has last given them, or `by-hand` once somebody else has made them writable. */
+  readonly role?: 'standby' | 'primary' | 'by-hand';
+  /** The history that koi's primary has written here. */
+  readonly history?: number;
+}
+
+export interface Data {
+  readonly directory: string;
+  readonly mark: Mark;
+  readonly isThere: boolean;
+  /** Why their absence may be temporary, such as a file system that is not mounted. */
+  readonly absence: string | undefined;
+  /** The same in all copies of one database. */
+  readonly identity: string | undefined;
+  /** Whether a user has created a database there. */
+  readonly hasDatabases: boolean;
+  /** Whether their server accepts writes, or did so when it last ran. */
+  readonly wereWritable: boolean;
+  /** Their newest history, and where it has left the one before. */
+  readonly history: number | undefined;
+  readonly fork: Position | undefined;
+  /** The last record of a primary that has shut down in order. */
+  readonly end: Position | undefined;
+  /** How far a rewound server has to replay before it answers. */
+  readonly consistentAt: Position | undefined;
+}
+
+/** Commits wait for `needed` of these hosts. */
+export interface Confirmers {
+  readonly needed: number;
+  readonly hosts: readonly string[];
+}
+
+/** The host that a standby follows. `epoch` is that of the master for which this was decided, if it is one. */
+export interface Source {
+  readonly host: string;
+  readonly epoch: number | undefined;
+}
+
+/** One of koi's own standbys, as its primary sees it. */
+export interface Follower {
+  readonly host: string;
+  /** How far it has the log on disk, and how far it has replayed that. */
+  readonly flushed: bigint;
+  readonly replayed: bigint;
+  /** False while it catches up: then it confirms no commit. */
+  readonly isStreaming: boolean;
+  readonly isPaused: boolean;
+}
+
+interface Answering {
+  /** The end of the log on its disk, which may be within a record. */
+  readonly position: Position;
+  /** Only what has been proved to be in force, and what no ordinary command of an administrator has overridden. */
+  readonly confirmers: Confirmers | undefined;
+  /** The settings that need a restart. */
+  readonly pending: readonly string[];
+}
+
+export interface Primary extends Answering {
+  readonly kind: 'primary';
+  readonly followers: readonly Follower[];
+  /** For each foreign client that confirms commits under the name of a host: that host. */
+  readonly impostors: readonly string[];
+  /** The end of a complete record on its disk, as late as one is known. */
+  readonly complete: bigint;
+}
+
+export interface Standby extends Answering {
+  readonly kind: 'standby';
+  readonly replayed: bigint;
+  /** Identifies the connection by which it receives the log. */
+  readonly receiver: number | undefined;
+  /** It follows nobody, and `position` is final. */
+  readonly isSealed: boolean;
+  /** It is sealed, and has replayed every complete record. */
+  readonly hasReplayedAll: boolean;
+  readonly isPaused: boolean;
+  /** The setting without which it cannot continue to replay, and which only a restart gives it. */
+  readonly lackingSetting: string | undefined;
+  /** Whether it can fetch the log from an archive, and whether it does. */
+  readonly archive: 'none' | 'unused' | 'used';
+}
+
+export interface Silent {
+  readonly kind: 'silent';
+  readonly why: string;
+  /** Only koi gets no answer. */
+  readonly servesOthers: boolean;
+}
+
+export interface Stopped {
+  readonly kind: 'stopped';
+  /** Processes remain that can no longer write, such as an archiver. */
+  readonly hasRemains: boolean;
+}
+
+export type Server = Primary | Standby | Silent | Stopped;
+
+/** The last result of something that is tried again and again. */
+export interface Probe {
+  readonly triedAt: Instant;
+  readonly failure?: {
+    /** `silent`: no answer, or a device's error. `refused`: an answer that will not change by itself. */
+    readonly kind: 'silent' | 'refused';
+    readonly why: string;
+    readonly since: Instant;
+  };
+}
+
+export interface Probes {
+  /** A write to each disk of the data, with a sync. */
+  readonly disk: Probe | undefined;
+  /** A new connection to this host's server. */
+  readonly client: Probe | undefined;
+  /** By host: a login there with today's password, and the rights that a takeover needs. */
+  readonly logins: ReadonlyMap<string, Probe>;
+}
+
+export interface Check {
+  readonly name: string;
+  /** A warning does not concern a takeover. */
+  readonly result: 'passed' | 'warning' | 'failed';
+  readonly triedAt: Instant;
+  /** The cause and its remedy. */
+  readonly text: string;
+}
+
+export interface Repair {
+  /** What it does, such as "copies the data of a". */
+  readonly activity: string;
+  readonly bytes?: { readonly done: number; readonly total: number | undefined };
+  /** Why the last attempt has failed. */
+  readonly trouble: string | undefined;
+}
+
+export interface Snapshot {
+  readonly data: Data;
+  readonly server: Server;
+  /** Whether koi has started the server, and has not stopped it since. */
+  readonly isStartedByKoi: boolean;
+  /** Whether koi has ever configured it since the host's boot. */
+  readonly isConfigured: boolean;
+  /** Whom koi's configuration tells it to follow. */
+  readonly source: Source | undefined;
+  readonly repair: Repair | undefined;
+  readonly probes: Probes;
+  /** The checks that only this database has. */
+  readonly checks: readonly Check[];
+  /** The names of this database's own small corrections that are due, such as the password of koi's account. */
+  readonly chores: readonly string[];
+  /** The path of the server's log, for messages. */
+  readonly log: string;
+}

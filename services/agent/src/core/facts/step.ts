@@ -1,0 +1,75 @@
+// What the decisions can order. Each database performs these steps in its own way.
+import type { Duration } from '@koi/lib/base/time';
+import type { Position } from './position.ts';
+import type { Confirmers, Mark, Source } from './snapshot.ts';
+
+export type Step =
+  /** Finds the server's places anew. Fails if no server of koi can work on this host. */
+  | { readonly kind: 'inspect-host' }
+  /** Fails if koi must leave the server that it has found here alone. */
+  | { readonly kind: 'check-takeover' }
+  /** Keeps the distribution from starting the server. */
+  | { readonly kind: 'take-over' }
+  | { readonly kind: 'create-data' }
+  | { readonly kind: 'mark'; readonly mark: Mark }
+  /** Starts the server as a standby. */
+  | { readonly kind: 'start-server'; readonly source: Source | undefined }
+  /** Stops it, and kills it after `patience`. With `leavesRemains`, processes that cannot write may continue. */
+  | { readonly kind: 'stop-server'; readonly patience: Duration; readonly leavesRemains: boolean }
+  /** Writes what a shutdown would have to write, while clients still work. */
+  | { readonly kind: 'flush'; readonly patience: Duration }
+  | { readonly kind: 'follow'; readonly source: Source | undefined }
+  /** Follows a standby that has `position`. Fails if that one has left the history of this position. */
+  | { readonly kind: 'fetch'; readonly host: string; readonly position: Position }
+  /** Lets a standby take from the archive what the master has removed. */
+  | { readonly kind: 'use-archive' }
+  /** Succeeds only when it has proved that commits wait for these hosts. */
+  | {
+      readonly kind: 'set-confirmers';
+      readonly confirmers: Confirmers;
+      readonly patience: Duration;
+    }
+  /** Finds `follows` if the master accepts writes. */
+  | { readonly kind: 'ask-master' }
+  /** Finds out whether the master has the record that ends at `position`, and still has its log from `next` on. */
+  | {
+      readonly kind: 'compare';
+      readonly position: Position;
+      readonly next: bigint;
+      /** How long it waits for the master's promotion. */
+      readonly patience: Duration;
+    }
+  /** Starts a rewind or a copy, which continues after the call. */
+  | { readonly kind: 'begin-repair' }
+  /** Ends that, and all other work in the background. `forgets`: the count of copies that did not help starts anew. */
+  | { readonly kind: 'end-jobs'; readonly forgets: boolean }
+  /** Makes this host's own data the first primary. */
+  | { readonly kind: 'make-first' }
+  /** Begins the promotion, to this history or a later one. It checks the lease immediately before. */
+  | { readonly kind: 'promote'; readonly history: number | undefined }
+  /** Ends whatever delays a promotion that has begun. */
+  | { readonly kind: 'hurry-promotion' }
+  | { readonly kind: 'chore'; readonly name: string }
+  /** Copies the server's last errors to koi's log, and forgets that koi has started it if it has ended. */
+  | { readonly kind: 'tell-errors' };
+
+/**
+ * What a question to the master has shown:
+ * - follows: it accepts writes, and has everything that is here.
+ * - diverged: this host has changes that it does not have.
+ * - removed: it no longer has the log that this host needs next.
+ * - early: it is not promoted yet.
+ * - refused, silent: it does not let this host in, or does not answer.
+ */
+export type Finding = 'follows' | 'diverged' | 'removed' | 'early' | 'refused' | 'silent';
+
+export interface Outcome {
+  readonly step: Step;
+  /** Why the step has failed. */
+  readonly failure?: string;
+  /** It has failed before it changed anything that matters, so another host may be promoted without a failure here. */
+  readonly isHarmless?: boolean;
+  readonly finding?: Finding;
+  /** The master's own words for `refused` and `silent`. */
+  readonly detail?: string;
+}

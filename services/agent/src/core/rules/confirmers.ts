@@ -1,0 +1,53 @@
+// For which standbys commits wait. Each confirmed commit is on a majority of the hosts in sync: on the primary, and on
+// half of the others (D1, D2).
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { InSync } from '../facts/agent-assignment.ts';
+import type { Situation } from '../facts/agent-situation.ts';
+import type { Confirmers, Primary, Standby } from '../facts/snapshot.ts';
+
+const NOBODY: Confirmers = { needed: 0, hosts: [] };
+
+/** Makes commits wait for majorities of the hosts in sync, and of those proposed to replace them. */
+function confirmersOfSet(
+  { assignment }: Situation,
+  { commits, members, next }: InSync,
+): Confirmers {
+  if (commits === 'off') return NOBODY;
+  const others = (needed: number, hosts: readonly string[]): Confirmers => {
+    const standbys = hosts.filter((host) => host !== assignment.host);
+    return standbys.length === 0 ? NOBODY : { needed, hosts: standbys };
+  };
+  // One of the two lists contains the other.
+  const proposed = next.length > 0 ? next : members;
+  const [fewer, more] =
+    members.length > proposed.length ? [proposed, members] : [members, proposed];
+  if (more.length <= 1) {
+    // No standby is in sync: with `strict`, commits wait until one is.
+    const everybody = assignment.members.map(({ name }) => name);
+    return assignment.commits === 'strict' ? others(1, everybody) : NOBODY;
+  }
+  // So many hosts of the shorter list are enough for both. If it has fewer, all of the longer list have to confirm.
+  const half = Math.floor(more.length / 2);
+  return fewer.length > half ? others(half, fewer) : others(more.length - 1, more);
+}
+
+/** The hosts that commits have to wait for on this server, now or after its promotion. */
+export function wantedConfirmers(situation: Situation<Primary | Standby>): Confirmers {
+  const { server, assignment, inSync } = situation;
+  if (server.kind === 'primary') {
+    const { needed, hosts } = confirmersOfSet(situation, inSync);
+    // The server cannot tell a foreign client from the host whose name it uses. So it waits for one more for each.
+    const impostors = server.impostors.filter((host) => hosts.includes(host));
+    return { needed: needed + impostors.length, hosts };
+  }
+  // If the other one of two hosts is gone, this one will continue alone. Setting that in advance saves time.
+  const willBeAlone =
+    assignment.isSealing && inSync.members.length === 2 && inSync.commits !== 'strict';
+  const members = willBeAlone ? [assignment.host] : inSync.members;
+  const next = assignment.action === 'promote' ? inSync.next : [];
+  return confirmersOfSet(situation, { ...inSync, members, next });
+}
+
+export function areConfirmersInForce(situation: Situation<Primary | Standby>): boolean {
+  return deepEqual(situation.server.confirmers, wantedConfirmers(situation));
+}

@@ -1,0 +1,132 @@
+// The status of a primary: it reports which standbys work, and makes commits wait for the hosts in sync.
+import type { Duration } from '@koi/lib/base/time';
+import { isMaster, type Situation } from '../facts/agent-situation.ts';
+import { valueText } from '../facts/kept-value.ts';
+import type { Reports } from '../facts/move.ts';
+import { positionText } from '../facts/position.ts';
+import type { Primary } from '../facts/snapshot.ts';
+import { end, once, type Rule, waitUpTo } from './agent-rule.ts';
+import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
+import { diskHangsSince, REST } from './readiness.ts';
+import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
+
+/** A primary whose disk takes no write for so long gives up its role, if a standby can take it (A4). */
+const diskHangMax: Duration = 30_000;
+
+/** While the leader keeps no set, the primary itself continues alone after this time. */
+const aloneAfter: Duration = 2_000;
+
+/** The value that this primary has to store in the cluster. */
+function wantedValue({ kept, assignment, inSync, memory, now }: Situation): string | undefined {
+  const isAlone = memory.aloneSince !== undefined && now - memory.aloneSince >= aloneAfter;
+  const listed = isAlone && assignment.commits !== 'strict' ? [] : inSync.members;
+  return kept && valueText(kept, assignment, listed);
+}
+
+function reportsOf(situation: Situation<Primary>): Reports {
+  const { position, followers, pending, complete } = situation.server;
+  const lags = followers.map(({ host, flushed, replayed }) => ({
+    host,
+    unflushed: position.offset > flushed ? position.offset - flushed : 0n,
+    unreplayed: position.offset > replayed ? position.offset - replayed : 0n,
+  }));
+  return {
+    data: positionText(position),
+    durable: positionText({ ...position, offset: complete }),
+    pending,
+    lags,
+    replicas: { commits: situation.assignment.commits, hosts: workingStandbys(situation) },
+  };
+}
+
+export const PRIMARY_RULES: readonly Rule<Primary>[] = [
+  {
+    // koi demotes it next.
+    name: 'primary-without-the-role',
+    move: (situation) => {
+      if (isMaster(situation)) return undefined;
+      const { server, data } = situation;
+      const position = data.mark.role === 'by-hand' ? data.fork : server.position;
+      return end('promoted', undefined, position && { data: positionText(position) });
+    },
+  },
+  {
+    name: 'give-up-with-a-disk-that-hangs',
+    move: (situation) => {
+      const { memory, inSync, now, data } = situation;
+      const since = Math.max(diskHangsSince(situation) ?? now, memory.written?.since ?? now);
+      if (now - since < diskHangMax) return undefined;
+      if (!workingStandbys(situation).some((host) => inSync.members.includes(host)))
+        return undefined;
+      return end(
+        'failed',
+        `the disk of ${data.directory} has taken no write for ${diskHangMax / 1000} s`,
+      );
+    },
+  },
+  {
+    name: 'wait-for-the-first-value',
+    move: (situation) =>
+      situation.kept ? undefined : end('promoted', undefined, reportsOf(situation)),
+  },
+  {
+    // Until the cluster has stored it, a host with an earlier release may go by the hosts in the old value.
+    name: 'store-the-value',
+    move: (situation) => {
+      const { value, isKept } = situation.assignment;
+      const keep = wantedValue(situation);
+      if (keep === undefined || (keep === value && isKept)) return undefined;
+      const reports = {
+        ...reportsOf(situation),
+        ...(keep !== value && { keep }),
+        asksStatus: true,
+      };
+      return (
+        (keep === value ? waitUpTo(situation, 50) : undefined) ??
+        end('promoted', undefined, reports)
+      );
+    },
+  },
+  {
+    name: 'make-commits-wait',
+    move: (situation) => {
+      if (areConfirmersInForce(situation)) return undefined;
+      return once(situation, {
+        kind: 'set-confirmers',
+        confirmers: wantedConfirmers(situation),
+        patience: 1_000,
+      });
+    },
+  },
+  {
+    name: 'record-the-history',
+    move: (situation) => {
+      const { history } = situation.server.position;
+      const { mark } = situation.data;
+      if (mark.state === 'good' && mark.role === 'primary' && mark.history === history)
+        return undefined;
+      return once(situation, { kind: 'mark', mark: { state: 'good', role: 'primary', history } });
+    },
+  },
+  {
+    name: 'wait-for-joining-standbys',
+    move: (situation) => {
+      return areConfirmersInForce(situation) && !hasCaughtUp(situation)
+        ? waitUpTo(situation, 500)
+        : undefined;
+    },
+  },
+  {
+    name: 'serve',
+    move: (situation) => {
+      const isSetInForce = areConfirmersInForce(situation) && hasCaughtUp(situation);
+      const isChanging = situation.inSync.next.length > 0;
+      return end('promoted', undefined, {
+        ...reportsOf(situation),
+        isSetInForce,
+        asksStatus: isChanging && !isSetInForce,
+        ...(isSetInForce && !isChanging && { rest: REST }),
+      });
+    },
+  },
+];

@@ -1,0 +1,185 @@
+// READY is a list of checks that have passed lately (A4). These are the ones that every database has. Each says what
+// is wrong and what helps.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import {
+  isChangedByHand,
+  isMaster,
+  lastOutcome,
+  type Situation,
+} from '../facts/agent-situation.ts';
+import type { Check, Probe } from '../facts/snapshot.ts';
+import { areConfirmersInForce } from './confirmers.ts';
+
+/** The time between two statuses while nothing changes. The agent looks each second, and asks for one if something does. */
+export const REST: Duration = 5_000;
+
+/** An older result proves nothing. */
+const probeAgeMax: Duration = 60_000;
+
+/** A host that restarts is silent for a while, and one that has died leaves the hosts in sync within this time. */
+const silenceMax: Duration = 10_000;
+
+/** Undefined if the check does not apply now. */
+type Result = Pick<Check, 'triedAt'> & { readonly failure: string | undefined };
+
+interface CheckRule {
+  readonly name: string;
+  readonly result: (situation: Situation) => Result | undefined;
+}
+
+/** Since when the disk has answered no write, or only with an error of the device. */
+export function diskHangsSince({ probes }: Situation): Instant | undefined {
+  const failure = probes.disk?.failure;
+  return failure?.kind === 'silent' ? failure.since : undefined;
+}
+
+function resultOf(
+  probe: Probe | undefined,
+  now: Instant,
+  explain: (why: string) => string,
+): Result {
+  if (probe === undefined) return { triedAt: now, failure: 'has not been tried yet' };
+  const { triedAt, failure } = probe;
+  if (failure !== undefined) return { triedAt, failure: explain(failure.why) };
+  return {
+    triedAt,
+    failure: now - triedAt > probeAgeMax ? 'has not been tried lately' : undefined,
+  };
+}
+
+/** The hosts that this one may have to follow, or to fetch commits from. */
+export function peersOf({
+  assignment,
+  inSync,
+}: Pick<Situation, 'assignment' | 'inSync'>): readonly string[] {
+  const hosts = new Set([
+    ...inSync.members,
+    ...inSync.next,
+    assignment.master?.name ?? assignment.host,
+  ]);
+  return [...hosts].filter((host) => host !== assignment.host);
+}
+
+function loginResult(situation: Situation): Result | undefined {
+  const { probes, now } = situation;
+  const results = peersOf(situation).flatMap((host) => {
+    const probe = probes.logins.get(host);
+    if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
+    return [resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`)];
+  });
+  const oldest = results.toSorted((one, other) => one.triedAt - other.triedAt)[0];
+  return results.find(({ failure }) => failure !== undefined) ?? oldest;
+}
+
+function answers({ server }: Situation): boolean {
+  return server.kind === 'primary' || server.kind === 'standby';
+}
+
+const CHECKS: readonly CheckRule[] = [
+  {
+    name: 'answers',
+    result: ({ server, now, log }) => {
+      if (server.kind === 'stopped') return undefined;
+      const failure =
+        server.kind === 'silent'
+          ? `the server does not answer koi: ${server.why}. See ${log}`
+          : undefined;
+      return { triedAt: now, failure };
+    },
+  },
+  {
+    name: 'accepts-clients',
+    result: (situation) => {
+      if (!answers(situation)) return undefined;
+      return resultOf(
+        situation.probes.client,
+        situation.now,
+        (why) => `a new connection fails: ${why}`,
+      );
+    },
+  },
+  {
+    name: 'disk-takes-writes',
+    result: ({ server, probes, data, now }) => {
+      if (server.kind === 'stopped') return undefined;
+      return resultOf(
+        probes.disk,
+        now,
+        (why) => `the disk of ${data.directory} takes no write: ${why}`,
+      );
+    },
+  },
+  {
+    name: 'logs-in-to-peers',
+    result: (situation) => (answers(situation) ? loginResult(situation) : undefined),
+  },
+  {
+    name: 'commits-wait',
+    result: (situation) => {
+      const { server, now } = situation;
+      if (server.kind !== 'primary' && server.kind !== 'standby') return undefined;
+      if (areConfirmersInForce({ ...situation, server }))
+        return { triedAt: now, failure: undefined };
+      const why = lastOutcome(situation, 'set-confirmers')?.failure;
+      return why === undefined
+        ? undefined
+        : { triedAt: now, failure: `koi cannot make commits wait for standbys: ${why}` };
+    },
+  },
+  {
+    name: 'only-own-standbys',
+    result: (situation) => {
+      const { server, now } = situation;
+      if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
+      const [host] = server.impostors;
+      const remedy = 'Give that client another name. Until then commits may wait for it, too';
+      return {
+        triedAt: now,
+        failure: host && `a foreign client of the replication calls itself ${host}. ${remedy}`,
+      };
+    },
+  },
+  {
+    name: 'replays',
+    result: ({ server, now }) => {
+      if (server.kind !== 'standby') return undefined;
+      return {
+        triedAt: now,
+        failure: server.isPaused ? 'somebody has paused the replay: resume it' : undefined,
+      };
+    },
+  },
+  {
+    name: 'own-history',
+    result: (situation) => {
+      if (situation.server.kind === 'stopped') return undefined;
+      const text =
+        'this server was promoted or restored without koi. koi removes its changes as soon as another host is ' +
+        `master. To keep them instead: koi-admin promote ${situation.assignment.host} --accept-loss`;
+      return { triedAt: situation.now, failure: isChangedByHand(situation) ? text : undefined };
+    },
+  },
+];
+
+/** A correction that has failed leaves something wrong, so it is a failed check of its name. */
+function failedChores({ memory, chores, now }: Situation): readonly Check[] {
+  return memory.outcomes.flatMap(({ step, failure }) => {
+    if (step.kind !== 'chore' || failure === undefined || !chores.includes(step.name)) return [];
+    return [{ name: step.name, result: 'failed', triedAt: now, text: failure }];
+  });
+}
+
+export function checksOf(situation: Situation): readonly Check[] {
+  const { repair, data, now } = situation;
+  if (repair?.trouble !== undefined)
+    return [{ name: 'repair', result: 'failed', triedAt: now, text: repair.trouble }];
+  if (repair !== undefined || data.mark.state === 'none' || situation.kept === undefined) return [];
+  const common = CHECKS.flatMap(({ name, result }): readonly Check[] => {
+    const { triedAt, failure } = result(situation) ?? {};
+    if (triedAt === undefined) return [];
+    return [
+      { name, result: failure === undefined ? 'passed' : 'failed', triedAt, text: failure ?? '' },
+    ];
+  });
+  return [...situation.checks, ...common, ...failedChores(situation)];
+}

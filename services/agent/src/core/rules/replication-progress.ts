@@ -1,0 +1,112 @@
+// Judges from one look to the next whether a primary's standbys work, and whether a standby follows.
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Duration } from '@koi/lib/base/time';
+import type { FollowerMemory, FollowingMemory, Memory } from '../facts/agent-memory.ts';
+import type { Situation } from '../facts/agent-situation.ts';
+import type { Primary, Standby } from '../facts/snapshot.ts';
+import { areConfirmersInForce } from './confirmers.ts';
+
+/** A standby that lacks a part of the log, and gets no further for so long, does not work. */
+const stallMax: Duration = 5_000;
+
+/** A connection that has lasted so long was not refused or given up at once. */
+const receiverMin: Duration = 200;
+
+/** More than this to receive would stall commits when a standby joins, and more to replay would delay a promotion. */
+export const LAG_MAX = 16n * 1024n * 1024n;
+
+/** The standbys that commits may wait for. One that is in sync stays, however far behind it is, while it works (A8). */
+export function workingStandbys({
+  server,
+  memory,
+  inSync,
+  now,
+}: Situation<Primary>): readonly string[] {
+  const working = server.followers.filter(({ host, flushed, isStreaming, isPaused }) => {
+    const owesSince = memory.followers.get(host)?.owesSince;
+    // One whose replay is paused has everything on disk, but could not become the primary.
+    if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
+    if (inSync.members.includes(host) || inSync.next.includes(host)) return true;
+    return isStreaming && server.position.offset - flushed < LAG_MAX;
+  });
+  return working.map(({ host }) => host);
+}
+
+/** Whether enough of the proposed hosts have everything that was confirmed before commits waited for them (D2). */
+export function hasCaughtUp({ server, memory, inSync }: Situation<Primary>): boolean {
+  const { barrier } = memory;
+  if (barrier === undefined) return false;
+  const there = server.followers.filter(({ host, flushed, isStreaming }) => {
+    return isStreaming && flushed >= barrier.offset && inSync.next.includes(host);
+  });
+  return there.length >= Math.floor(inSync.next.length / 2);
+}
+
+export function isFollowing({ memory, now }: Situation): boolean {
+  const { following } = memory;
+  return following?.receiver !== undefined && now - following.receiverSince >= receiverMin;
+}
+
+/** The memory after one more look. */
+export function remember(situation: Situation): Memory {
+  const { server, memory } = situation;
+  const withoutPrimary = {
+    followers: new Map(),
+    barrier: undefined,
+    written: undefined,
+    aloneSince: undefined,
+  };
+  switch (server.kind) {
+    case 'primary':
+      return rememberPrimary({ ...situation, server });
+    case 'standby':
+      return { ...memory, ...withoutPrimary, following: followingOf({ ...situation, server }) };
+    case 'silent':
+      return { ...memory, barrier: undefined };
+    case 'stopped':
+      return { ...memory, ...withoutPrimary, following: undefined };
+  }
+}
+
+function rememberPrimary(situation: Situation<Primary>): Memory {
+  const { server, memory, inSync, now } = situation;
+  const { offset } = server.position;
+  const followers = new Map<string, FollowerMemory>();
+  for (const { host, flushed } of server.followers) {
+    const before = memory.followers.get(host);
+    const since = before?.flushed === flushed ? before.owesSince : undefined;
+    followers.set(host, { flushed, owesSince: flushed >= offset ? undefined : (since ?? now) });
+  }
+  const hosts = `${inSync.commits}: ${inSync.members.join(' ')}, then ${inSync.next.join(' ')}`;
+  const barrier = memory.barrier?.hosts === hosts ? memory.barrier : { hosts, offset };
+  const working = workingStandbys({ ...situation, memory: { ...memory, followers } });
+  const hasCompany = working.some((host) => inSync.members.includes(host));
+  return {
+    ...memory,
+    following: undefined,
+    followers,
+    barrier: areConfirmersInForce(situation) ? barrier : undefined,
+    written: memory.written?.offset === offset ? memory.written : { offset, since: now },
+    aloneSince: hasCompany ? undefined : (memory.aloneSince ?? now),
+  };
+}
+
+function followingOf({ server, source, memory, now }: Situation<Standby>): FollowingMemory {
+  const { receiver, replayed } = server;
+  const usesArchive = server.archive === 'used';
+  const before = deepEqual(memory.following?.source, source) ? memory.following : undefined;
+  const receiverSince =
+    before !== undefined && before.receiver === receiver ? before.receiverSince : now;
+  const follows =
+    receiver !== undefined && (before === undefined || now - receiverSince >= receiverMin);
+  const isStill = !follows && before?.replayed === replayed && before.usesArchive === usesArchive;
+  return {
+    source,
+    receiver,
+    receiverSince,
+    followedAt: follows ? now : before?.followedAt,
+    replayed,
+    usesArchive,
+    progressedAt: isStill ? before.progressedAt : now,
+  };
+}

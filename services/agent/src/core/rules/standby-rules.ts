@@ -1,0 +1,201 @@
+// The status of a standby: it seals or follows, and is ready only if it could be promoted now.
+import type { Duration } from '@koi/lib/base/time';
+import type { Master } from '../facts/agent-assignment.ts';
+import {
+  acceptsLoss,
+  isChangedByHand,
+  lastOutcome,
+  type Situation,
+} from '../facts/agent-situation.ts';
+import type { Move, Reports } from '../facts/move.ts';
+import { type Position, positionText } from '../facts/position.ts';
+import type { Standby } from '../facts/snapshot.ts';
+import { end, once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
+import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
+import { compareStep, condemn, FOLLOW_RULES, undecidedMaster } from './follow-rules.ts';
+import { diskHangsSince, REST } from './readiness.ts';
+import { isFollowing, LAG_MAX } from './replication-progress.ts';
+
+/** A standby connects again within this time if nothing is wrong. */
+const reconnectMax: Duration = 3_000;
+
+/** An archive that has sent nothing for so long does not have the log either. */
+const archiveMax: Duration = 30_000;
+
+const PAUSED = 'the replay is paused, so this host cannot take over';
+
+/** The master, if this server should follow it and has not done so lately. */
+function lostMaster({ assignment, memory, now }: Situation): Master | undefined {
+  const followedAt = memory.following?.followedAt;
+  const hasFollowed = followedAt !== undefined && now - followedAt < reconnectMax;
+  return assignment.isSealing || hasFollowed ? undefined : assignment.master;
+}
+
+/** How far the data are koi's. Of data that were changed by hand, that is known only if they left koi's history. */
+function trustedPosition(situation: Situation<Standby>): Position | undefined {
+  const { server, data, kept } = situation;
+  if (!isChangedByHand(situation)) return server.position;
+  return data.fork?.history === kept?.history ? data.fork : undefined;
+}
+
+/** Why this server does not follow a master that works. If the master is dead, it can still take over. */
+function whyLost(situation: Situation<Standby>): string | undefined {
+  const master = lostMaster(situation);
+  const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
+  if (master === undefined || finding === undefined || finding === 'early' || finding === 'silent')
+    return undefined;
+  if (finding === 'refused') return `${master.name} does not answer: ${detail}`;
+  if (situation.server.receiver !== undefined) return undefined;
+  return `does not follow ${master.name}: ${situation.log} says why`;
+}
+
+function reportsOf(situation: Situation<Standby>): Reports {
+  const { server, assignment, inSync, data } = situation;
+  const trusted = trustedPosition(situation);
+  const isSealed = assignment.isSealing && server.isSealed;
+  const follows =
+    isFollowing(situation) && assignment.master !== undefined && !undecidedMaster(situation);
+  const isSteady = follows && !assignment.isSealing && data.mark.state === 'good';
+  const listsHosts = isSealed && assignment.inSync === undefined && inSync.members.length > 0;
+  return {
+    data: positionText(trusted ?? data.fork ?? server.position),
+    pending: server.pending,
+    acceptsLoss: acceptsLoss(situation),
+    ...(isSealed && trusted && { position: positionText(trusted) }),
+    ...(listsHosts && { replicas: { commits: inSync.commits, hosts: inSync.members } }),
+    // The last record that it has received may be incomplete, and is gone after a restart.
+    ...(isSteady && {
+      durable: positionText({ ...server.position, offset: server.replayed }),
+      rest: REST,
+    }),
+    asksStatus:
+      (assignment.isSealing && !server.isSealed) ||
+      lastOutcome(situation, 'compare')?.finding === 'early',
+  };
+}
+
+function mendLost(situation: Situation<Standby>, master: Master): Move | undefined {
+  const { server, memory, now } = situation;
+  const finding = lastOutcome(situation, 'compare')?.finding;
+  if (finding === undefined) {
+    const last = { history: server.position.history, offset: server.replayed };
+    return once(situation, compareStep(situation, last, server.position.offset));
+  }
+  if (finding === 'diverged') {
+    return condemn(
+      situation,
+      'astray',
+      `this server has changes that ${master.name} does not have`,
+    );
+  }
+  // Without a receiver, it may still replay the log that it has.
+  const stillFor = now - (memory.following?.progressedAt ?? now);
+  if (finding !== 'removed' || server.isPaused || stillFor < reconnectMax) return undefined;
+  if (server.archive === 'unused') {
+    return once(
+      situation,
+      { kind: 'use-archive' },
+      `gets WAL from the archive that ${master.name} has removed`,
+    );
+  }
+  if (server.archive === 'used' && stillFor < archiveMax) return undefined;
+  return condemn(
+    situation,
+    'broken',
+    `needs WAL that ${master.name} has removed: raise wal_keep_size`,
+  );
+}
+
+export const STANDBY_RULES: readonly Rule<Standby>[] = [
+  {
+    name: 'restart-for-a-higher-setting',
+    move: (situation) => {
+      const { lackingSetting } = situation.server;
+      if (lackingSetting === undefined) return undefined;
+      const why = `the server has stopped replaying, since it needs ${lackingSetting}: koi restarts it`;
+      return once(situation, stopStep(situation), why);
+    },
+  },
+  {
+    name: 'seal',
+    move: (situation) => {
+      return situation.assignment.isSealing && !situation.server.isSealed
+        ? waitUpTo(situation, 1_000)
+        : undefined;
+    },
+  },
+  {
+    name: 'rewind-changes-by-hand',
+    move: (situation) => {
+      const { master, isSealing } = situation.assignment;
+      if (!isChangedByHand(situation) || master === undefined || isSealing) return undefined;
+      const finding = lastOutcome(situation, 'ask-master')?.finding;
+      if (finding === undefined) return once(situation, { kind: 'ask-master' });
+      return finding === 'follows' ? once(situation, stopStep(situation)) : undefined;
+    },
+  },
+  ...FOLLOW_RULES,
+  {
+    name: 'wait-for-the-connection',
+    move: (situation) => {
+      const hasJustFollowed =
+        lastOutcome(situation, 'follow') !== undefined && situation.source !== undefined;
+      return hasJustFollowed && situation.server.receiver === undefined
+        ? waitUpTo(situation, 700)
+        : undefined;
+    },
+  },
+  {
+    name: 'find-out-why-it-does-not-follow',
+    move: (situation) => {
+      const master = lostMaster(situation);
+      return master === undefined || isChangedByHand(situation)
+        ? undefined
+        : mendLost(situation, master);
+    },
+  },
+  {
+    name: 'record-the-role',
+    move: (situation) => {
+      const { state, role } = situation.data.mark;
+      if (situation.assignment.isPromoted || isChangedByHand(situation)) return undefined;
+      const isProved = isFollowing(situation) && situation.source?.epoch !== undefined;
+      const isDue = state === 'good' ? role !== 'standby' : isProved && state !== 'broken';
+      return isDue
+        ? once(situation, { kind: 'mark', mark: { state: 'good', role: 'standby' } })
+        : undefined;
+    },
+  },
+  {
+    // A promotion needs them, and clients would wait for it.
+    name: 'set-the-confirmers-in-advance',
+    move: (situation) => {
+      if (areConfirmersInForce(situation)) return undefined;
+      const patience = situation.assignment.isSealing ? 300 : 1_000;
+      return once(situation, {
+        kind: 'set-confirmers',
+        confirmers: wantedConfirmers(situation),
+        patience,
+      });
+    },
+  },
+  {
+    name: 'stand-by',
+    move: (situation) => {
+      const { server, assignment, now } = situation;
+      const reports = reportsOf(situation);
+      const lost = whyLost(situation);
+      if (lost !== undefined) {
+        const check = { name: 'follows', result: 'failed', triedAt: now, text: lost } as const;
+        return end('live', lost, { ...reports, checks: [check] });
+      }
+      if (server.isPaused) return end('live', PAUSED, reports);
+      const awaitsRewind = isChangedByHand(situation) && assignment.master !== undefined;
+      const isBehind = server.position.offset - server.replayed >= LAG_MAX;
+      const isReady = !awaitsRewind && !isBehind && diskHangsSince(situation) === undefined;
+      const check = { name: 'follows', result: 'passed', triedAt: now, text: '' } as const;
+      const checks = isFollowing(situation) ? [check] : [];
+      return end(isReady ? 'standby' : 'live', undefined, { ...reports, checks });
+    },
+  },
+];
