@@ -3,7 +3,11 @@ import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import type { Identity } from '../base/identity.ts';
 import { FakeClock } from '../loop/fake-clock.fixture.ts';
-import { MESSAGES_PER_SECOND_MAX, STREAMS_PER_CALLER_MAX } from '../rpc/limits.ts';
+import {
+  MESSAGES_IN_ROW_MAX,
+  MESSAGES_PER_SECOND_MAX,
+  STREAMS_PER_CALLER_MAX,
+} from '../rpc/limits.ts';
 import type { Caller } from './caller.ts';
 import { CallerRates } from './caller-rates.ts';
 
@@ -64,6 +68,24 @@ test('messages beyond the limit wait, and large ones count more', async (t) => {
   await setImmediate();
   t.false(read);
   clock.pass(10);
+  // After a large message the next one also waits for a turn of the loop.
+  await setImmediate();
   await setImmediate();
   t.true(read);
+});
+
+test('a burst on several streams is read a few messages in each turn of the loop', async (t) => {
+  const rates = new CallerRates(new FakeClock());
+  let read = 0;
+  const stream = async () => {
+    const count = rates.messageCounter(byCertificate(ALICE), ATTACH);
+    for (let n = 0; n < MESSAGES_IN_ROW_MAX; n += 1) {
+      await count(10);
+      read += 1;
+    }
+  };
+  const nextTurn = setImmediate().then(() => read);
+  await Promise.all([stream(), stream(), stream()]);
+  t.is(await nextTurn, MESSAGES_IN_ROW_MAX);
+  t.is(read, 3 * MESSAGES_IN_ROW_MAX);
 });

@@ -1,7 +1,8 @@
 // Limits the calls and messages of each certificate, so that a program that has gone mad does not disturb the others.
 // Without certificates, callers cannot be told apart and may do everything, so there are no limits.
+import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../base/time.ts';
-import { type Rate, TokenBucket } from '../base/token-bucket.ts';
+import { TokenBucket } from '../base/token-bucket.ts';
 import { koiError } from '../rpc/errors.ts';
 import * as limits from '../rpc/limits.ts';
 import { CallQueue } from './call-queue.ts';
@@ -16,7 +17,7 @@ const ELECTION = '/koi.election.v1.ElectionService/';
 export class CallerRates {
   readonly #clock: Clock;
   /** By certificate and method. The CA has not signed more certificates than there are hosts and administrators. */
-  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #paces = new Map<string, MessagePace>();
   /** The number of open streams, by certificate and method. */
   readonly #streams = new Map<string, number>();
   /** By certificate and service. */
@@ -55,23 +56,47 @@ export class CallerRates {
    */
   messageCounter(caller: Caller, path: string): (bytes: number) => Promise<void> {
     if (caller.trust !== 'certificates') return async () => {};
-    const clock = this.#clock;
     const rate = path.startsWith(ELECTION)
       ? limits.ELECTOR_MESSAGES_PER_SECOND_MAX
       : limits.MESSAGES_PER_SECOND_MAX;
-    const bucket = this.#bucket(`${namesOf(caller)} ${path}`, { rate, burst: rate });
-    return async (bytes) => {
-      for (let wait = bucket.wait(clock.now()); wait > 0; wait = bucket.wait(clock.now())) {
-        const next = clock.now() + wait;
-        await new Promise<void>((resolve) => void clock.at(next, resolve));
-      }
-      bucket.charge(1 + Math.floor(bytes / UNIT_BYTES), clock.now());
-    };
+    const key = `${namesOf(caller)} ${path}`;
+    const pace = this.#paces.get(key) ?? new MessagePace(rate, this.#clock);
+    this.#paces.set(key, pace);
+    return (bytes) => pace.admit(1 + Math.floor(bytes / UNIT_BYTES));
+  }
+}
+
+/** Limits the messages of all calls of one method with one certificate. */
+class MessagePace {
+  readonly #clock: Clock;
+  readonly #bucket: TokenBucket;
+  /** Counted since the last pause. */
+  #inRow = 0;
+  /** Resolves in the next turn of the loop. */
+  #pause: Promise<void> | undefined;
+
+  constructor(rate: number, clock: Clock) {
+    this.#clock = clock;
+    this.#bucket = new TokenBucket({ rate, burst: rate }, clock.now());
   }
 
-  #bucket(key: string, rate: Rate): TokenBucket {
-    const found = this.#buckets.get(key) ?? new TokenBucket(rate, this.#clock.now());
-    this.#buckets.set(key, found);
-    return found;
+  /** Resolves when a message that counts so many times may be read. */
+  async admit(count: number): Promise<void> {
+    for (let wait = this.#wait(); wait !== undefined; wait = this.#wait()) await wait;
+    this.#bucket.charge(count, this.#clock.now());
+    this.#inRow += count;
+  }
+
+  #wait(): Promise<void> | undefined {
+    const now = this.#clock.now();
+    const wait = this.#bucket.wait(now);
+    if (wait > 0) return new Promise((resolve) => void this.#clock.at(now + wait, resolve));
+    if (this.#inRow < limits.MESSAGES_IN_ROW_MAX) return undefined;
+    // The rate alone does not end a turn: on a slow processor the bucket fills as fast as messages are handled.
+    this.#pause ??= setImmediate().then(() => {
+      this.#inRow = 0;
+      this.#pause = undefined;
+    });
+    return this.#pause;
   }
 }
