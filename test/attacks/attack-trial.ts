@@ -1,6 +1,6 @@
 // Runs one attack on a real cluster, and measures its cost. The attacker is a separate process with its own
-// processor and address, and everything is measured outside the attacked elector.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+// address, on another processor, and everything is measured outside the attacked elector.
+import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -36,8 +36,8 @@ const PROGRAMS: Readonly<Record<AttackName, URL>> = {
 /** The attacker's address on loopback, which nothing else uses. */
 const ATTACKER = '127.0.0.66';
 
-/** The processor for the daemons, and the one for the attacker. */
-const CORES = { daemons: '0', attacker: '1' } as const;
+/** The processor for the attacked host, and the one for the other hosts and the attacker. */
+const CORES = { attacked: '0', others: '1' } as const;
 
 /** How often the memory of the attacked elector is read. */
 const LOOK_EVERY: Duration = 100;
@@ -66,11 +66,17 @@ export async function admitStrangers(pki: TestPki): Promise<void> {
   await pki.issue({ name: 'mallory', file: 'mallory-admin', roles: ['admin'] });
 }
 
-/** Restricts the daemons and their children to one processor, if there are two. */
-export function pinDaemons(cluster: TestCluster): void {
+/**
+ * Gives the attacked host one processor, and moves the other hosts to the attacker's, where their priority lets them
+ * run first. On one processor with a busy leader they would wait up to 100 ms each time they wake up.
+ */
+function pinHosts(cluster: TestCluster, attacked: string): void {
   if (availableParallelism() < 2) return;
+  const own = hostProcesses(cluster.name, attacked);
   for (const id of hostProcesses(cluster.name)) {
-    execFileSync('taskset', ['-acp', CORES.daemons, String(id)], { stdio: 'ignore' });
+    const core = own.includes(id) ? CORES.attacked : CORES.others;
+    // This fails for a script that has ended meanwhile.
+    spawnSync('taskset', ['-acp', core, String(id)], { stdio: 'ignore' });
     prefer(id);
   }
   prefer(process.pid);
@@ -94,6 +100,7 @@ export async function runAttack(
   const { pki } = cluster;
   if (pki === undefined) throw new Error('a cluster without certificates is not attacked');
   const before = await cluster.untilSettled();
+  pinHosts(cluster, before.leader);
   const [host = '', port = ''] = cluster.address(before.leader).split(':');
   const probe = await startProbe(cluster, pki, before.leader);
   const memory = new MemoryWatch(electorProcess(cluster, before.leader));
@@ -158,7 +165,7 @@ async function runProgram(
     return {};
   }
   const program = fileURLToPath(PROGRAMS[name]);
-  const pinned = availableParallelism() < 2 ? [] : ['taskset', '-c', CORES.attacker];
+  const pinned = availableParallelism() < 2 ? [] : ['taskset', '-c', CORES.others];
   const words = [...pinned, process.execPath, program, JSON.stringify(orders)];
   const [command = '', ...parameters] = words;
   const child = spawn(command, parameters, {

@@ -1,5 +1,5 @@
 // Measures how five attacks on the leading elector affect a cluster: how late it answers an honest runner's reports,
-// whether any are lost, and how much memory it uses. The daemons share one core, and the attacker has another. The
+// whether any are lost, and how much memory it uses. The attacked host has one core, and the attacker the other. The
 // first round has no attack and is for comparison, since any other load on the machine affects all rounds.
 import { loadavg } from 'node:os';
 import type { Duration } from '@koi/lib/base/time';
@@ -8,7 +8,6 @@ import {
   type AttackName,
   admitStrangers,
   type Cost,
-  pinDaemons,
   runAttack,
 } from '../attacks/attack-trial.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -33,7 +32,6 @@ export const attacksFigure: Figure = {
       if (pki === undefined) throw new Error('the cluster has no certificates');
       await cluster.untilSettled();
       await admitStrangers(pki);
-      pinDaemons(cluster);
       const costs = new Map<AttackName | undefined, Cost[]>();
       for (let round = 0; round < rounds; round += 1) {
         for (const name of [undefined, ...ATTACKS]) {

@@ -4,7 +4,7 @@ import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import test from 'ava';
-import { ATTACKS, admitStrangers, pinDaemons, runAttack } from '../attacks/attack-trial.ts';
+import { ATTACKS, admitStrangers, runAttack } from '../attacks/attack-trial.ts';
 import { testerDial } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
@@ -21,7 +21,6 @@ test.before('start', async () => {
   await cluster.untilSettled();
   if (cluster.pki === undefined) throw new Error('the cluster has no certificates');
   await admitStrangers(cluster.pki);
-  pinDaemons(cluster);
 });
 test.after.always('remove', () => cluster.close());
 
