@@ -6,8 +6,8 @@ import { ROOT } from '../packaging/bundles.ts';
 import { commandsOf, PARTS, partsNamed } from './parts.ts';
 import { readSecondTries } from './second-try.ts';
 
-test('each test file belongs to exactly one part', (t) => {
-  const paths = PARTS.flatMap((part) => part.paths);
+test('each test file belongs to exactly one set of paths', (t) => {
+  const paths = [...new Set(PARTS.flatMap((part) => part.paths))];
   const exclude = (path: string) => basename(path) === 'node_modules';
   const files = globSync('**/*.test.ts', { cwd: ROOT, exclude });
   t.true(files.includes('test/parts.test.ts'));
@@ -22,6 +22,13 @@ test('parts of the same lane run in one call of ava', (t) => {
   t.true(one?.includes('lib'));
   t.true(other?.includes('test/hosts') && other.includes('test/e2e'));
   t.deepEqual(more, []);
+});
+
+test('the tests of PostgreSQL run a second time, with other programs', (t) => {
+  const commands = commandsOf(['postgresql', 'postgresql-newest']).map((words) => words.join(' '));
+  t.is(commands.length, 2);
+  t.regex(commands[0] ?? '', /^env KOI_TEST_SHARED=1 ava .* test\/postgresql$/);
+  t.regex(commands[1] ?? '', /^env KOI_TEST_POSTGRESQL=\/.* test\/postgresql$/);
 });
 
 test('`all` selects every part once, and an unknown name is refused', (t) => {

@@ -20,10 +20,15 @@ const COMPUTING: Command = ['ava', '--concurrency=3'];
 /** These tests mostly wait for their clusters, so two can run at the same time: test/cluster/turn.ts. */
 const WAITING: Command = ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'];
 
+/** .ci/run installs the newest PostgreSQL of conda-forge here. */
+const NEWEST_POSTGRESQL = '/var/cache/koi-test/postgresql/bin';
+
+const WAITING_ON_NEWEST: Command = ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING];
+
 const BOOTING: Command = ['ava', '--concurrency=2', '--timeout=15m'];
 
 /** Lanes run one after the other: tests that need much CPU time would delay those that depend on time. */
-const LANES = [COMPUTING, WAITING, BOOTING];
+const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, BOOTING];
 
 export const PARTS: readonly Part[] = [
   {
@@ -79,6 +84,13 @@ export const PARTS: readonly Part[] = [
     paths: ['test/postgresql'],
     tests: 'failures of real PostgreSQL servers',
     needs: 'root, PostgreSQL, Barman and pgBackRest',
+  },
+  {
+    name: 'postgresql-newest',
+    lane: WAITING_ON_NEWEST,
+    paths: ['test/postgresql'],
+    tests: 'the same on the newest PostgreSQL',
+    needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
   },
   {
     name: 'systemd',

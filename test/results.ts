@@ -5,6 +5,7 @@ import { relative } from 'node:path';
 import { type Missing, splitSkippedTitle } from '@koi/lib/base/needs.fixture';
 import type { ObservedRun } from 'ava/internal';
 import { MissedDeadline } from './deadline.ts';
+import { type AvaError, causeOf } from './failure-cause.ts';
 
 /** The name of an environment variable. */
 export const RESULTS_FILE = 'KOI_TEST_RESULTS';
@@ -17,6 +18,10 @@ export interface Result {
   readonly outcome: 'passed' | 'skipped' | 'missed-deadline' | 'failed';
   /** Why a test was skipped. */
   readonly missing?: Missing;
+  /** Why it has failed: the place, then the message and the values. */
+  readonly cause?: string;
+  /** The setting with which it ran, if its file runs in several parts. */
+  readonly variant?: string;
 }
 
 /** The fields of ava's events that matter here. ava's own type lacks several events. */
@@ -27,7 +32,7 @@ interface AvaEvent {
   readonly skip?: boolean;
   readonly todo?: boolean;
   readonly knownFailing?: boolean;
-  readonly err?: { readonly stack?: string; readonly assertion?: string };
+  readonly err?: AvaError;
 }
 
 /** Events that fail a run outside a test or hook. */
@@ -49,7 +54,10 @@ export function isFailure({ outcome }: Result): boolean {
 
 /** Writes the results as JSON when the run has ended. */
 export async function recordResults({ events }: ObservedRun, path: string): Promise<void> {
-  writeFileSync(path, JSON.stringify(await resultsOf(events)));
+  const programs = process.env['KOI_TEST_POSTGRESQL'];
+  const variant = programs && `KOI_TEST_POSTGRESQL=${programs}`;
+  const results = (await resultsOf(events)).map((result) => ({ ...result, variant }));
+  writeFileSync(path, JSON.stringify(results));
 }
 
 async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Result[]> {
@@ -60,6 +68,7 @@ async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Resu
     const { type, testFile, title = '' } = event;
     const file = testFile === undefined ? '' : relative(process.cwd(), testFile);
     const key = `${file}: ${title}`;
+    const cause = event.err === undefined ? {} : { cause: causeOf(event.err) };
     if (type === 'declared-test') {
       // A test remains skipped unless it is selected, so one that `test.only` hides is listed too.
       tests.set(key, { file, outcome: 'skipped', ...splitSkippedTitle(title) });
@@ -68,11 +77,11 @@ async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Resu
       unfinished.set(key, { file, title, outcome: 'failed' });
     } else if (type === 'test-passed' || type === 'test-failed') {
       unfinished.delete(key);
-      tests.set(key, { file, title, outcome: outcomeOf(event) });
+      tests.set(key, { file, title, outcome: outcomeOf(event), ...cause });
     } else if (type === 'hook-failed') {
-      others.push({ file, title, outcome: outcomeOf(event) });
+      others.push({ file, title, outcome: outcomeOf(event), ...cause });
     } else if (CRASHES.has(type)) {
-      others.push({ file, title: `ava reports ${type}`, outcome: 'failed' });
+      others.push({ file, title: `ava reports ${type}`, outcome: 'failed', ...cause });
     }
   }
   // A failed hook or a crash stands for the tests that it has kept from running.

@@ -1,5 +1,6 @@
 // Runs parts of the test suite, and prints a summary. Usage: node test/run-parts.ts PART... (defined in parts.ts)
-// With KOI_TEST_STRICT=1 a skipped test or an omitted part fails. KOI_TEST_SUMMARY names a file for the summary.
+// With KOI_TEST_STRICT=1 a skipped test or an omitted part fails.
+// KOI_TEST_SUMMARY names a file that gets the summary instead.
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { commandsOf, partsNamed } from './parts.ts';
@@ -18,6 +19,6 @@ process.env[TOGETHER] = '1';
 const parts = partsNamed(process.argv.slice(2));
 const results = await runSuite(commandsOf(parts), readSecondTries(), { stdio: 'inherit' });
 const { text, hasFailed } = summarize({ ...results, parts, isStrict: strict === '1' });
-process.stdout.write(`\n${text}`);
-if (summaryFile !== undefined) writeFileSync(summaryFile, text);
+if (summaryFile === undefined) process.stdout.write(`\n${text}`);
+else writeFileSync(summaryFile, text);
 process.exitCode = hasFailed ? 1 : 0;

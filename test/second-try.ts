@@ -12,14 +12,15 @@ export function readSecondTries(): readonly string[] {
 
 /**
  * The files in which every failure is a missed deadline of a listed test. A whole file runs again, since its
- * tests often build on each other.
+ * tests often build on each other. It runs without the setting of a variant, so a variant gets no second try.
  */
 export function filesToRetry(
   results: readonly Result[],
   listed: readonly string[],
 ): readonly string[] {
-  const mayRetry = ({ file, title, outcome }: Result) =>
+  const mayRetry = ({ file, title, outcome, variant }: Result) =>
     outcome === 'missed-deadline' &&
+    variant === undefined &&
     (listed.includes(file) || listed.includes(`${file}: ${title}`));
   return [...Map.groupBy(results.filter(isFailure), ({ file }) => file)]
     .filter(([, failures]) => failures.every(mayRetry))

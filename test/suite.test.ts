@@ -104,6 +104,23 @@ test.serial('a test that does not run counts as skipped, with its need', async (
   t.is(results.find(({ title }) => title === 'a')?.missing, 'root');
 });
 
+test.serial('a failure has its place and its cause', async (t) => {
+  const { results } = await run(t, {
+    values: "test('a', (t) => t.is(1, 0, 'the log'));",
+    thrown: "test('b', async () => { throw new Error('no room\\nthe log'); });",
+    hook: "test.before(() => { throw new Error('no start'); }); test('c', fine);",
+    crash: "throw new Error('no module');",
+  });
+  const causeIn = (name: string) => results.find(({ file }) => file === `${name}.test.ts`)?.cause;
+  t.is(
+    causeIn('values'),
+    'at values.test.ts:11\nDifference (- actual, + expected):\n- 1\n+ 0\nthe log',
+  );
+  t.is(causeIn('thrown'), 'at thrown.test.ts:11\nError: no room\nthe log');
+  t.is(causeIn('hook'), 'at hook.test.ts:11\nError: no start');
+  t.is(causeIn('crash'), 'at crash.test.ts:11\nError: no module');
+});
+
 for (const code of [0, 3]) {
   test.serial(`a command that ends with ${code} and leaves no results has failed`, async (t) => {
     const { results } = await runSuite([['sh', '-c', `exit ${code}`]], [], { stdio: 'ignore' });

@@ -31,16 +31,16 @@ test('many skipped tests of one file share a line', (t) => {
   t.regex(summaryOf({ results }).text, /need root:\n {2}c\.test\.ts: 11 tests\n/);
 });
 
-test('in a strict run a skipped test fails, unless Debian cannot meet its need', (t) => {
+test('in a strict run a skipped test fails, unless it has run in another part', (t) => {
   const results = [
     PASSED,
     SKIPPED,
     { ...SKIPPED, missing: undefined },
-    { ...SKIPPED, missing: 'PostgreSQL 17 or later' },
+    { ...PASSED, outcome: 'skipped', missing: 'PostgreSQL 17 or later' } as const,
   ];
   const { text, hasFailed } = summaryOf({ results, isStrict: true });
   t.true(hasFailed);
-  t.regex(text, /\n1 passed, 2 failed, 1 skipped\n$/);
+  t.regex(text, /\n1 passed, 2 failed\n$/);
 });
 
 test('a strict run fails if it leaves out a part', (t) => {
@@ -64,4 +64,21 @@ test('a failure is printed with the seed', (t) => {
 
 test('a run in which every test is skipped has failed', (t) => {
   t.true(summaryOf({ results: [SKIPPED] }).hasFailed);
+});
+
+test('a failure is printed with its variant and its cause', (t) => {
+  const results = [{ ...LATE, variant: 'X=1', cause: 'at b.test.ts:7\ntoo late' }];
+  t.regex(
+    summaryOf({ results }).text,
+    /is fast \(with X=1\)\n {4}at b\.test\.ts:7\n {4}too late\n\n/,
+  );
+});
+
+test('long causes are cut, and many share their room', (t) => {
+  const shownOf = (length: number) => {
+    const results = Array.from({ length }, () => ({ ...LATE, cause: '#'.repeat(5_000) }));
+    return (summaryOf({ results }).text.match(/ {4}#+(?=…)/g) ?? []).map((cause) => cause.length);
+  };
+  t.deepEqual(shownOf(2), [1_000, 1_000]);
+  t.deepEqual(shownOf(20), new Array(20).fill(400));
 });

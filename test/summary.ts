@@ -4,8 +4,9 @@ import { isFailure, type Result } from './results.ts';
 import { SEED } from './seed.ts';
 import type { SuiteResults } from './suite.ts';
 
-/** What Debian 12 cannot provide. In a strict run, a test that is skipped for another reason fails. */
-const TOLERATED: readonly string[] = ['PostgreSQL 17 or later'];
+/** The characters for the cause of one failure, and for all causes. More would push the titles out of a cut log. */
+const CAUSE_MAX = 1_000;
+const CAUSES_MAX = 8_000;
 
 /** A file with more skipped tests than this gets one line for all of them. */
 const TITLES_MAX = 10;
@@ -19,13 +20,13 @@ export interface Run extends SuiteResults {
 /** The last line of the text has the counts. .ci/run reads it. */
 export function summarize(run: Run): { readonly text: string; readonly hasFailed: boolean } {
   const passed = run.results.filter(({ outcome }) => outcome === 'passed');
-  const skipped = run.results.filter(({ outcome }) => outcome === 'skipped');
-  const forbidden = skipped.filter(
-    ({ missing = '' }) => run.isStrict && !TOLERATED.includes(missing),
-  );
+  const skipped = run.results.filter((result) => ranNowhere(result, run.results));
+  const forbidden = run.isStrict ? skipped : [];
+  const failed = run.results.filter(isFailure);
+  const room = Math.min(CAUSE_MAX, Math.floor(CAUSES_MAX / failed.length));
   const leftOut = PARTS.filter(({ name }) => !run.parts.includes(name));
   const failures = [
-    ...run.results.filter(isFailure).map(describeFailure),
+    ...failed.map((result) => describeFailure(result, room)),
     ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
     ...(run.isStrict ? leftOut.map(({ name }) => `${name} (left out of a strict run)`) : []),
   ];
@@ -41,6 +42,13 @@ export function summarize(run: Run): { readonly text: string; readonly hasFailed
     counts.join(', '),
   ];
   return { text: `${lines.join('\n')}\n`, hasFailed: failures.length > 0 };
+}
+
+/** A test for some versions of PostgreSQL is skipped in one part, and runs in another. */
+function ranNowhere({ file, title, outcome }: Result, all: readonly Result[]): boolean {
+  const isRun = (other: Result) =>
+    other.file === file && other.title === title && other.outcome !== 'skipped';
+  return outcome === 'skipped' && !all.some(isRun);
 }
 
 function section(heading: string, lines: readonly string[]): readonly string[] {
@@ -63,8 +71,14 @@ function skippedSections(skipped: readonly Result[]): readonly string[] {
   });
 }
 
-function describeFailure(result: Result): string {
-  return `${result.outcome === 'missed-deadline' ? '(missed deadline) ' : ''}${nameOf(result)}`;
+/** `room`: the characters for its cause. */
+function describeFailure(result: Result, room: number): string {
+  const { outcome, variant, cause = '' } = result;
+  const kind = outcome === 'missed-deadline' ? '(missed deadline) ' : '';
+  const setting = variant === undefined ? '' : ` (with ${variant})`;
+  const lines = cause.replaceAll(/^(?=.)/gm, '    ');
+  const shown = lines.length > room ? `${lines.slice(0, room)}…` : lines;
+  return `${kind}${nameOf(result)}${setting}\n${shown}`.trimEnd();
 }
 
 /** As in second-tries.txt. */

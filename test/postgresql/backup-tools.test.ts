@@ -3,13 +3,19 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
-import { test } from './namespaced-test.ts';
-import { asPostgres, BIN } from './postgres-files.ts';
+import { missingNetwork } from '../cluster/test-network.ts';
+import { asPostgres, BIN, PROGRAMS } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 import { runSql } from './run-sql.ts';
 
 const PLANNED = { KOI_REASON: 'planned' };
+
+// pgBackRest refuses a version that is newer than itself.
+const missingVersion = PROGRAMS === '' ? undefined : "Debian's PostgreSQL";
+const test = skipIfMissing(anyTest, missingNetwork(), missingVersion);
 
 test('Barman and pgBackRest restore a backup through a change of the primary, whose archive hung', async (t) => {
   const trial = await PostgresTrial.openFor(t);

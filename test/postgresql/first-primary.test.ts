@@ -125,7 +125,7 @@ test('wrong settings are refused with an explanation', async (t) => {
   const trial = await PostgresTrial.openFor(t);
   const refusals: readonly (readonly [Readonly<Record<string, string>>, RegExp])[] = [
     [
-      { KOI_SET_CLUSTER: '99/main' },
+      { KOI_SET_CLUSTER: '99/main', KOI_SET_PROGRAMS: '' },
       /^there is no PostgreSQL in \S+\/99\/bin: apt install postgresql-99/,
     ],
     [{ KOI_SET_PASSFILE: '/none' }, /^postgres cannot read \/none: /],

@@ -45,7 +45,7 @@ async function move(t: ExecutionContext, trial: PostgresTrial, host: Host, progr
   if (typeof event === 'number') throw new Error(`no such places on ${host} (${event})`);
   const inside = ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, '--'];
   // This is no installed version, as the default is on most hosts.
-  const settings = { cluster: '99/main', data: '', configuration: '', log: '' };
+  const settings = { cluster: '99/main', programs: '', data: '', configuration: '', log: '' };
   trial.enter(host, inside, settings);
   return (...command: readonly string[]): string => {
     const [program = '', ...rest] = [...trial.network.enter(host), ...inside];

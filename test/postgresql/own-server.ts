@@ -2,12 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { Host } from '../agents/replicated-trial.ts';
-import { BIN } from './postgres-files.ts';
+import { BIN, VERSION } from './postgres-files.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 
-/** Creates an empty database on a host, and starts its server. */
+/** Creates an empty database without data checksums on a host, and starts its server. */
 export function makeServer(trial: PostgresTrial, host: Host): void {
-  run(trial, host, 'initdb', '-N', '-A', 'peer', join(trial.files.folder, host, 'data'));
+  const options = ['-N', '-A', 'peer', ...(Number(VERSION) >= 18 ? ['--no-data-checksums'] : [])];
+  run(trial, host, 'initdb', ...options, join(trial.files.folder, host, 'data'));
   beginServer(trial, host);
 }
 

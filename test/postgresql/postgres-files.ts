@@ -16,9 +16,11 @@ import type { Settings } from '../agents/trial-service.ts';
 
 const INSTALLED = '/usr/lib/postgresql';
 
-/** The newest installed version. */
-export const VERSION = newestVersion();
-export const BIN = `${INSTALLED}/${VERSION}/bin`;
+/** A directory of programs that the tests use instead of Debian's newest installed version. */
+export const PROGRAMS = process.env['KOI_TEST_POSTGRESQL'] ?? '';
+
+export const BIN = PROGRAMS === '' ? `${INSTALLED}/${newestVersion()}/bin` : PROGRAMS;
+export const VERSION = versionOf(BIN);
 
 /** Small and fast. `fsync` is off because tests kill only processes, never a machine. */
 const CONFIGURATION = `shared_buffers = 16MB
@@ -64,6 +66,7 @@ export class PostgresFiles {
       passfile: this.passfile,
       port: '5432',
       cluster: `${VERSION}/main`,
+      programs: PROGRAMS,
       synchronous: 'available',
       'accept-loss': '',
       tls: 'prefer',
@@ -124,6 +127,15 @@ function newestVersion(): string {
   const newest = versions.map(Number).toSorted((one, other) => one - other);
   if (newest.length === 0) throw new Error('these tests need PostgreSQL: apt install postgresql');
   return String(newest.at(-1));
+}
+
+function versionOf(programs: string): string {
+  const { stdout } = spawnSync(join(programs, 'postgres'), ['--version'], { encoding: 'utf8' });
+  const [, version] = /\(PostgreSQL\) (\d+)/.exec(stdout ?? '') ?? [];
+  if (version !== undefined) return version;
+  throw new Error(
+    `there is no PostgreSQL in ${programs}: set KOI_TEST_POSTGRESQL to the directory of its programs`,
+  );
 }
 
 function idOf(flag: string): number {
