@@ -8,7 +8,8 @@ export interface AvaError {
   readonly stack?: string;
   /** The name of the assertion that has failed. */
   readonly assertion?: string;
-  readonly formattedDetails?: readonly { readonly label: string; readonly formatted: string }[];
+  /** The values of an assertion, each with a `label` and `formatted`. */
+  readonly formattedDetails?: unknown;
   /** A thrown value that is not an error. */
   readonly formattedError?: string;
 }
@@ -17,8 +18,10 @@ const PLACES_MAX = 3;
 
 /** The places in the project's files come first, then the values: the message may be a long log. */
 export function causeOf(error: AvaError): string {
-  const { stack = '', message = '', assertion, formattedDetails = [], formattedError = '' } = error;
-  const details = formattedDetails.map(({ label, formatted }) => `${label}\n${formatted}`);
+  const { stack = '', message = '', assertion, formattedDetails, formattedError = '' } = error;
+  const details = (Array.isArray(formattedDetails) ? formattedDetails : []).map(
+    ({ label, formatted }) => `${label}\n${formatted}`,
+  );
   // ava wraps a thrown error in one of its own, but keeps its stack, which starts with its message.
   const thrown = assertion ? '' : stack.replaceAll(/^ +at .*$/gm, '').trim();
   const texts = thrown === '' ? [...details, message, formattedError] : [thrown];

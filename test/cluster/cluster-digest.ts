@@ -1,6 +1,6 @@
 // Puts what explains most failures into a few lines. The summary of a run shows only the start of a message.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { type Runner, RunnerStateSchema } from '@koi/gen/koi/cluster/v1/runner_pb';
 
 export function digestOf({ leader, master, waiting, runners }: Cluster): string {
   const lines = [`leader: ${leader}, master: ${master || 'nobody'}`, waiting];
@@ -12,6 +12,10 @@ function describeRunner({ name, state, failures, services }: Runner): string {
     service.action === '' ? '' : `${service.name} runs ${service.action}`,
     service.failure === '' ? '' : `${service.name}: ${service.failure}`,
   ]);
-  const texts = [RunnerState[state], `${failures.length} failures`, ...problems];
+  const texts = [
+    RunnerStateSchema.value[state]?.localName,
+    `${failures.length} failures`,
+    ...problems,
+  ];
   return `${name}: ${texts.filter((text) => text !== '').join(', ')}`;
 }
