@@ -31,6 +31,7 @@ const replication = fc.record({
   ended: count,
   position: fc.constantFrom('', '3.16777216'),
   durable: fc.constantFrom(undefined, '3.16777000'),
+  durableEpoch: fc.constantFrom(undefined, 4),
   acceptsLoss: fc.boolean(),
 });
 

@@ -22,7 +22,7 @@ export interface InSyncSet {
    */
   readonly next: readonly string[];
   readonly commits: CommitPolicy;
-  /** D4: the record that the present master needs before it accepts writes; undefined: none. */
+  /** D4: the record that the present master needs before it accepts writes; undefined: none. D7: 0 after a loss. */
   readonly needed: DataPoint | undefined;
   /** D5: the last record of a primary that has shut down in order. It counts for the next election alone. */
   readonly end: DataPoint | undefined;
@@ -47,6 +47,8 @@ export interface ReplicationReport {
   readonly position: string;
   /** By its last status, it follows the present master or is it, and has all data up to here on disk. */
   readonly durable?: string | undefined;
+  /** D9: the epoch of that master. */
+  readonly durableEpoch?: number | undefined;
   /** D7: its settings accept that this host becomes master without commits that only others have. */
   readonly acceptsLoss: boolean;
 }

@@ -17,6 +17,7 @@ import * as processes from './process-faults.ts';
 import { changeTimes } from './protocol-times-change.ts';
 import { twinRunner } from './second-runner-faults.ts';
 import * as services from './service-faults.ts';
+import { setBackDisk } from './set-back-disk.ts';
 import { Storm } from './storm.ts';
 
 /** The most additional faults in a burst, and their average distance in heartbeats. */
@@ -46,6 +47,7 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'crash-host': processes.crashHost,
   'crash-all-hosts': processes.crashAllHosts,
   'replace-database': processes.replaceDatabase,
+  'set-back-disk': setBackDisk,
   'outpace-standby': outpaceStandby,
   'outpace-after-loss': outpaceAfterLoss,
   'crash-leader-and-master': processes.crashLeaderAndMaster,
@@ -130,6 +132,7 @@ const TARGETS: Readonly<Partial<Record<FaultKind, Target>>> = {
   'break-service': 'master',
   'hang-scripts': 'master',
   'lose-master': 'master',
+  'set-back-disk': 'master',
   'outpace-standby': 'master',
   'outpace-after-loss': 'master',
 };

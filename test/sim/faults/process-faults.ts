@@ -139,12 +139,12 @@ export function restartFor(storm: Storm, elector: SimElector, delay: number): vo
   );
 }
 
-function powerCut(storm: Storm, host: SimHost | undefined): void {
+export function powerCut(storm: Storm, host: SimHost | undefined, lasts?: number): void {
   if (host === undefined || !host.up) return;
   storm.say(`${host.name} crashes`);
   if (host.elector?.alive || host.runner?.alive) storm.felt();
   host.crash();
-  storm.until(storm.lasts() * storm.random.between(0.1, 2), () => host.boot());
+  storm.until(lasts ?? storm.lasts() * storm.random.between(0.1, 2), () => host.boot());
 }
 
 export function crashHost(storm: Storm): void {

@@ -140,9 +140,10 @@ export class SimStore {
   status(environment: ScriptEnvironment, commits: CommitPolicy): ScriptReport {
     if (!this.up) return {};
     const { tree } = this.#cluster;
+    const durable = tree.positionOf(this.disk);
     if (this.epoch !== 0) {
       this.#adopt(environment.inSync);
-      return this.#report({ commits, replicas: this.#replicas(), inForce: this.#proved });
+      return this.#report({ commits, replicas: this.#replicas(), inForce: this.#proved, durable });
     }
     if (!this.isGood) {
       this.#copy(environment);
@@ -155,8 +156,8 @@ export class SimStore {
       this.sync();
       return this.#report({ position: tree.positionOf(this.disk) });
     }
-    this.follow(environment.master);
-    return this.#report({});
+    const follows = this.follow(environment.master);
+    return this.#report(follows ? { durable: tree.positionOf(this.disk) } : {});
   }
 
   #report(replication: NonNullable<ScriptReport['replication']>): ScriptReport {
@@ -179,16 +180,17 @@ export class SimStore {
   }
 
   /** Follows the master, without the records that it does not have. */
-  follow(master: string | undefined): void {
+  follow(master: string | undefined): boolean {
     const { tree } = this.#cluster;
-    if (!this.up || !this.isReady || this.epoch !== 0) return;
+    if (!this.up || !this.isReady || this.epoch !== 0) return false;
     const primary = this.#primary(master);
-    if (primary === undefined) return;
+    if (primary === undefined) return false;
     if (!tree.has(primary.disk, this.memory)) {
       this.memory = tree.common(primary.disk, this.memory);
       this.disk = tree.common(primary.disk, this.disk);
     }
     this.follows = primary.name;
+    return true;
   }
 
   #primary(master: string | undefined): SimStore | undefined {

@@ -4,6 +4,7 @@ import type { Network } from '../network/network.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { RecordTree } from './record-tree.ts';
+import { SetBackDisks } from './set-back-disks.ts';
 import { SimStore, type Stores } from './sim-store.ts';
 
 /** How often something happens to each store, in milliseconds on average. */
@@ -21,6 +22,8 @@ const HANGS = 5_000;
 
 export class StoreCluster implements Stores {
   readonly tree = new RecordTree();
+  readonly #setBack = new SetBackDisks(this.tree);
+  #clientsPauseUntil = 0;
   /** Shorter times of the protocol go with quicker databases. */
   readonly scale: number;
   readonly #sim: Simulation;
@@ -86,6 +89,7 @@ export class StoreCluster implements Stores {
 
   #live(store: SimStore): void {
     this.#sim.after(this.#random.exponential(EVERY * this.scale), () => {
+      this.#setBack.look(store.name, store.disk);
       if (store.up) this.#happen(store);
       this.#live(store);
     });
@@ -93,7 +97,7 @@ export class StoreCluster implements Stores {
 
   #happen(store: SimStore): void {
     if (store.epoch !== 0) {
-      store.write();
+      if (this.now >= this.#clientsPauseUntil) store.write();
       if (this.#isTold && this.#random.chance(STATUS_SHARE)) store.askStatus();
       if (this.#random.chance(0.7)) store.sync();
       for (const other of this.#stores.values()) {
@@ -181,7 +185,30 @@ export class StoreCluster implements Stores {
     const hasPrimary = stores.some(({ epoch }) => epoch !== 0);
     if (!hasPrimary || stores.some(({ isGood }) => !isGood)) return undefined;
     const picked = this.#random.pick(stores.filter(({ epoch }) => epoch === 0));
-    return picked?.follows === undefined ? undefined : picked;
+    return picked !== undefined && this.isReplaceable(picked) ? picked : undefined;
+  }
+
+  isReplaceable({ follows }: SimStore): boolean {
+    const stores = [...this.#stores.values()];
+    const hasPrimary = stores.some(({ epoch }) => epoch !== 0);
+    const isWhole = this.#setBack.isEmpty && stores.every(({ isGood }) => isGood);
+    return hasPrimary && isWhole && follows !== undefined;
+  }
+
+  pauseClients(until: number): void {
+    this.#clientsPauseUntil = until;
+  }
+
+  /** A store that is down loses its last records. */
+  setBack(store: SimStore, lacks: number, isForgotten: () => boolean): void {
+    this.#setBack.add(store.name, store.disk, isForgotten);
+    store.disk = this.tree.after(0, store.disk, Math.max(0, this.tree.depthOf(store.disk) - lacks));
+    store.memory = store.disk;
+    this.say(store, `is set back to ${this.tree.positionOf(store.disk)}`);
+  }
+
+  named(name: string): SimStore | undefined {
+    return this.#stores.get(name);
   }
 
   confirmed(store: SimStore, record: number): void {
@@ -201,6 +228,10 @@ export class StoreCluster implements Stores {
     const text = `takes writes in epoch ${store.epoch}, after ${this.tree.positionOf(store.disk)}`;
     this.say(store, text);
     if (lost === undefined || !this.#isSafe) return;
+    if (this.#setBack.excuses(store.disk)) {
+      this.#confirmed = this.#confirmed.map((record) => this.tree.common(store.disk, record));
+      return;
+    }
     const lacks = `${store.name} takes writes without ${this.tree.positionOf(lost)}`;
     this.#sim.violate('no confirmed commit is lost', lacks);
   }

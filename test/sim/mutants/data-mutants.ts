@@ -4,6 +4,7 @@ import { editorOf, type Mutant } from './mutant.ts';
 
 const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
+const conversation = editorOf('services/elector/src/core/conversation.ts');
 const sets = editorOf('lib/src/protocol/in-sync-set.ts');
 const service = editorOf('test/sim/hosts/sim-store.ts');
 
@@ -136,6 +137,30 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'D8',
     edits: [sealed("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
     trap: storms(323, 1),
+    promise,
+  },
+  {
+    name: 'a member with less than it has reported counts as sealed',
+    rule: 'D9',
+    edits: [
+      sealed(
+        'if (intact.length === answers.length) return answers;',
+        'if (intact) return answers;',
+      ),
+    ],
+    trap: storms(163, 1),
+    promise,
+  },
+  {
+    name: 'electors do not pass on what hosts have reported',
+    rule: 'D9',
+    edits: [
+      conversation(
+        "if ('durable' in message.body) rosters",
+        "if ('durable' in message.body && !peer) rosters",
+      ),
+    ],
+    trap: { scenario: 'a-standby-is-set-back' },
     promise,
   },
 ];

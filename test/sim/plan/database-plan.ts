@@ -47,6 +47,19 @@ const KINDS_WITH_LATE_LAG: readonly FaultKind[] = [
   'outpace-after-loss',
 ];
 
+/** One storm over a database in so many has an administrator who makes mistakes, and fewer other faults. */
+const ADMINISTERED_EVERY = 12;
+const ADMINISTERED_REMAINDER = 7;
+
+const KINDS_WITH_ADMINISTRATOR: readonly FaultKind[] = [
+  'set-back-disk',
+  'set-back-disk',
+  'set-back-disk',
+  'crash-host',
+  'pause-elector',
+  'outpace-standby',
+];
+
 export function isDatabaseStorm({ seed, gentle, lone }: Plan): boolean {
   return seed % DATABASE_EVERY === DATABASE_REMAINDER && !gentle && lone !== true;
 }
@@ -80,6 +93,7 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
   const number = Math.floor(plan.seed / DATABASE_EVERY);
   const hasPowerCuts = number % 2 === 0;
   const lagsLate = number % LATE_EVERY === LATE_REMAINDER;
+  const isAdministered = number % ADMINISTERED_EVERY === ADMINISTERED_REMAINDER;
   const scale = plan.fast ? 1 : 4;
   return {
     ...plan,
@@ -94,6 +108,7 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
     faultEvery: 700 * scale,
     faultLasts: 500 * scale,
     stormLasts: 20_000 * scale,
+    ...(isAdministered && { faultKinds: KINDS_WITH_ADMINISTRATOR, faultEvery: 1_500 * scale }),
   };
 }
 

@@ -53,6 +53,7 @@ export const RARE_FAULT_KINDS = ['freeze-host', 'distant-host', 'change-times'] 
 const DATABASE_FAULT_KINDS = [
   'crash-all-hosts',
   'replace-database',
+  'set-back-disk',
   'outpace-standby',
   'outpace-after-loss',
 ] as const;

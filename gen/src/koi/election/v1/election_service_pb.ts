@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/election/v1/election_service.proto.
  */
 export const file_koi_election_v1_election_service: GenFile = /*@__PURE__*/
-  fileDesc("CiZrb2kvZWxlY3Rpb24vdjEvZWxlY3Rpb25fc2VydmljZS5wcm90bxIPa29pLmVsZWN0aW9uLnYxIuUDCg9Db252ZXJzZVJlcXVlc3QSDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBInCgVoZWxsbxgDIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWxsb0gAEi8KCWhlYXJ0YmVhdBgEIAEoCzIaLmtvaS5lbGVjdGlvbi52MS5IZWFydGJlYXRIABItCghlbGVjdGlvbhgFIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5FbGVjdGlvbkgAEjMKC2Nvb3JkaW5hdG9yGAYgASgLMhwua29pLmVsZWN0aW9uLnYxLkNvb3JkaW5hdG9ySAASKQoGcmVzaWduGAcgASgLMhcua29pLmVsZWN0aW9uLnYxLlJlc2lnbkgAEicKBXN0b3JlGAggASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASKQoGc3RvcmVkGAkgASgLMhcua29pLmVsZWN0aW9uLnYxLlN0b3JlZEgAEjgKDnJlbGF5ZWRfcmVwb3J0GAogASgLMh4ua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRSZXBvcnRIABItCghoYW5kb3ZlchgLIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5IYW5kb3ZlckgAQgkKB21lc3NhZ2Ui3AMKEENvbnZlcnNlUmVzcG9uc2USDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBIrCgd3ZWxjb21lGAMgASgLMhgua29pLmVsZWN0aW9uLnYxLldlbGNvbWVIABIpCgZhbnN3ZXIYBCABKAsyFy5rb2kuZWxlY3Rpb24udjEuQW5zd2VySAASLQoIcHJvc3BlY3QYBSABKAsyGS5rb2kuZWxlY3Rpb24udjEuUHJvc3BlY3RIABInCgVncmFudBgGIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5HcmFudEgAEisKB3JlZnVzYWwYByABKAsyGC5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbEgAEikKBnN0b3JlZBgIIAEoCzIXLmtvaS5lbGVjdGlvbi52MS5TdG9yZWRIABInCgVoZWFyZBgJIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWFyZEgAEicKBXN0b3JlGAogASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASQAoScmVsYXllZF9hc3NpZ25tZW50GAsgASgLMiIua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRBc3NpZ25tZW50SABCCQoHbWVzc2FnZSKhAQoMSW50cm9kdWN0aW9uEg8KB2NsdXN0ZXIYASABKAkSDAoEbmFtZRgCIAEoCRIQCghwcm90b2NvbBgDIAEoDRIPCgd2ZXJzaW9uGAQgASgJEg4KBmRpZ2VzdBgFIAEoCRIpCgdjaGFydGVyGAYgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISFAoMa25vd3NfZ3JvdXBzGAcgASgIIjwKBUhlbGxvEjMKDGludHJvZHVjdGlvbhgBIAEoCzIdLmtvaS5lbGVjdGlvbi52MS5JbnRyb2R1Y3Rpb24iPgoHV2VsY29tZRIzCgxpbnRyb2R1Y3Rpb24YASABKAsyHS5rb2kuZWxlY3Rpb24udjEuSW50cm9kdWN0aW9uIpkBCglIZWFydGJlYXQSDwoHbGVhZGluZxgBIAEoCBIMCgR0ZXJtGAIgASgEEg0KBXJvdW5kGAMgASgEEi8KDGxvbmdlc3RfYXdheRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhkKCEVsZWN0aW9uEg0KBXByb2JlGAEgASgEIioKC0Nvb3JkaW5hdG9yEgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQiFgoGUmVzaWduEgwKBHRlcm0YASABKAQilAEKBUdyYW50EgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQSKgoHcmVzaWR1ZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9jYXJyaWVzX2NoYXJ0ZXIYBCABKAgSKQoHY2hhcnRlchgFIAEoCzIYLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyIpYBCgdSZWZ1c2FsEgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQSLgoGcmVhc29uGAMgASgOMh4ua29pLmVsZWN0aW9uLnYxLlJlZnVzYWxSZWFzb24SEAoIYm91bmRfdG8YBCABKAkSLAoJYm91bmRfZm9yGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIrQBCghQcm9zcGVjdBINCgVwcm9iZRgBIAEoBBITCgt3b3VsZF9ncmFudBgCIAEoCBIQCghib3VuZF90bxgDIAEoCRIsCglib3VuZF9mb3IYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMaGlnaGVzdF90ZXJtGAUgASgEEi4KBnJlYXNvbhgGIAEoDjIeLmtvaS5lbGVjdGlvbi52MS5SZWZ1c2FsUmVhc29uIjUKBkFuc3dlchIrCghwcm9zcGVjdBgBIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5Qcm9zcGVjdCIyCgVTdG9yZRIpCgdjaGFydGVyGAEgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXIiOgoGU3RvcmVkEjAKB3ZlcnNpb24YASABKAsyHy5rb2kuZWxlY3Rpb24udjEuQ2hhcnRlclZlcnNpb24iJQoFSGVhcmQSDQoFcm91bmQYASABKAQSDQoFZmV3ZXIYAiABKAgidgoNUmVsYXllZFJlcG9ydBIOCgZydW5uZXIYASABKAkSDwoHc2Vzc2lvbhgCIAEoCRIOCgZkaWdlc3QYAyABKAkSJQoGcmVwb3J0GAQgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnQSDQoFZ3JvdXAYBSABKAkiYQoRUmVsYXllZEFzc2lnbm1lbnQSDgoGcnVubmVyGAEgASgJEi0KCmFzc2lnbm1lbnQYAiABKAsyGS5rb2kucnVubmVyLnYxLkFzc2lnbm1lbnQSDQoFZ3JvdXAYAyABKAkiGAoISGFuZG92ZXISDAoEdGVybRgBIAEoBCrPAQoNUmVmdXNhbFJlYXNvbhIeChpSRUZVU0FMX1JFQVNPTl9VTlNQRUNJRklFRBAAEhcKE1JFRlVTQUxfUkVBU09OX1RFUk0QARIYChRSRUZVU0FMX1JFQVNPTl9CT1VORBACEh0KGVJFRlVTQUxfUkVBU09OX0FCU1RBSU5JTkcQAxIZChVSRUZVU0FMX1JFQVNPTl9ESUdFU1QQBBIXChNSRUZVU0FMX1JFQVNPTl9MSVNUEAUSGAoUUkVGVVNBTF9SRUFTT05fRU1QVFkQBjJmCg9FbGVjdGlvblNlcnZpY2USUwoIQ29udmVyc2USIC5rb2kuZWxlY3Rpb24udjEuQ29udmVyc2VSZXF1ZXN0GiEua29pLmVsZWN0aW9uLnYxLkNvbnZlcnNlUmVzcG9uc2UoATABYgZwcm90bzM", [file_google_protobuf_duration, file_koi_election_v1_charter, file_koi_runner_v1_runner_service]);
+  fileDesc("CiZrb2kvZWxlY3Rpb24vdjEvZWxlY3Rpb25fc2VydmljZS5wcm90bxIPa29pLmVsZWN0aW9uLnYxIuUDCg9Db252ZXJzZVJlcXVlc3QSDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBInCgVoZWxsbxgDIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWxsb0gAEi8KCWhlYXJ0YmVhdBgEIAEoCzIaLmtvaS5lbGVjdGlvbi52MS5IZWFydGJlYXRIABItCghlbGVjdGlvbhgFIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5FbGVjdGlvbkgAEjMKC2Nvb3JkaW5hdG9yGAYgASgLMhwua29pLmVsZWN0aW9uLnYxLkNvb3JkaW5hdG9ySAASKQoGcmVzaWduGAcgASgLMhcua29pLmVsZWN0aW9uLnYxLlJlc2lnbkgAEicKBXN0b3JlGAggASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASKQoGc3RvcmVkGAkgASgLMhcua29pLmVsZWN0aW9uLnYxLlN0b3JlZEgAEjgKDnJlbGF5ZWRfcmVwb3J0GAogASgLMh4ua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRSZXBvcnRIABItCghoYW5kb3ZlchgLIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5IYW5kb3ZlckgAQgkKB21lc3NhZ2Ui3AMKEENvbnZlcnNlUmVzcG9uc2USDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBIrCgd3ZWxjb21lGAMgASgLMhgua29pLmVsZWN0aW9uLnYxLldlbGNvbWVIABIpCgZhbnN3ZXIYBCABKAsyFy5rb2kuZWxlY3Rpb24udjEuQW5zd2VySAASLQoIcHJvc3BlY3QYBSABKAsyGS5rb2kuZWxlY3Rpb24udjEuUHJvc3BlY3RIABInCgVncmFudBgGIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5HcmFudEgAEisKB3JlZnVzYWwYByABKAsyGC5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbEgAEikKBnN0b3JlZBgIIAEoCzIXLmtvaS5lbGVjdGlvbi52MS5TdG9yZWRIABInCgVoZWFyZBgJIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWFyZEgAEicKBXN0b3JlGAogASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASQAoScmVsYXllZF9hc3NpZ25tZW50GAsgASgLMiIua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRBc3NpZ25tZW50SABCCQoHbWVzc2FnZSLUAQoMSW50cm9kdWN0aW9uEg8KB2NsdXN0ZXIYASABKAkSDAoEbmFtZRgCIAEoCRIQCghwcm90b2NvbBgDIAEoDRIPCgd2ZXJzaW9uGAQgASgJEg4KBmRpZ2VzdBgFIAEoCRIpCgdjaGFydGVyGAYgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISFAoMa25vd3NfZ3JvdXBzGAcgASgIEjEKB2R1cmFibGUYCCADKAsyIC5rb2kuZWxlY3Rpb24udjEuRHVyYWJsZVBvc2l0aW9uImAKD0R1cmFibGVQb3NpdGlvbhINCgVncm91cBgBIAEoCRIPCgdzZXJ2aWNlGAIgASgJEgwKBGhvc3QYAyABKAkSDQoFZXBvY2gYBCABKAQSEAoIcG9zaXRpb24YBSABKAkiPAoFSGVsbG8SMwoMaW50cm9kdWN0aW9uGAEgASgLMh0ua29pLmVsZWN0aW9uLnYxLkludHJvZHVjdGlvbiI+CgdXZWxjb21lEjMKDGludHJvZHVjdGlvbhgBIAEoCzIdLmtvaS5lbGVjdGlvbi52MS5JbnRyb2R1Y3Rpb24imQEKCUhlYXJ0YmVhdBIPCgdsZWFkaW5nGAEgASgIEgwKBHRlcm0YAiABKAQSDQoFcm91bmQYAyABKAQSLwoMbG9uZ2VzdF9hd2F5GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iGQoIRWxlY3Rpb24SDQoFcHJvYmUYASABKAQiKgoLQ29vcmRpbmF0b3ISDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBCIWCgZSZXNpZ24SDAoEdGVybRgBIAEoBCLHAQoFR3JhbnQSDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBBIqCgdyZXNpZHVlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD2NhcnJpZXNfY2hhcnRlchgEIAEoCBIpCgdjaGFydGVyGAUgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISMQoHZHVyYWJsZRgGIAMoCzIgLmtvaS5lbGVjdGlvbi52MS5EdXJhYmxlUG9zaXRpb24ilgEKB1JlZnVzYWwSDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBBIuCgZyZWFzb24YAyABKA4yHi5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbFJlYXNvbhIQCghib3VuZF90bxgEIAEoCRIsCglib3VuZF9mb3IYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24itAEKCFByb3NwZWN0Eg0KBXByb2JlGAEgASgEEhMKC3dvdWxkX2dyYW50GAIgASgIEhAKCGJvdW5kX3RvGAMgASgJEiwKCWJvdW5kX2ZvchgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxoaWdoZXN0X3Rlcm0YBSABKAQSLgoGcmVhc29uGAYgASgOMh4ua29pLmVsZWN0aW9uLnYxLlJlZnVzYWxSZWFzb24iNQoGQW5zd2VyEisKCHByb3NwZWN0GAEgASgLMhkua29pLmVsZWN0aW9uLnYxLlByb3NwZWN0IjIKBVN0b3JlEikKB2NoYXJ0ZXIYASABKAsyGC5rb2kuZWxlY3Rpb24udjEuQ2hhcnRlciI6CgZTdG9yZWQSMAoHdmVyc2lvbhgBIAEoCzIfLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyVmVyc2lvbiIlCgVIZWFyZBINCgVyb3VuZBgBIAEoBBINCgVmZXdlchgCIAEoCCJ2Cg1SZWxheWVkUmVwb3J0Eg4KBnJ1bm5lchgBIAEoCRIPCgdzZXNzaW9uGAIgASgJEg4KBmRpZ2VzdBgDIAEoCRIlCgZyZXBvcnQYBCABKAsyFS5rb2kucnVubmVyLnYxLlJlcG9ydBINCgVncm91cBgFIAEoCSJhChFSZWxheWVkQXNzaWdubWVudBIOCgZydW5uZXIYASABKAkSLQoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudBINCgVncm91cBgDIAEoCSIYCghIYW5kb3ZlchIMCgR0ZXJtGAEgASgEKs8BCg1SZWZ1c2FsUmVhc29uEh4KGlJFRlVTQUxfUkVBU09OX1VOU1BFQ0lGSUVEEAASFwoTUkVGVVNBTF9SRUFTT05fVEVSTRABEhgKFFJFRlVTQUxfUkVBU09OX0JPVU5EEAISHQoZUkVGVVNBTF9SRUFTT05fQUJTVEFJTklORxADEhkKFVJFRlVTQUxfUkVBU09OX0RJR0VTVBAEEhcKE1JFRlVTQUxfUkVBU09OX0xJU1QQBRIYChRSRUZVU0FMX1JFQVNPTl9FTVBUWRAGMmYKD0VsZWN0aW9uU2VydmljZRJTCghDb252ZXJzZRIgLmtvaS5lbGVjdGlvbi52MS5Db252ZXJzZVJlcXVlc3QaIS5rb2kuZWxlY3Rpb24udjEuQ29udmVyc2VSZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration, file_koi_election_v1_charter, file_koi_runner_v1_runner_service]);
 
 /**
  * A message to another elector.
@@ -289,6 +289,13 @@ export type Introduction = Message<"koi.election.v1.Introduction"> & {
    * @generated from field: bool knows_groups = 7;
    */
   knowsGroups: boolean;
+
+  /**
+   * What it has heard from the hosts about their disks.
+   *
+   * @generated from field: repeated koi.election.v1.DurablePosition durable = 8;
+   */
+  durable: DurablePosition[];
 };
 
 /**
@@ -297,6 +304,55 @@ export type Introduction = Message<"koi.election.v1.Introduction"> & {
  */
 export const IntroductionSchema: GenMessage<Introduction> = /*@__PURE__*/
   messageDesc(file_koi_election_v1_election_service, 2);
+
+/**
+ * The most that a host has reported as being on its disk. If it seals with less, its disk was set back (rule D9).
+ *
+ * @generated from message koi.election.v1.DurablePosition
+ */
+export type DurablePosition = Message<"koi.election.v1.DurablePosition"> & {
+  /**
+   * The group of the service. Empty: it is in no group.
+   *
+   * @generated from field: string group = 1;
+   */
+  group: string;
+
+  /**
+   * The service that replicates its data.
+   *
+   * @generated from field: string service = 2;
+   */
+  service: string;
+
+  /**
+   * The runner's name.
+   *
+   * @generated from field: string host = 3;
+   */
+  host: string;
+
+  /**
+   * The epoch for which the position counts.
+   *
+   * @generated from field: uint64 epoch = 4;
+   */
+  epoch: bigint;
+
+  /**
+   * In the form of koi.cluster.v1.Service.data.
+   *
+   * @generated from field: string position = 5;
+   */
+  position: string;
+};
+
+/**
+ * Describes the message koi.election.v1.DurablePosition.
+ * Use `create(DurablePositionSchema)` to create a new message.
+ */
+export const DurablePositionSchema: GenMessage<DurablePosition> = /*@__PURE__*/
+  messageDesc(file_koi_election_v1_election_service, 3);
 
 /**
  * Opens a stream.
@@ -317,7 +373,7 @@ export type Hello = Message<"koi.election.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 3);
+  messageDesc(file_koi_election_v1_election_service, 4);
 
 /**
  * Accepts a stream.
@@ -338,7 +394,7 @@ export type Welcome = Message<"koi.election.v1.Welcome"> & {
  * Use `create(WelcomeSchema)` to create a new message.
  */
 export const WelcomeSchema: GenMessage<Welcome> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 4);
+  messageDesc(file_koi_election_v1_election_service, 5);
 
 /**
  * Shows that the sender is alive. A leader also asks to renew its lease.
@@ -387,7 +443,7 @@ export type Heartbeat = Message<"koi.election.v1.Heartbeat"> & {
  * Use `create(HeartbeatSchema)` to create a new message.
  */
 export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 5);
+  messageDesc(file_koi_election_v1_election_service, 6);
 
 /**
  * Asks whether the receiver would grant the sender a term (a probe). It binds nobody.
@@ -408,7 +464,7 @@ export type Election = Message<"koi.election.v1.Election"> & {
  * Use `create(ElectionSchema)` to create a new message.
  */
 export const ElectionSchema: GenMessage<Election> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 6);
+  messageDesc(file_koi_election_v1_election_service, 7);
 
 /**
  * Claims a term. The claimant repeats it each heartbeat until a majority has granted the term.
@@ -436,7 +492,7 @@ export type Coordinator = Message<"koi.election.v1.Coordinator"> & {
  * Use `create(CoordinatorSchema)` to create a new message.
  */
 export const CoordinatorSchema: GenMessage<Coordinator> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 7);
+  messageDesc(file_koi_election_v1_election_service, 8);
 
 /**
  * Ends a leadership, and at once all bindings to its term. They still count as residue (rule P3).
@@ -457,7 +513,7 @@ export type Resign = Message<"koi.election.v1.Resign"> & {
  * Use `create(ResignSchema)` to create a new message.
  */
 export const ResignSchema: GenMessage<Resign> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 8);
+  messageDesc(file_koi_election_v1_election_service, 9);
 
 /**
  * Allows the receiver to lead for leaderLease, counted from when it sent the round.
@@ -499,6 +555,13 @@ export type Grant = Message<"koi.election.v1.Grant"> & {
    * @generated from field: koi.election.v1.Charter charter = 5;
    */
   charter?: Charter | undefined;
+
+  /**
+   * What the sender has heard from the hosts about their disks. Set only with carries_charter.
+   *
+   * @generated from field: repeated koi.election.v1.DurablePosition durable = 6;
+   */
+  durable: DurablePosition[];
 };
 
 /**
@@ -506,7 +569,7 @@ export type Grant = Message<"koi.election.v1.Grant"> & {
  * Use `create(GrantSchema)` to create a new message.
  */
 export const GrantSchema: GenMessage<Grant> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 9);
+  messageDesc(file_koi_election_v1_election_service, 10);
 
 /**
  * Refuses to grant a term or to renew a lease, for now or for good.
@@ -555,7 +618,7 @@ export type Refusal = Message<"koi.election.v1.Refusal"> & {
  * Use `create(RefusalSchema)` to create a new message.
  */
 export const RefusalSchema: GenMessage<Refusal> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 10);
+  messageDesc(file_koi_election_v1_election_service, 11);
 
 /**
  * Forecasts the sender's reply if the candidate claimed a term now.
@@ -611,7 +674,7 @@ export type Prospect = Message<"koi.election.v1.Prospect"> & {
  * Use `create(ProspectSchema)` to create a new message.
  */
 export const ProspectSchema: GenMessage<Prospect> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 11);
+  messageDesc(file_koi_election_v1_election_service, 12);
 
 /**
  * Tells a candidate that the sender ranks higher and stands at once (the answer of the bully algorithm).
@@ -632,7 +695,7 @@ export type Answer = Message<"koi.election.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 12);
+  messageDesc(file_koi_election_v1_election_service, 13);
 
 /**
  * Asks the receiver to store a version of the charter. Storing it counts as a grant of the version's term (rule C1).
@@ -653,7 +716,7 @@ export type Store = Message<"koi.election.v1.Store"> & {
  * Use `create(StoreSchema)` to create a new message.
  */
 export const StoreSchema: GenMessage<Store> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 13);
+  messageDesc(file_koi_election_v1_election_service, 14);
 
 /**
  * Confirms that a version of the charter is on the sender's disk.
@@ -674,7 +737,7 @@ export type Stored = Message<"koi.election.v1.Stored"> & {
  * Use `create(StoredSchema)` to create a new message.
  */
 export const StoredSchema: GenMessage<Stored> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 14);
+  messageDesc(file_koi_election_v1_election_service, 15);
 
 /**
  * Confirms that a follower's heartbeat has arrived.
@@ -703,7 +766,7 @@ export type Heard = Message<"koi.election.v1.Heard"> & {
  * Use `create(HeardSchema)` to create a new message.
  */
 export const HeardSchema: GenMessage<Heard> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 15);
+  messageDesc(file_koi_election_v1_election_service, 16);
 
 /**
  * Relays a report that a runner could not send to the leader itself. Electors bound to that leader send such reports in the
@@ -753,7 +816,7 @@ export type RelayedReport = Message<"koi.election.v1.RelayedReport"> & {
  * Use `create(RelayedReportSchema)` to create a new message.
  */
 export const RelayedReportSchema: GenMessage<RelayedReport> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 16);
+  messageDesc(file_koi_election_v1_election_service, 17);
 
 /**
  * Carries the leader's answer to a relayed report. The elector passes it on unchanged to the session named in it.
@@ -788,7 +851,7 @@ export type RelayedAssignment = Message<"koi.election.v1.RelayedAssignment"> & {
  * Use `create(RelayedAssignmentSchema)` to create a new message.
  */
 export const RelayedAssignmentSchema: GenMessage<RelayedAssignment> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 17);
+  messageDesc(file_koi_election_v1_election_service, 18);
 
 /**
  * Asks a leader to resign in favour of the sender, which ranks higher and which a majority would grant a term. Sent only if the
@@ -810,7 +873,7 @@ export type Handover = Message<"koi.election.v1.Handover"> & {
  * Use `create(HandoverSchema)` to create a new message.
  */
 export const HandoverSchema: GenMessage<Handover> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 18);
+  messageDesc(file_koi_election_v1_election_service, 19);
 
 /**
  * The reason why a term was not granted, or a lease not renewed.

@@ -13,7 +13,7 @@ const ROLE_KEYS: ReadonlySet<string> = new Set(Object.keys(foundingRole()));
 export function charterOf(charter: Charter, group: string): Charter {
   const { groups = {} } = charter;
   if (charter.groups === undefined && group === MAIN) return charter;
-  const role = group === MAIN ? charter : (roleOf(charter, group) ?? foundingRole());
+  const role = roleIn(charter, group);
   const others = [...Object.entries(groups), [MAIN, charter] as const]
     .filter(([name]) => name !== group)
     .flatMap(([, { master }]) => master ?? []);
@@ -21,6 +21,12 @@ export function charterOf(charter: Charter, group: string): Charter {
   const groupEpoch = newestEpoch(charter);
   const own = { ...ownPart(role), groups: undefined, groupEpoch, decisions };
   return { ...charter, ...own, seenBy: group, otherMasters: others };
+}
+
+/** What a charter says about one group, if anything. */
+export function roleIn(charter: Charter | undefined, group: string): Role {
+  if (charter === undefined) return foundingRole();
+  return group === MAIN ? charter : (roleOf(charter, group) ?? foundingRole());
 }
 
 function roleOf({ groups = {} }: Charter, group: string): Role | undefined {

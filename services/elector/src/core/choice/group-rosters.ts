@@ -3,9 +3,15 @@
 
 import { GROUPS_MAX } from '@koi/lib/base/group-name';
 import type { Instant } from '@koi/lib/base/time';
-import type { RelayedReport, RunnerSession } from '../facts/message.ts';
+import type { Charter } from '../facts/charter.ts';
+import {
+  DURABLE_POSITIONS_MAX,
+  type DurablePosition,
+  type RelayedReport,
+  type RunnerSession,
+} from '../facts/message.ts';
 import type { Times } from '../facts/options.ts';
-import { MAIN } from './group-charter.ts';
+import { MAIN, roleIn } from './group-charter.ts';
 import { PublicRoles } from './public-role.ts';
 import { type ReportedEntry, Roster } from './roster.ts';
 
@@ -106,6 +112,21 @@ export class GroupRosters {
   relayed(relayed: RelayedReport, via: string, now: Instant): ReportedEntry | undefined {
     const { group = MAIN } = relayed;
     return this.#refuses(group) ? undefined : this.of(group).relayed(relayed, via, now);
+  }
+
+  /** D9: the positions of all groups, for another elector. Undefined: there are none. */
+  get durable(): readonly DurablePosition[] | undefined {
+    const all = [...this.#groups].flatMap(([group, { roster }]) =>
+      roster.durable.all.map((one) => (group === MAIN ? one : { ...one, group })),
+    );
+    return all.length === 0 ? undefined : all.slice(0, DURABLE_POSITIONS_MAX);
+  }
+
+  /** D9: takes in the positions that another elector has heard. */
+  learn(told: readonly DurablePosition[] | undefined, charter: Charter | undefined): void {
+    for (const { group = MAIN, ...one } of told ?? []) {
+      if (!this.#refuses(group)) this.of(group).durable.add([one], roleIn(charter, group));
+    }
   }
 
   deadlines(): readonly Instant[] {

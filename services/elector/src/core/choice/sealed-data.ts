@@ -25,6 +25,11 @@ interface Wanted {
   readonly seals: number;
 }
 
+/** D9: what a host has now, and the higher position that it has reported before. */
+interface SetBack extends DataPoint {
+  readonly reported: string;
+}
+
 /** How long a service's settings wait for missing members before they accept the loss. */
 const LOSS_AFTER: Duration = 10_000;
 
@@ -49,23 +54,36 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     const sealed = points.map(({ host }) => host);
     const silent = set.members.filter((name) => !sealed.includes(name));
     const awaited = silent.length > 0 ? silent : set.members;
-    const missing = awaited.join(' and ');
     const until = seal.patientUntil;
     if (seal.number === undefined || now < until) {
       const verb = awaited.length === 1 ? 'reports' : 'report';
-      const text = `${set.service} waits until ${missing} ${verb} what is on disk`;
+      const text = `${set.service} waits until ${awaited.join(' and ')} ${verb} what is on disk`;
       return { rule: 'data-awaited', text, until };
     }
     const order = commandFor(charter, 'promote HOST --accept-loss');
-    const lost = silent.filter((name) => isEmpty(serviceOf(input.roster.get(name), set.service)));
-    const why =
-      lost.length === 0 || lost.length < silent.length
-        ? `${set.service} waits for ${missing}: the last ${losableIn(set)} may exist only there`
-        : `${set.service}: the last ${losableIn(set)} may have been only on ${missing}, where the data are gone`;
-    const text = `${why}. To lose them and continue: ${order}`;
+    const text = `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }
   return undefined;
+}
+
+/** Why the last commits may be missing on the hosts that have sealed. */
+function describeMissing(set: InSyncSet, awaited: readonly string[], input: SealInput): string {
+  const { service } = set;
+  const setBacks = answersOf(set, input).flatMap((point) => setBackOf(set, point, input) ?? []);
+  const causes = setBacks.map((one) => `${describeSetBack(service, one)}. `).join('');
+  const others = awaited.filter((name) => !setBacks.some(({ host }) => host === name));
+  const last = `the last ${losableIn(set)}`;
+  if (others.length === 0) return `${causes}No member in sync has ${last}`;
+  const missing = others.join(' and ');
+  const isGone = others.every((name) => isEmpty(serviceOf(input.roster.get(name), service)));
+  return isGone
+    ? `${causes}${service}: ${last} may have been only on ${missing}, where the data are gone`
+    : `${causes}${service} waits for ${missing}: ${last} may exist only there`;
+}
+
+function describeSetBack(service: string, { host, data, reported }: SetBack): string {
+  return `${service} on ${host} has less on disk (${data}) than it has reported (${reported}), as after a return to a snapshot`;
 }
 
 /**
@@ -92,11 +110,18 @@ export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Se
 }
 
 /** For which hosts a choice would wait if the present master died now, a sentence for each service. */
-export function dataBlockingFailover({ charter, roster, now }: RuleInput): readonly string[] {
+export function dataBlockingFailover(input: RuleInput): readonly string[] {
+  const { charter, roster, now } = input;
   return charter.inSync.flatMap((set) => {
     const others = set.members.filter((name) => name !== charter.master);
     const missing = others.filter((name) => !roster.heard(roster.get(name), now));
-    if (others.length - missing.length >= sealsNeeded(set)) return [];
+    const setBacks = others.flatMap((host) => {
+      const data = serviceOf(roster.get(host), set.service)?.replication?.durable;
+      if (data === undefined || missing.includes(host)) return [];
+      return setBackOf(set, { host, data }, input) ?? [];
+    });
+    if (others.length - missing.length - setBacks.length >= sealsNeeded(set)) return [];
+    if (setBacks.length > 0) return setBacks.map((one) => describeSetBack(set.service, one));
     if (missing.length > 0) return `${set.service} would wait for ${missing.join(' and ')}`;
     return `${set.service}: no standby has all ${losableIn(set)}`;
   });
@@ -162,7 +187,9 @@ export function setsAfterLoss(
   return [...known.values()].map((set) => {
     // With `off` it needs nothing, even if its disk is empty.
     const end = set.commits === 'off' ? { data: '0', host: runner } : undefined;
-    return { ...set, ...NOTHING, end, number: nextNumber(charter), members: [runner] };
+    // D9: it may have less than it has reported.
+    const needed = { data: NO_DATA, host: runner };
+    return { ...set, ...NOTHING, needed, end, number: nextNumber(charter), members: [runner] };
   });
 }
 
@@ -231,8 +258,36 @@ function hostsOf(service: string, { runners }: Charter, roster: Roster, now: num
   });
 }
 
-/** D3: what the members that have sealed have on disk. D8: with `off`, an empty disk is an answer, too. */
-function sealedOf(
+/**
+ * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all have
+ * answered and one of them has everything that was reported: then waiting would bring nothing more.
+ */
+function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
+  const answers = answersOf(set, input);
+  const intact = answers.filter((point) => setBackOf(set, point, input) === undefined);
+  if (intact.length === answers.length) return answers;
+  const data = most(answers)?.data ?? NO_DATA;
+  const isCovered = (host: string) =>
+    (answers.some((point) => point.host === host) ||
+      isEmpty(serviceOf(input.roster.get(host), set.service))) &&
+    setBackOf(set, { host, data }, input) === undefined;
+  return set.members.every(isCovered) ? answers : intact;
+}
+
+/** D9. Undefined: the host has all that it has reported, or nothing is guaranteed, or the loss is accepted (D7). */
+function setBackOf(
+  { service, commits, needed }: InSyncSet,
+  point: DataPoint,
+  { roster, charter }: RuleInput,
+): SetBack | undefined {
+  if (commits === 'off' || needed?.data === NO_DATA) return undefined;
+  const reported = roster.durable.of(point.host, service, charter);
+  if (reported === undefined || compareServiceData(point.data, reported) >= 0) return undefined;
+  return { ...point, reported };
+}
+
+/** D3: the positions with which members have answered the request. D8: with `off`, an empty disk is an answer, too. */
+function answersOf(
   { service, members, commits }: InSyncSet,
   input: SealInput,
 ): readonly DataPoint[] {

@@ -5,6 +5,17 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Assignment, Report } from '@koi/lib/protocol/report';
 import type { Charter, Version } from './charter.ts';
 
+/** D9: a host has reported that its service has everything up to `position` on disk, under the master of `epoch`. */
+export interface DurablePosition extends OfGroup {
+  readonly service: string;
+  readonly host: string;
+  readonly epoch: number;
+  readonly position: string;
+}
+
+/** How many of them an elector keeps for a group, and sends in a message. */
+export const DURABLE_POSITIONS_MAX = 256;
+
 /** What an elector reports about itself when a stream opens (P1, C4). */
 export interface Introduction {
   readonly digest: string;
@@ -12,6 +23,8 @@ export interface Introduction {
   readonly charter: Charter | undefined;
   /** Whether its version of koi knows groups of services. Absent if it does. */
   readonly knowsGroups?: boolean;
+  /** D9: what it has heard from the hosts. Absent: nothing. */
+  readonly durable?: readonly DurablePosition[] | undefined;
 }
 
 /** Why a term was not granted or a lease not renewed. Only `term` is permanent (P7). */
@@ -88,6 +101,8 @@ export type ReplyBody =
       /** Whether this grant answers a Coordinator message. Otherwise `charter` has no meaning (C2). */
       readonly carriesCharter: boolean;
       readonly charter: Charter | undefined;
+      /** D9: what the sender has heard from the hosts, if this answers a Coordinator message. Absent: nothing. */
+      readonly durable?: readonly DurablePosition[] | undefined;
     }
   | {
       readonly kind: 'refusal';

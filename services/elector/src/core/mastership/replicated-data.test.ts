@@ -309,3 +309,75 @@ test('D7: a setting that accepts a loss has no effect while another host has eve
   }
   t.is(master(driver, until), 's');
 });
+
+/** All hosts report 4.9 as durable in an epoch. Then r dies, and the others seal. */
+function afterReports(set: Partial<InSyncSet>, seals: Record<string, string>, durableEpoch = 4) {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, ...set }] });
+  attachAll(driver, NAMES);
+  const durable = having('4.9', { durable: '4.9', durableEpoch });
+  reporting(driver, LED_AT + 10, LED_AT + 10, { s: durable, t: durable });
+  return { driver, now: afterDeath(driver, seals, set.commits) };
+}
+
+test('D9: a host with less than it has reported has not sealed, until somebody accepts the loss', (t) => {
+  const { driver, now } = afterReports({}, { s: '4.2', t: '4.9' });
+  t.is(master(driver, now), undefined);
+  t.is(
+    driver.core.cluster(now).waiting,
+    'database on s has less on disk (4.2) than it has reported (4.9), as after a return to a snapshot. ' +
+      'database waits for r: the last confirmed commits may exist only there. ' +
+      'To lose them and continue: "koi-admin promote HOST --accept-loss"',
+  );
+  driver.order({ kind: 'promote', runner: 's', acceptLoss: true }, now);
+  driver.storeAll(['b', 'c'], now);
+  sealing(driver, now + 50, now + 500, { s: '4.2' });
+  t.is(master(driver, now + 450), 's');
+  t.deepEqual(setOf(driver)?.needed, { data: '4.2', host: 's' });
+});
+
+test('D9: once all members have answered, one with everything that was reported is enough', (t) => {
+  for (const [position, expected] of [
+    ['4.9', 'r'],
+    ['4.8', undefined],
+  ] as const) {
+    const { driver, now } = afterReports({}, { s: '4.2', t: '4.3' });
+    driver.attach('r', now);
+    sealing(driver, now + 50, now + 1_500, { r: position, s: '4.2', t: '4.3' });
+    t.is(master(driver, now + 1_450), expected);
+  }
+});
+
+test('D9: a position of an earlier epoch counts up to the record that the master needed', (t) => {
+  const needed = { data: '4.5', host: 'r' };
+  const rewound = afterReports({ needed }, { s: '4.5', t: '4.6' }, 3);
+  t.is(master(rewound.driver, rewound.now), 't');
+  const setBack = afterReports({ needed }, { s: '4.4', t: '4.6' }, 3);
+  t.is(master(setBack.driver, setBack.now), undefined);
+});
+
+test('D9: without a guarantee a host may have less than it has reported', (t) => {
+  const { driver, now } = afterReports({ commits: 'off' }, { s: '4.2' });
+  t.is(master(driver, now), 's');
+});
+
+test('D9: a failover is not ready until a host that was set back has caught up', (t) => {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r', 's'] }] });
+  attachAll(driver, NAMES);
+  const r = having('4.9', { commits: 'available', replicas: ['s'] }, HOLDING);
+  const blocked = ['4.9', '4.2', '4.9'].map((durable, index) => {
+    const now = LED_AT + 50 + index * 50;
+    reporting(driver, now, now, { r, s: having(durable, { durable, durableEpoch: 4 }) });
+    return driver.core.cluster(now).blocked.some((text) => text.includes('less on disk'));
+  });
+  t.deepEqual(blocked, [false, true, false]);
+});
+
+test('D9: a leader counts what other electors have heard, and passes it on', (t) => {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r', 's'] }] });
+  attachAll(driver, NAMES);
+  const durable = [{ service: 'database', host: 's', epoch: 4, position: '4.9' }];
+  const { charter } = driver.disk;
+  driver.hear('b', { kind: 'hello', digest: 'same', charter, durable }, LED_AT + 2);
+  t.deepEqual(driver.sent('welcome')[0]?.body.durable, durable);
+  t.is(master(driver, afterDeath(driver, { s: '4.2' })), undefined);
+});

@@ -83,10 +83,23 @@ const charter: Arbitrary<Charter> = fc.record({
   decisions: fc.array(decision, { maxLength: 5 }),
 });
 const maybeCharter = fc.option(charter, { nil: undefined });
-const introduction: Arbitrary<Introduction> = fc.record({
-  digest,
-  charter: maybeCharter,
-});
+const durable = fc.array(
+  fc.record(
+    {
+      group: name,
+      service: fc.constant('database'),
+      host: name,
+      epoch: count,
+      position: fc.constant('3.7'),
+    },
+    { requiredKeys: ['service', 'host', 'epoch', 'position'], noNullPrototype: true },
+  ),
+  { minLength: 1, maxLength: 3 },
+);
+const introduction: Arbitrary<Introduction> = fc.record(
+  { digest, charter: maybeCharter, durable },
+  { requiredKeys: ['digest', 'charter'] },
+);
 const reason = fc.constantFrom<RefusalReason>(
   'term',
   'bound',
@@ -145,6 +158,7 @@ const replyBody: Arbitrary<ReplyBody> = fc.oneof(
     round: count,
     residue: roundedDuration,
     carriesCharter: fc.boolean(),
+    durable,
     charter: maybeCharter,
   }),
   fc.record({

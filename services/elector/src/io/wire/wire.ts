@@ -7,6 +7,7 @@ import {
   ConverseRequestSchema,
   type ConverseResponse,
   type ConverseResponseSchema,
+  type Grant,
   type Heartbeat,
   type RelayedAssignment,
   type RelayedReport,
@@ -23,15 +24,17 @@ import {
   groupFromWire,
   reportFromWire,
   reportToWire,
+  someData,
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
-import { enumCodec, present } from '@koi/lib/rpc/wire-value';
-import type {
-  Body,
-  Introduction,
-  Message,
-  Prospect,
-  RefusalReason,
+import { boundedList, enumCodec, present } from '@koi/lib/rpc/wire-value';
+import {
+  type Body,
+  DURABLE_POSITIONS_MAX,
+  type Introduction,
+  type Message,
+  type Prospect,
+  type RefusalReason,
 } from '../../core/facts/message.ts';
 import { charterCodec, versionCodec } from './wire-charter.ts';
 
@@ -50,6 +53,27 @@ const reason = {
   fromWire: (wire: WireRefusalReason): RefusalReason => reasons.find(wire) ?? 'bound',
 };
 
+const durablePosition = w.message('durable_position', {
+  service: w.serviceName,
+  host: w.name,
+  epoch: w.count,
+  position: someData,
+});
+
+/** D9's positions in a message. If there are none, the core's form has no such field. */
+const positions = {
+  toWire: ({ durable = [] }: Pick<Introduction, 'durable'>) => ({
+    durable: durable.map((one) => ({ ...durablePosition.toWire(one), group: one.group ?? '' })),
+  }),
+  fromWire(wire: Pick<WireIntroduction, 'durable'>): Pick<Introduction, 'durable'> {
+    const durable = boundedList(wire.durable, DURABLE_POSITIONS_MAX, 'durable').map((one) => ({
+      ...durablePosition.fromWire(one),
+      ...groupFromWire(one.group, 'durable_position.group'),
+    }));
+    return durable.length === 0 ? {} : { durable };
+  },
+};
+
 const introduction = w.message('introduction', {
   digest: w.digest,
   charter: w.maybe(charterCodec),
@@ -60,18 +84,33 @@ const introducing = {
     // An elector whose charter has groups uses another protocol, so that releases that would drop them refuse it.
     const protocol = told.charter?.groups === undefined ? PROTOCOL : GROUPS_PROTOCOL;
     const process = { cluster, name, protocol, version: VERSION, knowsGroups: true };
-    return { introduction: { ...process, ...introduction.toWire(told) } };
+    return {
+      introduction: { ...process, ...introduction.toWire(told), ...positions.toWire(told) },
+    };
   },
   fromWire(wire: { readonly introduction?: WireIntroduction | undefined }): Introduction {
     const told = present(wire.introduction, 'introduction');
     const { knowsGroups } = told;
-    return { ...introduction.fromWire(told), ...(knowsGroups ? {} : { knowsGroups }) };
+    return {
+      ...introduction.fromWire(told),
+      ...positions.fromWire(told),
+      ...(knowsGroups ? {} : { knowsGroups }),
+    };
   },
 };
 
 const sender = w.message('relayed_report', { runner: w.name, session: w.name, digest: w.digest });
 
 const heartbeat = w.message('heartbeat', { leading: w.flag, term: w.count, round: w.count });
+
+const grant = w.message('grant', {
+  term: w.count,
+  round: w.count,
+  // Absent is not zero here: a master might be counted out too early (M2).
+  residue: w.needed(w.duration),
+  carriesCharter: w.flag,
+  charter: w.maybe(charterCodec),
+});
 
 const willingness = w.message('prospect', {
   probe: w.count,
@@ -116,14 +155,10 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
   },
   prospect,
   coordinator: w.message('coordinator', { term: w.count, round: w.count }),
-  grant: w.message('grant', {
-    term: w.count,
-    round: w.count,
-    // Absent is not zero here: a master might be counted out too early (M2).
-    residue: w.needed(w.duration),
-    carriesCharter: w.flag,
-    charter: w.maybe(charterCodec),
-  }),
+  grant: {
+    toWire: (body) => ({ ...grant.toWire(body), ...positions.toWire(body) }),
+    fromWire: (wire: Grant) => ({ ...grant.fromWire(wire), ...positions.fromWire(wire) }),
+  },
   refusal: w.message('refusal', {
     term: w.count,
     round: w.count,

@@ -52,6 +52,17 @@ test('a shutdown in order is reported until the service says something else', (t
   t.like(replicas.reportOf(DATABASE), { ended: 4, position: '4.9' });
 });
 
+test('D9: a durable position has the epoch of the master at the start of its status', (t) => {
+  const epochOf = (promoted: boolean, masterEpoch?: number) => {
+    const replicas = new Replicas();
+    const orders = { inSync: [], environment: { epoch: 4, masterEpoch } };
+    replicas.begins({ name: 'database', promoted }, 'status', orders);
+    replicas.ended('database', { durable: '4.7' });
+    return replicas.reportOf(DATABASE)?.durableEpoch;
+  };
+  t.deepEqual([epochOf(true), epochOf(false, 6), epochOf(false)], [4, 6, undefined]);
+});
+
 test('the durable position is that of the last status, whatever the leader has asked', (t) => {
   const replicas = new Replicas();
   runs(replicas, 'status', { durable: '4.7' });

@@ -12,6 +12,8 @@ interface Occasion {
   /** The request to seal; 0: none. */
   readonly seal: number;
   readonly epoch: number;
+  /** The epoch of the master that it was to follow or be; 0: there was none. */
+  readonly masterEpoch: number;
 }
 
 const NOTHING: ReplicationReport = {
@@ -72,9 +74,16 @@ export class Replicas {
   begins(
     { name, promoted }: Pick<Service, 'name' | 'promoted'>,
     action: Action,
-    { inSync, environment }: Pick<Orders, 'inSync'> & { environment: { epoch: number } },
+    {
+      inSync,
+      environment,
+    }: Pick<Orders, 'inSync'> & {
+      environment: Pick<Orders['environment'], 'epoch' | 'masterEpoch'>;
+    },
   ) {
-    this.#occasions.set(name, { action, seal: this.#seal, epoch: environment.epoch });
+    const { epoch } = environment;
+    const masterEpoch = promoted ? epoch : (environment.masterEpoch ?? 0);
+    this.#occasions.set(name, { action, seal: this.#seal, epoch, masterEpoch });
     const set = inSync.find(({ service }) => service === name);
     return { ...(this.sealing && !promoted && { seal: true }), ...(set && { inSync: set }) };
   }
@@ -98,7 +107,7 @@ export class Replicas {
   ended(service: string, reported: ScriptReplicationReport | undefined): void {
     const occasion = this.#occasions.get(service);
     if (occasion === undefined) return;
-    const { action, seal, epoch } = occasion;
+    const { action, seal, epoch, masterEpoch } = occasion;
     // D3: if the request has ended meanwhile, this report answers none.
     const sealed = seal === this.#seal ? seal : 0;
     if (action === 'status') this.#answered.set(service, sealed);
@@ -113,7 +122,9 @@ export class Replicas {
     } = reported ?? {};
     const before = this.#reports.get(service) ?? NOTHING;
     const durable = action === 'status' ? reported?.durable : before.durable;
-    const told = { ...NOTHING, commits, replicas, acceptsLoss, ...(durable && { durable }) };
+    const durableEpoch = action === 'status' ? masterEpoch : before.durableEpoch;
+    const onDisk = durable && { durable, ...(durableEpoch ? { durableEpoch } : {}) };
+    const told = { ...NOTHING, commits, replicas, acceptsLoss, ...onDisk };
     if (action === 'demote' && position !== '') {
       this.#reports.set(service, { ...told, ended: epoch, position });
     } else if (position !== '') {

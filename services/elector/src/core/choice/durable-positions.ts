@@ -1,0 +1,71 @@
+// Remembers how much each host has reported as being on its disk, so that a disk that was set back is noticed (D9). It
+// outlasts the runners' sessions, and electors pass it on to each other. It is not stored: it changes with every commit.
+import type { Report } from '@koi/lib/protocol/report';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
+import type { Role } from '../facts/charter.ts';
+import { DURABLE_POSITIONS_MAX, type DurablePosition } from '../facts/message.ts';
+
+type KnownRole = Pick<Role, 'epoch' | 'inSync' | 'runners'>;
+
+/** The positions of one group of services. */
+export class DurablePositions {
+  /** The highest position for each service, host and epoch. */
+  readonly #positions = new Map<string, DurablePosition>();
+  #epoch = 0;
+
+  get all(): readonly DurablePosition[] {
+    return [...this.#positions.values()];
+  }
+
+  /** The least that a host must have in the charter's epoch. Undefined: nothing is known. */
+  of(host: string, service: string, role: KnownRole): string | undefined {
+    return this.all
+      .filter((one) => one.host === host && one.service === service && one.epoch <= role.epoch)
+      .flatMap((one) => carriedInto(role, one)?.position ?? [])
+      .toSorted(compareServiceData)
+      .at(-1);
+  }
+
+  /** Takes in a runner's report. `role` is what this elector's charter says. */
+  note(host: string, { services }: Report, role: KnownRole): void {
+    const told = services.flatMap(({ name: service, replication }) => {
+      const { durable: position, durableEpoch: epoch = 0 } = replication ?? {};
+      return position === undefined || epoch === 0 ? [] : { service, host, epoch, position };
+    });
+    this.add(told, role);
+  }
+
+  add(told: readonly DurablePosition[], role: KnownRole): void {
+    if (role.epoch !== this.#epoch) {
+      const earlier = this.all;
+      this.#epoch = role.epoch;
+      this.#positions.clear();
+      for (const one of earlier) this.#keep(carriedInto(role, one));
+    }
+    for (const one of told) this.#keep(carriedInto(role, one));
+  }
+
+  #keep(told: DurablePosition | undefined): void {
+    if (told === undefined) return;
+    const key = `${told.service} ${told.host} ${told.epoch}`;
+    const known = this.#positions.get(key);
+    if (known === undefined && this.#positions.size >= DURABLE_POSITIONS_MAX) return;
+    if (known !== undefined && compareServiceData(known.position, told.position) >= 0) return;
+    this.#positions.set(key, told);
+  }
+}
+
+/**
+ * What a position of an earlier epoch still proves. The records beyond the one that the new master needed were never
+ * confirmed, or their loss was accepted. So a rewind may remove them.
+ */
+function carriedInto(
+  { epoch, inSync, runners }: KnownRole,
+  told: DurablePosition,
+): DurablePosition | undefined {
+  if (told.epoch >= epoch) return told;
+  const needed = inSync.find(({ service }) => service === told.service)?.needed?.data;
+  if (needed === undefined || !runners.includes(told.host)) return undefined;
+  const position = compareServiceData(needed, told.position) < 0 ? needed : told.position;
+  return { ...told, epoch, position };
+}
