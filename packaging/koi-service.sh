@@ -32,8 +32,8 @@ koi_is_promoted() {
 # writable. True if no koi-runner has set KOI_LEASE.
 koi_has_lease() {
   [ -n "${KOI_LEASE:-}" ] || return 0
-  read -r koi_epoch koi_over koi_maintenance <"$KOI_LEASE/lease" || return 1
-  if [ "$koi_epoch" != "$KOI_EPOCH" ] || [ -e "$KOI_LEASE/lock.$koi_epoch" ]; then return 1; fi
+  read -r koi_leased koi_over koi_maintenance <"$KOI_LEASE/lease" || return 1
+  if [ "$koi_leased" != "$KOI_EPOCH" ] || [ -e "$KOI_LEASE/lock.$koi_leased" ]; then return 1; fi
   if [ "$koi_maintenance" = 1 ]; then return 0; fi
   read -r koi_now _ </proc/uptime && [ "${koi_now%.*}${koi_now#*.}9" -lt "$koi_over" ]
 }

@@ -21,6 +21,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: No host could replace the master of {{ $labels.cluster }}. "koi-admin get-cluster" shows why.
+      - alert: KoiCheckFails
+        expr: koi_check_result{result="failed"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The check {{ $labels.check }} of {{ $labels.service }} on {{ $labels.host }} in {{ $labels.cluster }} has
+            failed. "koi-admin get-cluster" shows the remedy.
+      - alert: KoiStandbyLags
+        expr: koi_standby_lag_bytes > 2 ^ 30 or koi_standby_replay_lag_bytes > 2 ^ 30
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.service }} on {{ $labels.standby }} in {{ $labels.cluster }} is more than 1 GiB behind."
       - alert: KoiMarginSmall
         expr: koi_lost_lease_margin_seconds < 0.2
         labels: { severity: warning }

@@ -1,7 +1,7 @@
 // Fake answers for transcripts, by name: states that are hard to reach in a real cluster.
 import { ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { koiError } from '@koi/lib/rpc/errors';
 import type { Answers } from './fake-elector.ts';
 import { SHOP } from './shop.ts';
@@ -65,6 +65,10 @@ export const FAKES: Readonly<Record<string, Answers>> = {
             promotable: true,
             action: 'status',
             processId: 4711,
+            statusAge: { seconds: 42n },
+            lags: [{ host: 'a', bytes: 2_048n }],
+            progress: { text: 'makes a backup', doneBytes: 5_000n },
+            checks: [{ name: 'archive', result: CheckResult.WARNING, text: 'it is slow\u001b[2J' }],
           },
           {
             name: 'web',

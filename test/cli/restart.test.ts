@@ -1,6 +1,6 @@
-// Tests `koi-admin restart` with a host whose services do not start again; restart.txt has the rest.
+// Tests `koi-admin restart` with services that do not start again or have a failed check; restart.txt has the rest.
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import test from 'ava';
 import { startFake } from './fake-elector.ts';
 import { startKoiAdmin } from './koi-admin.ts';
@@ -29,4 +29,20 @@ test('if a host does not come back, it reports the state and the command that co
   t.regex(err, /^koi-admin: hint: restarted: none; still to do: b, a$/m);
   t.regex(err, /^koi-admin: hint: to continue: `koi-admin restart b a`$/m);
   t.deepEqual(fake.commands, ['stop b', 'start b']);
+});
+
+test('the master hands over to a host without a failed check, whatever its priority', async (t) => {
+  const checks = [{ name: 'disk', result: CheckResult.FAILED }];
+  const runners = [
+    { name: 'a', state: RunnerState.MASTER },
+    { name: 'b', state: RunnerState.STANDBY, priority: 9, services: [{ name: 'web', checks }] },
+    { name: 'c', state: RunnerState.STANDBY },
+  ];
+  const cluster = { revision: 12n, leader: 'a', master: 'a', runners };
+  const fake = await startFake(t, { cluster: { cluster, elector: 'a' } });
+  const run = startKoiAdmin(['restart', 'a', '--elector', fake.address]);
+  await run.until('promoting');
+  run.interrupt();
+  await run.result;
+  t.deepEqual(fake.commands, ['promote c']);
 });

@@ -20,11 +20,13 @@ const test = skipIfMissing(
 
 const example = (name: string) => new URL(`../../examples/monitoring/${name}`, import.meta.url);
 
-/** Metrics that koi never produces: two masters, one of which was down too late, and an expiring certificate. */
+/** Metrics that this cluster never produces, such as two masters, one of which was down too late. */
 const ACCIDENT = `koi_master{cluster="accident",host="a"} 1
 koi_master{cluster="accident",host="b"} 1
 koi_lost_lease_margin_seconds{cluster="accident",host="a"} -0.04
 koi_certificate_expiry_timestamp_seconds{cluster="accident",host="a"} ${Date.now() / 1_000 + 86_400}
+koi_check_result{cluster="accident",host="a",service="store",check="disk",result="failed"} 1
+koi_standby_replay_lag_bytes{cluster="accident",host="a",service="store",standby="b"} 2e9
 koi_notifications_failed_total{cluster="accident",host="a"} FAILED
 `;
 
@@ -139,7 +141,14 @@ test('Prometheus reads all hosts, and every alert fires when it should', async (
     const fired = alerts.filter(({ state }) => state === 'firing');
     return new Set(fired.map(({ labels }) => `${labels.alertname} ${labels.cluster}`));
   };
-  const accidents = ['KoiTwoMasters', 'KoiMarginSmall', 'KoiCertificateEnds', 'KoiNotifyFails'];
+  const accidents = [
+    'KoiTwoMasters',
+    'KoiMarginSmall',
+    'KoiCertificateEnds',
+    'KoiNotifyFails',
+    'KoiCheckFails',
+    'KoiStandbyLags',
+  ];
   await until('the accident is noticed', async () => {
     const fired = await firing();
     return accidents.every((alert) => fired.has(`${alert} accident`));

@@ -1,6 +1,7 @@
 // Forecasts what each single failure would lead to, for `koi-admin why`. Each forecast simulates one failure on
 // a copy of the current cluster.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { hasFailedCheck } from '../core/choice/failed-checks.ts';
 import type { ClusterSnapshot } from '../core/views/view-source.ts';
 import { FailureSimulation, type SingleFault } from './failure-simulation.ts';
 
@@ -100,14 +101,19 @@ export async function forecast(
   return { ...outcome, text: describe(outcome, present) };
 }
 
-function describe(outcome: Omit<Forecast, 'text'>, { options, charter }: ClusterSnapshot): string {
+function describe(outcome: Omit<Forecast, 'text'>, present: ClusterSnapshot): string {
+  const { options, charter, runners } = present;
   const { fault, subject, leader, master, failover, blocked } = outcome;
   const found: string[] = [];
   if (failover !== undefined) {
     // Rounded up, because scripts, disks and the network take time too.
     const rounded = Math.ceil(failover / 100) * 100;
     const when = rounded <= 100 ? 'at once' : `in about ${describeDuration(rounded)}`;
-    found.push(`${master} is promoted ${when}`);
+    // The simulated scripts always succeed.
+    const isInDoubt = runners.some(({ name, report }) => name === master && hasFailedCheck(report));
+    found.push(
+      `${master} is promoted ${when}${isInDoubt ? ' unless its failed check prevents it' : ''}`,
+    );
   } else if (master !== undefined) {
     found.push(`${master} stays master`);
   } else {

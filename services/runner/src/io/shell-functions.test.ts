@@ -90,3 +90,19 @@ test('the manual names every code, and every variable of the environment', (t) =
   ];
   for (const name of variables) t.regex(manual, new RegExp(`^\\.It Ev KOI_${name}$`, 'm'));
 });
+
+test('koi_has_lease is the function with which the wrapper decides to start a promote script', (t) => {
+  const wrapper = fileURLToPath(new URL('services/runner/wrapper/koi-script', repository));
+  const [own, wrappers] = [WORDS, wrapper].map(
+    (file) => /^koi_has_lease\(\) \{\n.+?^\}$/ms.exec(readFileSync(file, 'utf8'))?.[0],
+  );
+  t.not(own, undefined);
+  t.is(own, wrappers);
+});
+
+test('koi_has_lease is true if no koi-runner says where the lease is, and false if the lease is gone', (t) => {
+  for (const shell of SHELLS) {
+    t.is(exitOf(shell, 'koi_has_lease'), 0);
+    t.is(exitOf(shell, 'koi_has_lease', { KOI_LEASE: '/nonexistent', KOI_EPOCH: '1' }), 1);
+  }
+});

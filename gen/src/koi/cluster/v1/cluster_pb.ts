@@ -204,7 +204,8 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
 
   /**
    * Why no automatic failover would happen if the master's host died now, one sentence each: "no other runner is
-   * electable", "maintenance is on". A failed check that puts a failover in doubt counts too. Empty: one would (READY).
+   * electable", "maintenance is on". A failed check that puts a failover in doubt counts too.
+   * Empty: one would (READY).
    *
    * @generated from field: repeated string blocked = 14;
    */

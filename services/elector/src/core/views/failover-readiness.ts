@@ -54,8 +54,10 @@ function successorFindings(input: RuleInput): readonly string[] {
   });
   if (reasons.length < others.length) return [];
   const isAnyElectable = others.some((name) => rejectionOf(name, input) === undefined);
-  const lack = isAnyElectable ? 'is ready to be master' : 'can be master';
-  return [`no other runner ${lack}: ${reasons.join('; ')}`];
+  const lack = isAnyElectable
+    ? 'no other runner is ready to be master'
+    : 'no other runner can be master';
+  return [`${lack}: ${reasons.join('; ')}`];
 }
 
 /**

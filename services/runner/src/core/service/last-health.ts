@@ -50,7 +50,7 @@ export class LastHealth {
     return changesBetween(before, this.#checks);
   }
 
-  /** The service has changed its role, so what it did in the last one is over. Its checks stay until the next status. */
+  /** The service has changed its role, so the work of the last one is over. The checks stay until the next status. */
   endWork(): void {
     if (this.version === 0) return;
     this.#work = NOTHING;

@@ -47,7 +47,7 @@ export class ScriptReportFiles {
     if (!this.#names.has(name)) {
       mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
       // A script of the previous koi-runner may have written to it already.
-      writeFileSync(join(directory, HEALTH), '', { flag: 'a', mode: STATE_FILE_MODE });
+      provide(join(directory, HEALTH), 'a');
       this.#names.set(name, service);
     }
     return directory;
@@ -85,7 +85,7 @@ export class ScriptReportFiles {
     // The file stays, so that the next script need not create it.
     if (pendingRestart) writeText(join(directory, 'pending'), '');
     const health = read(HEALTH, true);
-    if (health !== '') empty(join(directory, HEALTH));
+    if (health !== '') provide(join(directory, HEALTH), 'w');
     const replication = read('replication');
     const rest = Number(read('rest'));
     read('until');
@@ -148,12 +148,12 @@ export function replicationIn(text: string): ScriptReplicationReport {
   return reported;
 }
 
-/** Empties a file, or creates it if a script has removed it. */
-function empty(file: string): void {
+/** Creates a file if it is missing. With the flag `w` it is also emptied. */
+function provide(file: string, flag: 'a' | 'w'): void {
   try {
-    writeFileSync(file, '', { mode: STATE_FILE_MODE });
+    writeFileSync(file, '', { flag, mode: STATE_FILE_MODE });
   } catch {
-    // The directory is gone or broken. The end of the script must be reported all the same.
+    // The directory is gone or its disk is full. Scripts must run and end all the same; the next end tries again.
   }
 }
 
