@@ -93,6 +93,8 @@ const PURE_FILES = [
   'protocol/in-sync-set',
   'protocol/report',
   'protocol/service-data',
+  'protocol/service-health',
+  'protocol/service-view',
   'services/service-description',
 ];
 

@@ -29,9 +29,9 @@ export interface Check {
 /** How far a standby is behind, as the master sees it. */
 export interface Lag {
   readonly host: string;
-  /** What it does not have on disk yet. */
+  /** The bytes that it does not have on disk yet. */
   readonly bytes: number;
-  /** What it has not replayed yet. Undefined: not known. */
+  /** The bytes that it has not replayed yet. Undefined: not known. */
   readonly replayBytes: number | undefined;
 }
 

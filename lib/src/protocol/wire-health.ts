@@ -14,7 +14,7 @@ import {
 } from './service-health.ts';
 
 const check = w.message('check', {
-  name: w.checked((name) => CHECK_NAME_PATTERN.test(name), 'is no name of a check'),
+  name: w.checked((name) => CHECK_NAME_PATTERN.test(name), 'is not the name of a check'),
   result: enumCodec<CheckResult, WireCheckResult>(WireCheckResult),
   text: w.text,
   age: w.maybe(w.duration),
