@@ -83,7 +83,7 @@ export const PARTS: readonly Part[] = [
     lane: WAITING,
     paths: ['test/postgresql'],
     tests: 'failures of real PostgreSQL servers',
-    needs: 'root, PostgreSQL, Barman and pgBackRest',
+    needs: 'root, PostgreSQL, Barman, pgBackRest and the git history',
   },
   {
     name: 'postgresql-newest',

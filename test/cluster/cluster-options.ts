@@ -14,6 +14,8 @@ export interface ClusterOptions {
   readonly parent?: string;
   /** Bundles to run instead of the built ones. */
   readonly programs?: Partial<Programs>;
+  /** The same for each host on its own. */
+  readonly programsOf?: (host: string) => Programs;
   /** Keys that are left out of the configuration files, because those bundles do not know them. */
   readonly unknownKeys?: readonly string[];
   /** Whether the cluster starts without waiting for its turn, because the caller has one already. Default: no. */

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import anyTest from 'ava';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
+import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { PostgresFiles } from './postgres-files.ts';
@@ -19,9 +20,13 @@ export let writer: SteadyWriter;
 let network: TestNetwork;
 
 /** `patience`: the limit of every wait. `hasOwnMounts`: whether each host has mounts of its own. */
-export function useWrittenCluster(patience: number, hasOwnMounts = false): void {
+export function useWrittenCluster(
+  patience: number,
+  hasOwnMounts = false,
+  options: ClusterOptions = {},
+): void {
   anyTest.before('start', async () => {
-    await start(patience, hasOwnMounts);
+    await start(patience, hasOwnMounts, options);
   });
   anyTest.after.always('remove', async () => {
     writer?.end();
@@ -46,12 +51,17 @@ export function cutPower(host: string): void {
   emptyRun(host);
 }
 
-async function start(patience: number, hasOwnMounts: boolean): Promise<void> {
+async function start(
+  patience: number,
+  hasOwnMounts: boolean,
+  options: ClusterOptions,
+): Promise<void> {
   files = new PostgresFiles(hosts);
   network = await TestNetwork.open([...hosts, 'client']);
   const mounts = hasOwnMounts ? ['unshare', '--mount', '--'] : [];
   const enter = (host: string) => [...network.enter(host), ...mounts];
   cluster = await TestCluster.start({
+    ...options,
     network: { addressOf: (host) => network.addressOf(host), enter },
     patience,
     web: false,

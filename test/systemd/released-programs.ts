@@ -18,7 +18,9 @@ export function missingRelease(commit: string): Missing {
 
 /** Writes the files of a commit into an empty directory. */
 export function unpackRelease(commit: string, place: string): void {
-  execFileSync('tar', ['-x', '-C', place], { input: git('archive', commit) });
+  // By default the group could write them, and koi runs no such scripts.
+  const input = git('-c', 'tar.umask=022', 'archive', commit);
+  execFileSync('tar', ['-x', '-C', place], { input });
 }
 
 /** Builds a release in an empty directory. Returns its bundles, and the text of its launcher. */
