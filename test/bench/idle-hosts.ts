@@ -9,7 +9,7 @@ import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { median, worst } from './figure.ts';
 import { cpuWithChildren } from './host-cost.ts';
-import { SERVER_HOSTS } from './postgresql/managed-postgres.ts';
+import { type PostgresManager, SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 
 /** Node compiles the code that runs often within the first minutes. A host is idle for much longer than that. */
 const WARM_UP: Duration = 300_000;
@@ -22,6 +22,9 @@ const STATUS_DEFAULT: Duration = 10_000;
 
 /** The most memory of a host with koi, in MB. */
 export const MEMORY_MAX = 110;
+
+/** The same with PostgreSQL's agent, and the most CPU time in seconds a minute, with that of the server. */
+export const POSTGRESQL_HOST_MAX = { memory: 135, cpu: 2 } as const;
 
 export interface Subject {
   readonly name: string;
@@ -55,6 +58,17 @@ export async function openKoi(options: ClusterOptions): Promise<() => Promise<vo
   });
   await cluster.until('there is a master', ({ master }) => master !== '');
   return () => cluster.close();
+}
+
+export function idleSubjectOf(manager: PostgresManager): Subject {
+  return {
+    name: manager.name,
+    async open(network) {
+      const servers = await manager.open(network);
+      await servers.untilReady();
+      return () => servers.close();
+    },
+  };
 }
 
 /** The settings of a service whose status runs each second. */

@@ -4,9 +4,11 @@ import type { TestNetwork } from '../cluster/test-network.ts';
 import { type Figure, median, type Result } from './figure.ts';
 import {
   EACH_SECOND,
+  idleSubjectOf,
   MEMORY_MAX,
   measureIdle,
   openKoi,
+  POSTGRESQL_HOST_MAX,
   type Subject,
   writeService,
 } from './idle-hosts.ts';
@@ -26,15 +28,7 @@ function withPacemaker(name: string, isScripted: boolean): Candidate {
 }
 
 function withPostgres(name: string, manager: PostgresManager): Candidate {
-  return {
-    name,
-    missing: manager.missing,
-    async open(network) {
-      const servers = await manager.open(network);
-      await servers.untilReady();
-      return () => servers.close();
-    },
-  };
+  return { ...idleSubjectOf(manager), name, missing: manager.missing };
 }
 
 // The first one waits until no other test cluster runs on this machine.
@@ -76,7 +70,8 @@ function resultsOf(
 ): readonly Result[] {
   return [...table].flatMap(([name, { cpu, memory }]) => {
     const isOurs = name.startsWith('koi');
-    // `last-release` has the bound on CPU time.
+    const memoryMax = name.endsWith('PostgreSQL') ? POSTGRESQL_HOST_MAX.memory : MEMORY_MAX;
+    // `last-release` and `postgresql-release-idle` have the bounds on CPU time.
     const bound = Number.POSITIVE_INFINITY;
     const what = `${name}: the dearest idle host`;
     return [
@@ -85,7 +80,7 @@ function resultsOf(
         what: `${what}, memory without PostgreSQL`,
         value: memory,
         unit: 'MB',
-        bound: isOurs ? MEMORY_MAX : Number.POSITIVE_INFINITY,
+        bound: isOurs ? memoryMax : Number.POSITIVE_INFINITY,
         remark: '',
       },
     ];

@@ -20,6 +20,7 @@ import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
+import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
 import { patroni, patroniQuick } from './postgresql/patroni.ts';
 import { pgAutoFailover } from './postgresql/pg-auto-failover.ts';
@@ -58,6 +59,7 @@ const figures: readonly Figure[] = [
   groupCostFigure,
   ...hostFigures,
   ...[koiPostgres, koiPostgresFast, patroni, patroniQuick, pgAutoFailover].flatMap(postgresFigures),
+  ...againstReleaseFigures,
   ...mysqlFamilyFigures,
   ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),
 ];

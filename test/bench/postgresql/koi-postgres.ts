@@ -1,10 +1,11 @@
 // Runs PostgreSQL with koi's own agent on three hosts, for the comparison with other managers.
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { writeAgentFolder } from '../../cluster/agent-folder.ts';
-import type { ClusterTimes } from '../../cluster/cluster-file.ts';
+import type { ClusterOptions } from '../../cluster/cluster-options.ts';
 import { signalProcess } from '../../cluster/host-processes.ts';
 import { TestCluster } from '../../cluster/test-cluster.ts';
 import type { TestNetwork } from '../../cluster/test-network.ts';
@@ -12,36 +13,41 @@ import { PostgresFiles } from '../../postgresql/postgres-files.ts';
 import { runSql } from '../../postgresql/run-sql.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 
-const patience: Duration = 120_000;
+/** Long enough to copy a large database. */
+const patience: Duration = 600_000;
 
 /** As with the other managers, each confirmed row is on disk. */
-const CONFIGURATION = "shared_buffers = 16MB\nlog_line_prefix = '%m [%p] '\n";
+const configurationWith = (buffers: string) =>
+  `shared_buffers = ${buffers}\nlog_line_prefix = '%m [%p] '\n`;
 
 const IN_STEP = `select count(*) from pg_stat_replication
   where state = 'streaming' and sync_state in ('sync', 'quorum')`;
 
-export const koiPostgres = koiWith('koi', 'default');
+export const koiPostgres = koiWith('koi', {}, false);
 /** With `timing: fast`. */
-export const koiPostgresFast = koiWith('koi-fast', 'fast');
+export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } }, false);
 
-function koiWith(name: string, preset: ClusterTimes['preset']): PostgresManager {
-  return { name, missing: undefined, open: (network) => openKoi(network, preset) };
+/** `isLoaded`: the servers get PostgreSQL's default of shared buffers, so that a checkpoint has something to write. */
+export function koiWith(name: string, options: ClusterOptions, isLoaded: boolean): PostgresManager {
+  const configuration = configurationWith(isLoaded ? '128MB' : '16MB');
+  return { name, missing: undefined, open: (network) => openKoi(network, options, configuration) };
 }
 
 async function openKoi(
   network: TestNetwork,
-  preset: ClusterTimes['preset'],
+  options: ClusterOptions,
+  configuration: string,
 ): Promise<ManagedPostgres> {
   const files = new PostgresFiles(SERVER_HOSTS);
   const cluster = await TestCluster.start({
+    ...options,
     network,
     patience,
     web: false,
-    times: { preset },
     addServices: (host, services) => {
       // PostgreSQL must be the only service, since only it is measured.
       rmSync(join(services, '10-store'), { recursive: true });
-      files.write(join(files.folder, host, 'configuration/postgresql.conf'), CONFIGURATION);
+      files.write(join(files.folder, host, 'configuration/postgresql.conf'), configuration);
       writeAgentFolder(services, 'postgresql', files.settingsOf(host));
     },
   });
@@ -63,15 +69,21 @@ async function openKoi(
     connection: `host=${addresses} user=app dbname=postgres target_session_attrs=read-write`,
     sql,
     async untilReady() {
-      for (;;) {
+      const deadline = performance.now() + patience;
+      while (performance.now() < deadline) {
         const { master: primary } = await untilSettled();
         if (sql(primary, IN_STEP) === '2') return primary;
+        await sleep(200);
       }
+      throw new Error(`the standbys do not follow\n${cluster.tell()}`);
     },
     async switchOver(_from, to) {
       await cluster.admin.of(to).promoteRunner({ runner: to });
     },
-    killHost: (host) => void cluster.host(host).kill(),
+    killHost(host) {
+      cluster.host(host).kill();
+      emptyRun(`koi-${cluster.name}-${host}-`);
+    },
     startHost: (host) => cluster.host(host).start(),
     killServer(host) {
       const [id] = readFileSync(join(files.folder, host, 'data/postmaster.pid'), 'utf8').split(
@@ -86,10 +98,14 @@ async function openKoi(
     async close() {
       await cluster.close();
       files.remove();
-      for (const name of readdirSync('/run')) {
-        if (name.startsWith(`koi-${cluster.name}-`))
-          rmSync(join('/run', name), { recursive: true, force: true });
-      }
+      emptyRun(`koi-${cluster.name}-`);
     },
   };
+}
+
+/** Removes what agents remember until a host boots. */
+function emptyRun(prefix: string): void {
+  for (const name of readdirSync('/run')) {
+    if (name.startsWith(prefix)) rmSync(join('/run', name), { recursive: true, force: true });
+  }
 }

@@ -11,8 +11,9 @@ import {
   untilConfirmed,
   type WritingClient,
 } from '../host-writer.ts';
-import { koiPostgres } from './koi-postgres.ts';
+import { koiPostgres, koiWith } from './koi-postgres.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { fillDatabase, startLoad } from './pgbench-load.ts';
 import { BIN } from './server-hosts.ts';
 
 /** The longest time to wait until a server accepts writes. */
@@ -37,13 +38,32 @@ function bothSince(confirmed: readonly Confirmation[], since: Instant, primary: 
   return next === undefined || last === undefined ? 0 : Math.max(0, last - next);
 }
 
-class Trial {
+/** A fault, and whether the database has 1 GB and is busy meanwhile. */
+export interface Play {
+  readonly fault: Fault;
+  readonly isLoaded: boolean;
+}
+
+const LOADED_FAULTS = FAULTS.filter(({ name }) => name !== 'server-killed').map((fault) => ({
+  ...fault,
+  name: `loaded-${fault.name}`,
+  what: `${fault.what}, with 1 GB under pgbench`,
+}));
+
+export const PLAYS: readonly Play[] = [
+  ...FAULTS.map((fault) => ({ fault, isLoaded: false })),
+  ...LOADED_FAULTS.map((fault) => ({ fault, isLoaded: true })),
+];
+
+export class Trial {
   readonly #network: TestNetwork;
   readonly #servers: ManagedPostgres;
+  readonly #isLoaded: boolean;
   readonly #confirmed: Confirmation[] = [];
   readonly #writers: readonly HostWriter[];
 
-  private constructor(network: TestNetwork, servers: ManagedPostgres) {
+  private constructor(network: TestNetwork, servers: ManagedPostgres, isLoaded: boolean) {
+    this.#isLoaded = isLoaded;
     this.#network = network;
     this.#servers = servers;
     this.#writers = SERVER_HOSTS.map(
@@ -51,7 +71,7 @@ class Trial {
     );
   }
 
-  static async open(manager: PostgresManager): Promise<Trial> {
+  static async open(manager: PostgresManager, isLoaded: boolean): Promise<Trial> {
     const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
     try {
       const servers = await manager.open(network);
@@ -59,7 +79,11 @@ class Trial {
       for (const statement of ['create table row (text text)', 'grant all on row to app']) {
         servers.sql(primary, statement);
       }
-      return new Trial(network, servers);
+      if (isLoaded) {
+        servers.sql(primary, 'grant create on schema public to app');
+        await fillDatabase(network, primary);
+      }
+      return new Trial(network, servers, isLoaded);
     } catch (error) {
       network.close();
       throw error;
@@ -72,13 +96,23 @@ class Trial {
     this.#network.close();
   }
 
-  async play(fault: Fault): Promise<Duration> {
-    return playFault(fault, await this.#calm());
+  async play(fault: Fault, note: (text: string) => void): Promise<Duration> {
+    const scene = await this.untilCalm();
+    const load = this.#isLoaded ? await startLoad(this.#network, scene.primary) : undefined;
+    try {
+      const gap = await playFault(fault, scene);
+      const rate =
+        load === undefined ? '' : `, after ${load.rate.toFixed(0)} transactions a second`;
+      note(`${fault.what}: ${gap.toFixed(0)} ms without a confirmed row${rate}`);
+      return gap;
+    } finally {
+      load?.end();
+    }
   }
 
   /** Cuts the primary off, and pauses its manager meanwhile if `stops` is set. */
   async cut(stops: boolean): Promise<Duration> {
-    const { confirmed, primary } = await this.#calm();
+    const { confirmed, primary } = await this.untilCalm();
     const at = performance.now();
     this.#network.unplug(primary);
     const goOn = stops ? this.#servers.stopManager(primary) : () => {};
@@ -92,13 +126,13 @@ class Trial {
 
   /** The number of confirmed rows that no longer exist. */
   async lost(): Promise<number> {
-    const { primary } = await this.#calm();
+    const { primary } = await this.untilCalm();
     const confirmed = [...this.#confirmed];
     const there = new Set(this.#servers.sql(primary, 'select text from row').split('\n'));
     return confirmed.filter(({ row }) => !there.has(row)).length;
   }
 
-  async #calm(): Promise<Scene> {
+  async untilCalm(): Promise<Scene> {
     const primary = await this.#servers.untilReady();
     await untilConfirmed(this.#confirmed, performance.now(), patience);
     const standby = SERVER_HOSTS.find((host) => host !== primary) ?? '';
@@ -120,10 +154,7 @@ async function playRounds(
   note: (text: string) => void,
 ) {
   const gaps: Duration[] = [];
-  for (let round = 0; round < rounds; round += 1) {
-    gaps.push(await trial.play(fault));
-    note(`${fault.what}: ${gaps.at(-1)?.toFixed(0)} ms without a confirmed row`);
-  }
+  for (let round = 0; round < rounds; round += 1) gaps.push(await trial.play(fault, note));
   return resultsOf(fault, gaps);
 }
 
@@ -138,17 +169,24 @@ async function cutRounds(trial: Trial, rounds: number, note: (text: string) => v
   return [{ what, value: worst(both), bound: 0, remark }];
 }
 
-/** One measurement for each fault. Only koi has bounds. */
+/** One measurement for each fault. Only koi has bounds, and only koi is measured under load. */
 export function postgresFigures(manager: PostgresManager): readonly Figure[] {
   const isKoi = manager === koiPostgres;
-  const figure = (name: string, play: (...words: PlayWords) => Promise<readonly Result[]>) => ({
+  const figure = (
+    name: string,
+    isLoaded: boolean,
+    play: (...words: PlayWords) => Promise<readonly Result[]>,
+  ) => ({
     name: `postgresql-${manager.name}-${name}`,
     async measure(rounds: number, note: (text: string) => void): Promise<readonly Result[]> {
       if (manager.missing !== undefined) {
         console.log(`${manager.name} is not measured: ${manager.missing}`);
         return [];
       }
-      const trial = await Trial.open(manager);
+      const trial = await Trial.open(
+        isLoaded ? koiWith(manager.name, {}, true) : manager,
+        isLoaded,
+      );
       try {
         const measured = await play(trial, rounds, note);
         const remark = 'over all rounds';
@@ -164,10 +202,10 @@ export function postgresFigures(manager: PostgresManager): readonly Figure[] {
     },
   });
   return [
-    ...FAULTS.map((fault) =>
-      figure(fault.name, (trial, ...rest) => playRounds(trial, fault, ...rest)),
+    ...PLAYS.filter(({ isLoaded }) => isKoi || !isLoaded).map(({ fault, isLoaded }) =>
+      figure(fault.name, isLoaded, (trial, ...rest) => playRounds(trial, fault, ...rest)),
     ),
-    figure('cut-off', cutRounds),
+    figure('cut-off', false, cutRounds),
   ];
 }
 

@@ -1,0 +1,125 @@
+// Compares PostgreSQL under koi and under its last release. Both clusters run side by side, and take turns,
+// so other load on the machine concerns both alike.
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import { buildRelease, LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
+import type { Fault } from '../database-faults.ts';
+import { type Figure, median, type Result, worst } from '../figure.ts';
+import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
+import { koiWith } from './koi-postgres.ts';
+import type { PostgresManager } from './managed-postgres.ts';
+import { PLAYS, type Play, Trial } from './postgresql.ts';
+
+/** koi's median in percent of the release's. The rest above 100 is for chance. */
+const SHARE_MAX = 110;
+
+type Pair = readonly [present: PostgresManager, released: PostgresManager];
+
+/** Builds the release for as long as `measure` runs. */
+async function withBoth(
+  isLoaded: boolean,
+  measure: (managers: Pair) => Promise<readonly Result[]>,
+): Promise<readonly Result[]> {
+  const missing = missingRelease(LAST_RELEASE);
+  if (missing !== undefined) {
+    console.log(`  the last release is not measured: it needs ${missing}`);
+    return [];
+  }
+  const built = mkdtempSync(join(tmpdir(), 'koi-release-'));
+  try {
+    // postgres runs a script of the agent.
+    chmodSync(built, 0o755);
+    const programs = await buildRelease(LAST_RELEASE, built);
+    return await measure([
+      koiWith('koi', {}, isLoaded),
+      koiWith('its last release', { programs, beside: true }, isLoaded),
+    ]);
+  } finally {
+    rmSync(built, { recursive: true });
+  }
+}
+
+function playFigure({ fault, isLoaded }: Play): Figure {
+  return {
+    name: `postgresql-release-${fault.name}`,
+    rounds: 9,
+    places: 2,
+    measure: (rounds, note) =>
+      withBoth(isLoaded, async (managers) => {
+        const sides: { name: string; trial: Trial; gaps: Duration[] }[] = [];
+        try {
+          for (const manager of managers) {
+            sides.push({
+              name: manager.name,
+              trial: await Trial.open(manager, isLoaded),
+              gaps: [],
+            });
+          }
+          for (let round = 0; round < rounds; round += 1) {
+            for (const { name, trial, gaps } of sides) {
+              gaps.push(await trial.play(fault, (text) => note(`${name}: ${text}`)));
+              // Its repair must not slow the other cluster down.
+              await trial.untilCalm();
+            }
+          }
+          const [present = [], released = []] = sides.map(({ gaps }) => gaps);
+          return [compare(fault, present, released), await lostIn(fault, sides[0]?.trial)];
+        } finally {
+          for (const { trial } of sides) await trial.close();
+        }
+      }),
+  };
+}
+
+function compare(
+  fault: Fault,
+  present: readonly Duration[],
+  released: readonly Duration[],
+): Result {
+  const describe = (gaps: readonly Duration[]) =>
+    `median ${median(gaps).toFixed(0)} ms, worst ${worst(gaps).toFixed(0)} ms`;
+  return {
+    what: `${fault.what}, no row is confirmed, against the last release`,
+    value: (100 * median(present)) / median(released),
+    unit: '%',
+    bound: SHARE_MAX,
+    remark: `${describe(present)}; the release: ${describe(released)}`,
+  };
+}
+
+async function lostIn(fault: Fault, trial: Trial | undefined): Promise<Result> {
+  if (trial === undefined) throw new Error('koi was not measured');
+  const what = `${fault.what}, confirmed rows that koi has lost`;
+  return { what, value: await trial.lost(), unit: '', bound: 0, remark: 'over all rounds' };
+}
+
+const idleFigure: Figure = {
+  name: 'postgresql-release-idle',
+  rounds: 3,
+  minutes: true,
+  measure: (rounds) =>
+    withBoth(false, async (managers) => {
+      const found = await measureIdle(
+        managers.map((one) => idleSubjectOf(one)),
+        rounds,
+      );
+      const result = (key: 'cpu' | 'memory', what: string, unit: string): Result => {
+        const medianOf = (at: number) => median(found.map((round) => round[at]?.[key] ?? 0));
+        return {
+          what: `the dearest idle host with PostgreSQL, ${what}`,
+          value: medianOf(0),
+          unit,
+          bound: POSTGRESQL_HOST_MAX[key],
+          remark: `${medianOf(0).toFixed(2)}; the release ${medianOf(1).toFixed(2)} ${unit}`,
+        };
+      };
+      return [
+        result('cpu', 'CPU a minute', 's'),
+        result('memory', 'memory without the server', 'MB'),
+      ];
+    }),
+};
+
+export const againstReleaseFigures: readonly Figure[] = [...PLAYS.map(playFigure), idleFigure];
