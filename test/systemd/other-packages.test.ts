@@ -95,14 +95,37 @@ here('the .rpm installs, upgrades and removes', (t) => {
   checkLife(t, said);
 });
 
+const fromArchive = (version: string, words = '') =>
+  `inside 'cd /root && tar -xzf koi-${version}-linux-*.tar.gz && koi-${version}/install ${words}'`;
+
 here('so does the archive, which says what it does', (t) => {
   t.timeout(300_000);
-  const from = (version: string, words = '') =>
-    `inside 'cd /root && tar -xzf koi-${version}-linux-*.tar.gz && koi-${version}/install ${words}'`;
   const said = inCopy(
-    lifeOf({ install: from('0.1.0'), upgrade: from('0.1.1'), remove: from('0.1.1', '--remove') }),
+    lifeOf({
+      install: fromArchive('0.1.0'),
+      upgrade: fromArchive('0.1.1'),
+      remove: fromArchive('0.1.1', '--remove'),
+    }),
   );
   checkLife(t, said);
-  const planned = inCopy(from('0.1.0', '--dry-run'));
+  const planned = inCopy(fromArchive('0.1.0', '--dry-run'));
   t.regex(planned, /^copies koi to \/usr\/lib\/koi, .*\nmakes the user koi /);
 });
+
+here(
+  'an upgrade by the archive shows no incomplete file, and removes those of the old version',
+  (t) => {
+    t.timeout(300_000);
+    const old = '/usr/share/koi/agents/redis/old-script';
+    const said = inCopy(`
+${fromArchive('0.1.0')} >&2
+touch "$root${old}" && echo ${old} >>"$root/usr/lib/koi/files"
+node=$root/usr/lib/koi/node size=$(stat -c %s "$root/usr/lib/koi/node")
+${fromArchive('0.1.1')} >&2 &
+while kill -0 $! 2>/dev/null; do [ "$(stat -c %s "$node")" = "$size" ] || echo incomplete; done
+wait $!
+[ ! -e "$root${old}" ] || echo left
+`);
+    t.is(said, '');
+  },
+);
