@@ -116,10 +116,21 @@ function filesOf({ path }: LockedPackage): readonly string[] {
     .map((name) => readFileSync(join(ROOT, path, name), 'utf8').trim());
 }
 
-/** If a package has no licence file, the licence is in the first comments of its sources. */
+/** The end of a package's README, if that is its licence. */
+function readmeSectionOf({ path }: LockedPackage): readonly string[] {
+  const file = join(ROOT, path, 'README.md');
+  const [, section = ''] = existsSync(file)
+    ? readFileSync(file, 'utf8').split(/^#+ licen[cs]e\s*$/im)
+    : [];
+  return /copyright/i.test(section) ? [section.trim()] : [];
+}
+
+/** If a package has no licence file, the licence is in its README, or in the first comments of its sources. */
 function textsOf(one: BundledPackage): readonly string[] {
   const licences = filesOf(one);
   if (licences.length > 0) return licences;
+  const inReadme = readmeSectionOf(one);
+  if (inReadme.length > 0) return inReadme;
   const found = one.files.flatMap((file) => {
     const text = readFileSync(join(ROOT, file), 'utf8');
     const [opening = ''] = /^(?:\/\/.*\n)+|^\/\*[\s\S]*?\*\//.exec(text) ?? [];

@@ -59,12 +59,16 @@ settings:
   tls:
     summary: how the servers connect to each other, as in libpq's sslmode
     type: choice
-    choices: [prefer, require, verify-ca]
+    choices: [prefer, require, verify-ca, verify-full]
     default: prefer
   tls-ca:
-    summary: the file with the CA that `verify-ca` trusts
+    summary: the file with the CA that `verify-ca` and `verify-full` trust
     type: path
     example: /etc/koi/postgresql-ca.pem
+  tls-domain:
+    summary: with `verify-full` a server's certificate must have its host's name in koi, followed by this domain if it is set
+    type: text
+    example: db.example.com
   data:
     summary: the data directory; by default the one in postgresql.conf, or in the server's systemd unit
     type: path

@@ -24,6 +24,13 @@ function textsOf(name: string): ReadonlyMap<string, string> {
   return new Map(texts);
 }
 
+/** The sources of the resident agent that read settings: those of all databases, and those of this one. */
+function residentSources(name: string): readonly string[] {
+  const directories = ['io', name].map((directory) => `../services/agent/src/${directory}`);
+  const files = directories.flatMap((directory) => [...textsOf(directory)]);
+  return files.filter(([file]) => !file.endsWith('.test.ts')).map(([, text]) => text);
+}
+
 for (const name of names) {
   const texts = textsOf(name);
   const file = join(folder, name, 'agent.yaml');
@@ -32,6 +39,8 @@ for (const name of names) {
   test(`${name}: its scripts read every setting`, (t) => {
     const scripts = [...texts].filter(([file]) => file !== 'agent.yaml').map(([, text]) => text);
     if (scripts.some((text) => text.includes(FAMILY))) scripts.push(...textsOf(FAMILY).values());
+    if (scripts.some((text) => text.includes('resident/stub')))
+      scripts.push(...residentSources(name));
     const read = scripts.join('\n').match(/KOI_SET_[A-Z_]+/g) ?? [];
     t.deepEqual([...new Set(read)].toSorted(), settings.map(variableOf).toSorted());
   });

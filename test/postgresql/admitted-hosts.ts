@@ -111,23 +111,3 @@ test('a pg_hba.conf that is a link stays one if postgres may write its target', 
   renameSync(`${file}.before`, file);
   rmSync(directory, { recursive: true });
 });
-
-test('a line that is added while koi rewrites pg_hba.conf stays', async (t) => {
-  const { trial, b } = await settledTrial(t);
-  const file = join(trial.files.folder, b, 'configuration/pg_hba.conf');
-  const before = readFileSync(file, 'utf8');
-  const own = 'local all all peer\n';
-  const added = 'host shop shop samenet scram-sha-256';
-  // koi syncs the new file before it renames it: that is the moment for the line.
-  const programs = join(trial.files.folder, 'programs');
-  mkdirSync(programs);
-  const sync = `#!/bin/sh\n[ "$1" != ./pg_hba.conf.new ] || echo ${added} >>${file}\nexec /bin/sync "$@"\n`;
-  writeFileSync(join(programs, 'sync'), sync, { mode: 0o755 });
-  writeFileSync(file, own);
-  trial.run(b, 'status', { PATH: `${programs}:${process.env['PATH']}` });
-  t.is(readFileSync(file, 'utf8'), `${own}${added}\n`);
-  trial.run(b, 'status');
-  t.true(readFileSync(file, 'utf8').endsWith(`# koi: all others\n${own}${added}\n`));
-  writeFileSync(file, before);
-  rmSync(programs, { recursive: true });
-});

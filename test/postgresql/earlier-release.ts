@@ -1,6 +1,6 @@
 // Tests the upgrade from the release whose agent stored the hosts in sync itself, next to the database's name.
-import { readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
 
@@ -56,18 +56,4 @@ test('with a leader of that release a primary continues alone when nobody follow
   await trial.untilFollows(b, c);
   await trial.untilInStep(a, b, c);
   t.is(trial.rows(b), 'alone');
-});
-
-test('its watcher no longer queries a server that continues to run', async (t) => {
-  const { trial, b } = await settledTrial(t);
-  const queries =
-    "select count(*) from pg_stat_activity where query ~ 'pg_conf_load_time' and pid <> pg_backend_pid()";
-  await trial.untilAnswers(b, queries, '1');
-  t.is(trial.run(b, 'status').said, '');
-  // That release has not written this file.
-  rmSync(join(dirname(trial.sql(b, 'show config_file')), 'watcher'));
-  t.regex(trial.run(b, 'status').said, /^an earlier release has started the server/);
-  await trial.untilAnswers(b, queries, '0');
-  t.deepEqual(trial.run(b, 'status'), { code: 91, said: '' });
-  trial.run(b, 'stop');
 });

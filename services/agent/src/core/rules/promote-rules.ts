@@ -7,7 +7,8 @@ import {
   type Situation,
 } from '../facts/agent-situation.ts';
 import { valueText } from '../facts/kept-value.ts';
-import type { Standby } from '../facts/snapshot.ts';
+import type { End } from '../facts/move.ts';
+import type { Primary, Standby } from '../facts/snapshot.ts';
 import { end, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
 
@@ -26,6 +27,18 @@ function hasNeeded({ server: { position }, needed }: Situation<Standby>): boolea
 /** The number of a new history follows koi's epoch. So two servers never use the same one. */
 function nextHistory({ kept, assignment }: Situation): number | undefined {
   return kept && kept.history + assignment.epoch - kept.epoch;
+}
+
+function promoted({ data, assignment, inSync }: Situation, { position }: Primary): End {
+  const kept = {
+    identity: data.identity ?? '',
+    history: position.history,
+    epoch: assignment.epoch,
+  };
+  return end('ok', undefined, {
+    keep: valueText(kept, assignment, inSync.members),
+    asksStatus: true,
+  });
 }
 
 const STANDBY_RULES: readonly Rule<Standby>[] = [
@@ -109,20 +122,10 @@ export const PROMOTE_RULES: readonly Rule[] = [
   {
     name: 'wait-for-the-promotion',
     move: (situation) => {
-      const { server, data, assignment, inSync, memory, log } = situation;
+      const { server, assignment, memory, log } = situation;
       if (!lastOutcome(situation, 'promote') && !lastOutcome(situation, 'make-first'))
         return undefined;
-      if (server.kind === 'primary' && data.identity !== undefined) {
-        const kept = {
-          identity: data.identity,
-          history: server.position.history,
-          epoch: assignment.epoch,
-        };
-        return end('ok', undefined, {
-          keep: valueText(kept, assignment, inSync.members),
-          asksStatus: true,
-        });
-      }
+      if (server.kind === 'primary') return promoted(situation, server);
       const wait =
         server.kind === 'stopped' ? undefined : waitUpTo(situation, assignment.timeLimit * 0.8);
       if (wait === undefined)
@@ -165,8 +168,13 @@ export const PROMOTE_RULES: readonly Rule[] = [
     },
   },
   {
+    // An agent that has ended during the promotion has not stored the value yet.
     name: 'promoted-already',
-    move: ({ server }) => (server.kind === 'primary' ? end('ok') : undefined),
+    move: (situation) => {
+      const { server, kept } = situation;
+      if (server.kind !== 'primary') return undefined;
+      return server.position.history === kept?.history ? end('ok') : promoted(situation, server);
+    },
   },
   ...ofServer('standby', STANDBY_RULES),
   {

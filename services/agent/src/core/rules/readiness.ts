@@ -10,7 +10,9 @@ import {
 import type { Check, Probe } from '../facts/snapshot.ts';
 import { areConfirmersInForce } from './confirmers.ts';
 
-/** The time between two statuses while nothing changes. The agent looks each second, and asks for one if something does. */
+/**
+ * The time between two statuses while nothing changes. The agent looks each second, and asks for one if something does.
+ */
 export const REST: Duration = 5_000;
 
 /** An older result proves nothing. */

@@ -107,6 +107,12 @@ export const STATUS_RULES: readonly Rule[] = [
   },
   NOTICE_CHANGES_BY_HAND,
   {
+    // It reads another configuration than koi's, so it would neither follow nor seal. `start` restarts it.
+    name: 'standby-started-by-hand',
+    move: ({ server, isStartedByKoi }) =>
+      server.kind === 'standby' && !isStartedByKoi ? end('stopped') : undefined,
+  },
+  {
     name: 'stop-following',
     move: (situation) => {
       const { assignment, source, server } = situation;

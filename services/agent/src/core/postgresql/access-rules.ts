@@ -1,0 +1,71 @@
+// koi's lines in pg_hba.conf: the role koi may connect from the hosts of the cluster, and from nowhere else. They come
+// before the host's own rules, which may admit any role.
+import type { Member } from '../facts/agent-assignment.ts';
+
+/** Earlier releases have written this line, which admits the role from any address. */
+const OPEN_RULE = /^host(ssl)? all,replication koi all scram-sha-256$/;
+const OWN_RULE = /^host(?:ssl)? all,replication koi (\S+) \S+ # koi: (.*)$/;
+const LAST_RULE = 'host all,replication koi all reject # koi: all others';
+const ADDRESS = /^(\d+(\.\d+){3}|[0-9a-f]*:[0-9a-f:.]+)$/;
+
+export interface Admission {
+  readonly members: readonly Member[];
+  /** Further addresses of members. */
+  readonly aliases: readonly Member[];
+  /** The setting peer-networks. */
+  readonly networks: readonly string[];
+  readonly requiresTls: boolean;
+}
+
+export function hasOpenRule(text: string): boolean {
+  return text.split('\n').some((line) => OPEN_RULE.test(line));
+}
+
+/** koi's lines for a file that has this text now. */
+export function ownRules(
+  text: string,
+  { members, aliases, networks, requiresTls }: Admission,
+): readonly string[] {
+  const rule = (network: string, note: string) =>
+    `${requiresTls ? 'hostssl' : 'host'} all,replication koi ${network} scram-sha-256 # koi: ${note}`;
+  const present = [...members, ...aliases].flatMap(({ name, address }) => {
+    const member = members.find((one) => one.name === name);
+    if (member === undefined || !ADDRESS.test(address)) return [];
+    return [rule(`${address}/${address.includes(':') ? 128 : 32}`, `${name}=${member.address}`)];
+  });
+  // A line stays until its host has left or has another address. After a boot or an election, koi may know neither yet.
+  const kept = text.split('\n').flatMap((line) => {
+    const [, network = '', note = ''] = OWN_RULE.exec(line) ?? [];
+    const [name, address] = note.split('=');
+    const stays = members.some((one) => one.name === name && [address, ''].includes(one.address));
+    return address !== undefined && (stays || members.length === 0) ? [rule(network, note)] : [];
+  });
+  return [
+    ...[...new Set([...present, ...kept])].toSorted(),
+    ...networks.map((network) => rule(network, 'peer-networks')),
+    LAST_RULE,
+  ];
+}
+
+/** The file with these lines in the place of koi's earlier ones. */
+export function withOwnRules(text: string, rules: readonly string[]): string {
+  const others = text.split('\n').filter((line) => !OPEN_RULE.test(line) && !OWN_RULE.test(line));
+  return `${[...rules, ...others].join('\n').replace(/\n+$/, '')}\n`;
+}
+
+export function networksIn(rules: readonly string[]): readonly string[] {
+  return rules.filter((line) => line !== LAST_RULE).map((line) => OWN_RULE.exec(line)?.[1] ?? '');
+}
+
+/** The first rule for postgres on the socket, with its line, if that demands a password. */
+export function ruleAgainstPostgres(text: string): string | undefined {
+  const names = (field = '') =>
+    field.split(',').some((name) => name === 'all' || name === 'postgres');
+  const lines = text.split('\n');
+  const index = lines.findIndex((line) => {
+    const [kind, databases, users] = line.trim().split(/\s+/);
+    return kind === 'local' && names(databases) && names(users);
+  });
+  const line = lines[index] ?? '';
+  return /\s(peer|trust)\s*(#.*)?$/.test(line) ? undefined : `${index + 1}: ${line}`;
+}

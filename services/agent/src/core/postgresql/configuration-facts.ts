@@ -1,0 +1,81 @@
+// What a running server says about its configuration, and what follows from it.
+import type { Instant } from '@koi/lib/base/time';
+import { MIRRORED } from './server-settings.ts';
+
+/** A line of a configuration file, as in pg_file_settings. */
+export interface FileLine {
+  readonly name: string | null;
+  readonly setting: string | null;
+  readonly place: string | null;
+  readonly error: string | null;
+}
+
+/** A setting of the running server, as in pg_settings. */
+export interface RunningSetting {
+  readonly name: string;
+  readonly setting: string;
+  readonly source: string;
+  readonly isPending: boolean;
+}
+
+export interface Configuration {
+  readonly readAt: Instant;
+  /** Whether a reload would apply anything. PostgreSQL applies nothing if one line is unreadable or unknown. */
+  readonly loads: boolean;
+  /** The lines with errors, and those of the settings that concern koi, in the order in which they are read. */
+  readonly lines: readonly FileLine[];
+  readonly settings: readonly RunningSetting[];
+  /** The first error in pg_hba.conf, with its line. */
+  readonly ruleError: string | null;
+  /** The file that the archiver has last failed for, if it has not succeeded since. */
+  readonly unarchived: string | null;
+}
+
+export function runningValue({ settings }: Configuration, name: string): string | undefined {
+  return settings.find((one) => one.name === name)?.setting;
+}
+
+/** The value in the files, even if the command line overrides it. */
+export function fileValue({ lines }: Configuration, name: string): string | undefined {
+  return lines.findLast((line) => line.name === name)?.setting ?? undefined;
+}
+
+/** The value for all clients. The agent's own session may have one of the role postgres, or of its database. */
+export function serverValue(configuration: Configuration, name: string): string | undefined {
+  const running = configuration.settings.find((one) => one.name === name);
+  const isOwn = running !== undefined && /user|database|client/.test(running.source);
+  return isOwn ? fileValue(configuration, name) : running?.setting;
+}
+
+/**
+ * The settings that wait for a restart. PostgreSQL also lists those that koi replaces on the command line. And of the
+ * mirrored ones a standby keeps as much as its primary has: they wait until the server has the host's own values.
+ */
+export function pendingSettings(
+  configuration: Configuration,
+  hostCount: number,
+): readonly string[] {
+  const pending = configuration.settings.filter(({ name, setting, source, isPending }) => {
+    const own = fileValue(configuration, name);
+    if (MIRRORED.some((one) => one === name) && /^\d+$/.test(own ?? '')) {
+      return Number(setting) !== Math.max(Number(own), name === 'max_wal_senders' ? hostCount : 0);
+    }
+    if (!isPending || source === 'command line') return false;
+    // A session keeps this flag if the line that has caused it is removed again.
+    return (
+      source === 'configuration file' || configuration.lines.some((line) => line.name === name)
+    );
+  });
+  return pending.map(({ name }) => name).toSorted();
+}
+
+/** The first line that keeps the server from loading its files, or else from starting with them. */
+export function firstMistake({ lines, settings, loads }: Configuration): FileLine | undefined {
+  return lines.find(({ name, place, error }) => {
+    if (error === null) return false;
+    // PostgreSQL reports a setting that needs a restart as an error, too: without a place if its line was removed.
+    return (
+      !loads || (place !== null && !settings.some((one) => one.name === name && one.isPending))
+    );
+  });
+}

@@ -1,0 +1,111 @@
+// The checks that only PostgreSQL has (A4). Each says what is wrong and what helps.
+import type { Instant } from '@koi/lib/base/time';
+import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type { Check } from '../facts/snapshot.ts';
+import { type Configuration, firstMistake, serverValue } from './configuration-facts.ts';
+import { waitsForDisks } from './server-settings.ts';
+
+export interface CheckedFacts {
+  readonly configuration: Configuration;
+  readonly commits: CommitPolicy;
+  readonly isStandby: boolean;
+  /** The paths of pg_hba.conf and of the server's log. */
+  readonly rules: string;
+  readonly log: string;
+  /** Why the passfile is of no use. */
+  readonly passfileFault: string | undefined;
+  /** The logical slots that have to follow the primary, if this is a standby that copies them. */
+  readonly failoverSlots:
+    | { readonly wanted: readonly string[] | undefined; readonly usable: readonly string[] }
+    | undefined;
+}
+
+interface CheckRow {
+  readonly name: string;
+  readonly severity: 'warning' | 'failed';
+  readonly applies?: (facts: CheckedFacts) => boolean;
+  readonly failure: (facts: CheckedFacts) => string | undefined;
+}
+
+function mistakeIn(configuration: Configuration): string | undefined {
+  const line = firstMistake(configuration);
+  return line && [line.place, line.name, line.error].filter((part) => part !== null).join(': ');
+}
+
+/** Whether commits are confirmed before a standby has them on disk, although koi promises that. */
+export function confirmsTooEarly(configuration: Configuration, commits: CommitPolicy): boolean {
+  return (
+    commits !== 'off' && !waitsForDisks(serverValue(configuration, 'synchronous_commit') ?? 'on')
+  );
+}
+
+const CHECKS: readonly CheckRow[] = [
+  {
+    name: 'configuration-loads',
+    severity: 'failed',
+    failure: ({ configuration }) => {
+      if (configuration.loads) return undefined;
+      const consequence =
+        'The server ignores every reload until you correct that, and a takeover needs one';
+      return `${mistakeIn(configuration) ?? 'its configuration has a mistake'}. ${consequence}`;
+    },
+  },
+  {
+    name: 'configuration-starts',
+    severity: 'warning',
+    applies: ({ configuration }) => configuration.loads,
+    failure: ({ configuration, rules }) => {
+      const mistake =
+        mistakeIn(configuration) ??
+        (configuration.ruleError && `${rules}:${configuration.ruleError}`);
+      return mistake
+        ? `${mistake}. The server will not start again until you correct that`
+        : undefined;
+    },
+  },
+  {
+    name: 'commits-reach-disks',
+    severity: 'failed',
+    applies: ({ commits }) => commits !== 'off',
+    failure: ({ configuration, commits }) => {
+      if (!confirmsTooEarly(configuration, commits)) return undefined;
+      const value = serverValue(configuration, 'synchronous_commit');
+      const remedy = 'Type ALTER SYSTEM RESET synchronous_commit and reload, or: koi-admin restart';
+      return `with synchronous_commit = ${value}, a failover may lose confirmed commits. ${remedy}`;
+    },
+  },
+  { name: 'passfile', severity: 'failed', failure: ({ passfileFault }) => passfileFault },
+  {
+    name: 'has-failover-slots',
+    severity: 'failed',
+    applies: ({ failoverSlots }) => failoverSlots !== undefined,
+    failure: ({ failoverSlots, log }) => {
+      if (failoverSlots?.wanted === undefined)
+        return "has not seen the primary's logical slots yet";
+      const missing = failoverSlots.wanted.filter((name) => !failoverSlots.usable.includes(name));
+      if (missing.length === 0) return undefined;
+      const remedy = `PostgreSQL copies a slot while its client reads changes. If it does not, ${log} says why`;
+      return `has no usable copy of the logical slot ${missing.join(', ')}, which a takeover would lose. ${remedy}`;
+    },
+  },
+  {
+    name: 'archives',
+    severity: 'warning',
+    applies: ({ isStandby, configuration }) =>
+      !isStandby && serverValue(configuration, 'archive_mode') !== 'off',
+    failure: ({ configuration: { unarchived }, log }) => {
+      return unarchived === null
+        ? undefined
+        : `the server cannot archive ${unarchived}: ${log} says why`;
+    },
+  },
+];
+
+export function postgresChecks(facts: CheckedFacts, triedAt: Instant): readonly Check[] {
+  return CHECKS.filter(({ applies }) => applies?.(facts) ?? true).map(
+    ({ name, severity, failure }) => {
+      const text = failure(facts);
+      return { name, result: text === undefined ? 'passed' : severity, triedAt, text: text ?? '' };
+    },
+  );
+}

@@ -1,0 +1,158 @@
+// The settings that koi decides. The server reads the host's own configuration through a file of koi's, with defaults
+// before it and koi's changing values after it. What never changes is on the command line, which overrides all files.
+import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type { Confirmers } from '../facts/snapshot.ts';
+
+export type ServerSettings = ReadonlyMap<string, string>;
+
+/** A standby needs as much of these as its primary has. Otherwise it does not start, or stops replaying. */
+export const MIRRORED = [
+  'max_connections',
+  'max_worker_processes',
+  'max_wal_senders',
+  'max_prepared_transactions',
+  'max_locks_per_transaction',
+] as const;
+
+/** The host's own settings that `fitSettings` looks at. */
+export const FITTED = [
+  ...MIRRORED,
+  'synchronous_commit',
+  'restore_command',
+  'wal_level',
+  'listen_addresses',
+  'sync_replication_slots',
+  'hot_standby_feedback',
+] as const;
+
+/** A restored backup may contain a recovery target, and a copied standby its slot: every standby would use them. */
+export const FIXED: ServerSettings = new Map([
+  ['hot_standby', 'on'],
+  ['wal_log_hints', 'on'],
+  ['full_page_writes', 'on'],
+  ['wal_retrieve_retry_interval', '500ms'],
+  ['recovery_target_timeline', 'latest'],
+  ['recovery_min_apply_delay', '0'],
+  ['recovery_target', ''],
+  ['recovery_target_lsn', ''],
+  ['recovery_target_name', ''],
+  ['recovery_target_time', ''],
+  ['recovery_target_xid', ''],
+  ['primary_slot_name', ''],
+]);
+
+/** The host's own configuration may change these. */
+export const DEFAULTS: ServerSettings = new Map([
+  ['listen_addresses', '*'],
+  ['wal_keep_size', '1GB'],
+]);
+
+export function quoted(value: string): string {
+  return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+}
+
+export function settingLines(settings: ServerSettings): string {
+  return [...settings].map(([name, value]) => `${name} = ${quoted(value)}\n`).join('');
+}
+
+/** The last value of a setting in a file that PostgreSQL or koi has written. */
+export function settingIn(text: string, name: string): string | undefined {
+  const lines = [
+    ...text.matchAll(
+      new RegExp(`^[ \\t]*${name}[ \\t]*=?[ \\t]*('(?:[^'\\n]|'')*'|[^\\s#]+)`, 'gim'),
+    ),
+  ];
+  const value = lines.at(-1)?.[1];
+  return value
+    ?.replace(/^'(.*)'$/, '$1')
+    .replaceAll("''", "'")
+    .replaceAll('\\\\', '\\');
+}
+
+export function withoutSetting(text: string, name: string): string {
+  return text.replace(new RegExp(`^[ \\t]*${name}\\b.*\\n?`, 'gim'), '');
+}
+
+export function confirmersText({ needed, hosts }: Confirmers): string {
+  return hosts.length === 0 ? '' : `ANY ${needed} (${hosts.map((host) => `"${host}"`).join(', ')})`;
+}
+
+export function slotOf(host: string): string {
+  return `koi_${host.toLowerCase().replace(/[^a-z0-9]/g, '_')}`;
+}
+
+/** With other values a commit is confirmed before a standby has it on disk. */
+export function waitsForDisks(synchronousCommit: string): boolean {
+  return ['on', 'true', 'yes', '1', 'remote_apply'].includes(synchronousCommit.toLowerCase());
+}
+
+export interface Fitting {
+  readonly own: ServerSettings;
+  readonly commits: CommitPolicy;
+  readonly host: string;
+  /** Where the other hosts reach this one; empty if koi does not know that. */
+  readonly address: string;
+  readonly hostCount: number;
+  /** While this file exists, a standby uses the host's restore_command. */
+  readonly archiveSwitch: string;
+}
+
+export interface Fitted {
+  readonly settings: ServerSettings;
+  /** A sentence for each of the host's values that is replaced. */
+  readonly notes: readonly string[];
+}
+
+/** Values that replace the host's own ones, if those would break a guarantee or keep standbys away. */
+export function fitSettings({
+  own,
+  commits,
+  host,
+  address,
+  hostCount,
+  archiveSwitch,
+}: Fitting): Fitted {
+  const settings = new Map<string, string>();
+  const notes: string[] = [];
+  const value = (name: (typeof FITTED)[number]) => own.get(name) ?? '';
+  const replace = (name: (typeof FITTED)[number], wanted: string, why: string) => {
+    settings.set(name, wanted);
+    if (value(name) !== wanted)
+      notes.push(`the server runs with ${name} = ${wanted} instead of ${value(name)}: ${why}`);
+  };
+  // With `synchronous: off`, the administrator decides whether commits wait.
+  if (commits !== 'off') {
+    const safe = value('synchronous_commit') === 'remote_apply' ? 'remote_apply' : 'on';
+    replace('synchronous_commit', safe, 'commits would not be safe (synchronous: off)');
+  }
+  // An archive that hangs would delay each start and each takeover. A standby gets the WAL from its primary.
+  if (value('restore_command') !== '') {
+    settings.set(
+      'restore_command',
+      `test -e ${archiveSwitch} || exit 1; ${value('restore_command')}`,
+    );
+  }
+  if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys need that');
+  const listened = value('listen_addresses')
+    .split(/[\s,]+/)
+    .filter(Boolean);
+  if (address !== '' && !listened.some((one) => [address, '*', '0.0.0.0', '::'].includes(one))) {
+    replace('listen_addresses', [...listened, address].join(','), 'the other hosts connect there');
+  }
+  // Logical slots follow the primary only if each standby has a slot there.
+  if (value('sync_replication_slots') === 'on') {
+    replace('hot_standby_feedback', 'on', 'sync_replication_slots needs that');
+    settings.set('primary_slot_name', slotOf(host));
+  }
+  if (own.has('max_wal_senders') && Number(value('max_wal_senders')) < hostCount) {
+    replace('max_wal_senders', `${hostCount}`, 'the other hosts follow this one');
+  }
+  return { settings, notes };
+}
+
+/** Those of the mirrored settings for which a standby's data need more than it has. */
+export function settingsBelow(least: ServerSettings, own: ServerSettings): ServerSettings {
+  return new Map(
+    [...least].filter(([name, value]) => Number(own.get(name) ?? value) < Number(value)),
+  );
+}

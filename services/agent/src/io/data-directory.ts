@@ -1,0 +1,83 @@
+// A database's data directory, and how a complete copy replaces what is in it. The copy is made inside: so a link or a
+// mount point stays one.
+import { existsSync, realpathSync, statfsSync } from 'node:fs';
+import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Task } from './database.ts';
+import { namesIn } from './owned-files.ts';
+import { outputOf, runProgram } from './programs.ts';
+
+/** The names of a copy while it is made, while the old files are removed, and while its own are moved up. */
+const NEW = 'koi.new';
+const COPY = 'koi.copy';
+const REST = 'koi.rest';
+
+export function newCopyIn(data: string): string {
+  return join(data, NEW);
+}
+
+export async function removeTree(path: string): Promise<void> {
+  await rm(path, { recursive: true, force: true });
+}
+
+/** The names that belong neither to a new copy nor to the file system. */
+export function oldNamesIn(data: string): readonly string[] {
+  return namesIn(data).filter((name) => ![NEW, COPY, 'lost+found'].includes(name));
+}
+
+/** The directory itself, if its path is a link. */
+export function realPathOf(path: string): string {
+  return existsSync(path) ? realpathSync(path) : path;
+}
+
+export function freeBytesIn(directory: string): number {
+  const { bavail, bsize } = statfsSync(directory);
+  return bavail * bsize;
+}
+
+/** Why the data are not there, if /etc/fstab lists a file system for them that is not mounted. */
+export async function whyUnmounted(data: string): Promise<string | undefined> {
+  const home = `${realPathOf(data)}/`;
+  const { out } = await runProgram('findmnt', ['-s', '-n', '-o', 'TARGET']);
+  for (const place of out.split('\n').filter((line) => line.startsWith('/'))) {
+    if (!home.startsWith(`${place.replace(/\/$/, '')}/`)) continue;
+    const { succeeded } = await runProgram('mountpoint', ['-q', place]);
+    if (!succeeded) return `${place} is not mounted, and the data belong there: mount it`;
+  }
+  return undefined;
+}
+
+export async function makeDirectory(path: string, task: Task): Promise<void> {
+  try {
+    await mkdir(path, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    if (!hasCode(error, 'EACCES') || !(await task.asRoot('make-directory', path))) throw error;
+  }
+}
+
+/** Whether `placeCopy` was interrupted. */
+export function isHalfPlaced(data: string): boolean {
+  return existsSync(join(data, COPY)) || existsSync(join(data, REST));
+}
+
+/** Continues after a crash at any point. `lastFile` goes first and comes last: no server starts without it. */
+export async function placeCopy(data: string, lastFile: string): Promise<void> {
+  const [copy, rest] = [join(data, COPY), join(data, REST)];
+  const syncAll = () => outputOf('sync', ['-f', data]);
+  if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), copy);
+  if (existsSync(copy)) {
+    await rm(join(data, lastFile), { force: true });
+    for (const name of oldNamesIn(data)) await removeTree(join(data, name));
+    await rename(copy, rest);
+  }
+  for (const name of namesIn(rest)) {
+    if (name !== lastFile) await rename(join(rest, name), join(data, name));
+  }
+  await syncAll();
+  if (existsSync(join(rest, lastFile))) await rename(join(rest, lastFile), join(data, lastFile));
+  // A mount point may be open to others, which servers refuse.
+  await chmod(data, 0o700);
+  await rmdir(rest);
+  await syncAll();
+}

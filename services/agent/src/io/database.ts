@@ -1,0 +1,39 @@
+// What a database has to provide to the resident agent, and what it gets from it.
+import type { Duration } from '@koi/lib/base/time';
+import type { Assignment } from '../core/facts/agent-assignment.ts';
+import type { Snapshot } from '../core/facts/snapshot.ts';
+import type { Outcome, Step } from '../core/facts/step.ts';
+import type { Environment } from './stub-link.ts';
+
+/** The means of one call, or of one job in the background. */
+export interface Task {
+  /** Ends when koi interrupts the call, or ends the job. Nothing may be changed afterwards. */
+  readonly signal: AbortSignal;
+  say(text: string): void;
+  /** Lets the stub take one of its few steps as root. Resolves with whether that has succeeded. */
+  asRoot(name: string, ...words: readonly string[]): Promise<boolean>;
+}
+
+export interface Agent {
+  /** The means for a job that outlasts its call. */
+  background(signal: AbortSignal): Task;
+  /** Makes the agent look at the server at once, since something has happened. */
+  wake(): void;
+  askStatus(): void;
+}
+
+/** A step has failed before it has changed anything that matters. */
+export class Declined extends Error {}
+
+export interface Database {
+  /** Takes in the environment of a call. It holds until the next one. */
+  assign(assignment: Assignment, environment: Environment): Promise<void>;
+  /** A server that has not answered after `patience` is silent. Only a thorough look has checks and chores. */
+  observe(patience: Duration, isThorough: boolean): Promise<Snapshot>;
+  /** Rejects with the cause and its remedy if the step fails. */
+  perform(step: Step, task: Task): Promise<Pick<Outcome, 'finding' | 'detail'> | undefined>;
+  /** Says what koi would do with this host's data. Rejects with the reason if it would refuse them. */
+  dryRun(task: Task): Promise<void>;
+  /** A file that exists while the server runs. */
+  readonly runningFile: string;
+}

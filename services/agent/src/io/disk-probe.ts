@@ -1,0 +1,25 @@
+// Tries whether the disks of a database take a write. A server on a disk that hangs still answers from its memory.
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { writeSynced } from './owned-files.ts';
+import { Refusal } from './repeated-probe.ts';
+
+/** Errors of a disk that works. Another host's disk would soon be just as full. */
+const ORDINARY = ['ENOSPC', 'EDQUOT', 'EACCES', 'EPERM', 'ENOENT'];
+
+/** Writes, syncs and removes a file of this name once on each file system of the directories. */
+export async function probeDisks(directories: readonly string[], name: string): Promise<void> {
+  const devices = new Set<number>();
+  try {
+    for (const directory of directories) {
+      const { dev } = await stat(directory);
+      if (devices.has(dev)) continue;
+      devices.add(dev);
+      const file = join(directory, name);
+      await writeSynced(file, 'koi tries this disk\n').finally(() => rm(file, { force: true }));
+    }
+  } catch (error) {
+    throw ORDINARY.some((code) => hasCode(error, code)) ? new Refusal(messageOf(error)) : error;
+  }
+}

@@ -1,0 +1,104 @@
+// Small files that the database's user reads and writes.
+import {
+  accessSync,
+  constants,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+
+function isAbsent(error: unknown): boolean {
+  return hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR');
+}
+
+/** Undefined if there is no such file. As latin1, every byte of somebody else's file survives a rewrite. */
+export function textOf(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): string | undefined {
+  try {
+    return readFileSync(file, encoding);
+  } catch (error) {
+    if (isAbsent(error)) return undefined;
+    throw error;
+  }
+}
+
+/** None if there is no such directory. */
+export function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    if (isAbsent(error)) return [];
+    throw error;
+  }
+}
+
+export function mayAccess(path: string, mode: 'read' | 'write' | 'run'): boolean {
+  try {
+    accessSync(path, { read: constants.R_OK, write: constants.W_OK, run: constants.X_OK }[mode]);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function isSameFile(one: string, other: string): boolean {
+  try {
+    const [first, second] = [statSync(one, { bigint: true }), statSync(other, { bigint: true })];
+    return first.dev === second.dev && first.ino === second.ino;
+  } catch {
+    return false;
+  }
+}
+
+/** When a file was last written, by the wall clock; 0 if it does not exist. */
+export function writtenAt(file: string): number {
+  return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** For a file that a boot removes. A reader finds the old text or the new one. */
+export function replaceText(file: string, text: string): void {
+  writeFileSync(`${file}.new`, text);
+  renameSync(`${file}.new`, file);
+}
+
+export async function syncPath(path: string): Promise<void> {
+  await using handle = await open(path, 'r');
+  await handle.sync();
+}
+
+export async function writeSynced(
+  file: string,
+  text: string,
+  flag = 'w',
+  mode = 0o600,
+): Promise<void> {
+  await using handle = await open(file, flag, mode);
+  await handle.writeFile(text, 'latin1');
+  await handle.sync();
+}
+
+/**
+ * Replaces a file and keeps its mode. After a power cut it has the old text or the new one. With `before`, it is
+ * replaced only if it still has that text at the last moment. Resolves with whether it was replaced.
+ */
+export async function replaceDurably(
+  file: string,
+  text: string,
+  before?: string,
+): Promise<boolean> {
+  const next = `${file}.new`;
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0o644;
+  await rm(next, { force: true });
+  await writeSynced(next, text, 'wx', mode & 0o777);
+  if (before !== undefined && textOf(file, 'latin1') !== before) {
+    await rm(next);
+    return false;
+  }
+  await rename(next, file);
+  await syncPath(dirname(file));
+  return true;
+}

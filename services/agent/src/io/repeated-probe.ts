@@ -1,0 +1,83 @@
+// Tries something again and again in the background, and keeps the last result for the checks (A4).
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Probe } from '../core/facts/snapshot.ts';
+import { NoAnswer, now } from './waiting.ts';
+
+/** A failure is tried again sooner, so that koi is ready soon after its remedy. */
+const retryAfter: Duration = 2_000;
+
+/** An attempt that has not ended by then counts as failed, until it does end. */
+const answerMax: Duration = 5_000;
+
+/** An answer that will not change by itself, unlike silence. */
+export class Refusal extends Error {}
+
+export class RepeatedProbe<Value = void> {
+  readonly #attempt: () => Promise<Value>;
+  readonly #onChange: () => void;
+  #result: Probe | undefined;
+  #running: { readonly since: Instant; readonly end: Promise<void> } | undefined;
+  #circumstances = '';
+  /** What the last attempt has found, if it has succeeded. */
+  value: Value | undefined;
+
+  /** `onChange` is called when the probe begins or ceases to fail. */
+  constructor(attempt: () => Promise<Value>, onChange: () => void) {
+    this.#attempt = attempt;
+    this.#onChange = onChange;
+  }
+
+  get result(): Probe | undefined {
+    const since = this.#running?.since;
+    if (since === undefined || now() - since < answerMax) return this.#result;
+    const before = this.#result?.failure?.since ?? since;
+    return {
+      triedAt: since,
+      failure: { kind: 'silent', why: new NoAnswer(answerMax).message, since: before },
+    };
+  }
+
+  /**
+   * Begins an attempt if the last one is older than `every`, or was made in other circumstances. Resolves at once
+   * if there is a result already, and otherwise with the first one.
+   */
+  refresh(every: Duration, circumstances = ''): Promise<void> {
+    const last = this.#result;
+    const isOld =
+      last === undefined ||
+      now() - last.triedAt >= (last.failure ? Math.min(every, retryAfter) : every);
+    if (this.#running === undefined && (isOld || circumstances !== this.#circumstances)) {
+      this.#circumstances = circumstances;
+      const since = now();
+      this.#running = { since, end: this.#try(since) };
+    }
+    return (last === undefined ? this.#running?.end : undefined) ?? Promise.resolve();
+  }
+
+  /** The result says nothing about what comes next, as after a restart of the server. */
+  forget(): void {
+    this.#result = undefined;
+    this.value = undefined;
+  }
+
+  async #try(triedAt: Instant): Promise<void> {
+    let failure: Probe['failure'];
+    try {
+      this.value = await this.#attempt();
+    } catch (error) {
+      const kind = error instanceof Refusal ? 'refused' : 'silent';
+      const before = this.#result?.failure;
+      failure = {
+        kind,
+        why: messageOf(error),
+        since: before?.kind === kind ? before.since : triedAt,
+      };
+      this.value = undefined;
+    }
+    const hasChanged = this.result === undefined || this.result.failure?.kind !== failure?.kind;
+    this.#running = undefined;
+    this.#result = { triedAt, ...(failure && { failure }) };
+    if (hasChanged) this.#onChange();
+  }
+}

@@ -1,0 +1,242 @@
+// The resident agent: it answers one call after the other by observing, deciding and acting (A5), and watches the
+// server between calls.
+import { messageOf } from '@koi/lib/base/caught-error';
+import { ACTIONS } from '@koi/lib/base/service-action';
+import type { Duration } from '@koi/lib/base/time';
+import { decide } from '../core/decide.ts';
+import type { Assignment } from '../core/facts/agent-assignment.ts';
+import { atCallStart, type Memory, NO_MEMORY, withOutcome } from '../core/facts/agent-memory.ts';
+import { type End, EXIT } from '../core/facts/move.ts';
+import type { Snapshot } from '../core/facts/snapshot.ts';
+import type { Outcome, Step } from '../core/facts/step.ts';
+import { assignmentIn } from './call-environment.ts';
+import { type Agent, type Database, Declined, type Task } from './database.ts';
+import { gistOf, reportLines } from './report-lines.ts';
+import { StubCall } from './stub-call.ts';
+import type { Environment, Link } from './stub-link.ts';
+import { now, pause, unlessAborted, within } from './waiting.ts';
+
+const watchEvery: Duration = 1_000;
+
+/** How long a look waits for the server. Actions that stop it need no answer. */
+const answerMax: Duration = 3_000;
+const answerMaxBeforeStop: Duration = 200;
+
+/** An interrupted call that has not ended by then may still change something, so the process ends instead. */
+const unwindMax: Duration = 2_000;
+
+/** Without a server, a job or a call for so long, koi-runner is gone or has removed the service. */
+const idleMax: Duration = 30_000;
+
+export interface ResidentProcess {
+  /** Writes to koi's log outside of a call. */
+  log(text: string): void;
+  exit(): void;
+}
+
+export class Resident implements Agent {
+  readonly #link: Link;
+  readonly #process: ResidentProcess;
+  readonly #database: Database;
+  #memory: Memory = NO_MEMORY;
+  #assignment: Assignment | undefined;
+  #snapshot: Snapshot | undefined;
+  #call: StubCall | undefined;
+  /** Ends when the present call or look has. */
+  #work: Promise<void> = Promise.resolve();
+  #watch: AbortController | undefined;
+  #calledAt = now();
+  /** What koi has last heard from a status. */
+  #told = '';
+  /** Steps of root that jobs need. Only a call has a stub that can take them. */
+  #forRoot: ((call: StubCall) => Promise<void>)[] = [];
+
+  constructor(link: Link, process: ResidentProcess, open: (agent: Agent) => Database) {
+    this.#link = link;
+    this.#process = process;
+    this.#database = open(this);
+  }
+
+  run(): void {
+    this.#link.listen({
+      onCall: (id, environment) => this.#begin(new StubCall(id, this.#link), environment),
+      onDone: (id, code) => this.#callOf(id)?.rootStepEnded(code),
+      onCancel: (id) => this.#callOf(id)?.close(),
+    });
+    setInterval(() => this.wake(), watchEvery);
+  }
+
+  background(signal: AbortSignal): Task {
+    return {
+      signal,
+      say: (text) => this.#process.log(text),
+      asRoot: (name, ...words) => {
+        const { promise, resolve } = Promise.withResolvers<boolean>();
+        this.#forRoot.push(async (call) =>
+          resolve(!signal.aborted && (await call.asRoot(name, ...words))),
+        );
+        this.askStatus();
+        return unlessAborted(promise, signal);
+      },
+    };
+  }
+
+  askStatus(): void {
+    this.#link.askStatus();
+  }
+
+  wake(): void {
+    if (this.#link.isAbandoned) this.#leave();
+    if (this.#call !== undefined || this.#watch !== undefined) return;
+    if (!this.#hasWork) {
+      if (now() - this.#calledAt > idleMax) this.#leave();
+      return;
+    }
+    const watch = new AbortController();
+    this.#watch = watch;
+    this.#work = this.#lookAround(watch.signal).finally(() => {
+      this.#watch = undefined;
+    });
+  }
+
+  get #hasWork(): boolean {
+    const snapshot = this.#snapshot;
+    if (snapshot === undefined || snapshot.repair !== undefined) return snapshot !== undefined;
+    return snapshot.server.kind !== 'stopped' && snapshot.data.mark.state !== 'none';
+  }
+
+  #callOf(id: string): StubCall | undefined {
+    return this.#call?.id === id ? this.#call : undefined;
+  }
+
+  #leave(): void {
+    this.#link.sayGoodbye();
+    this.#process.exit();
+  }
+
+  /** Asks for a status if that would do or report something. Only a call acts: koi may be in maintenance. */
+  async #lookAround(signal: AbortSignal): Promise<void> {
+    if (this.#assignment === undefined) return;
+    const assignment = { ...this.#assignment, action: 'status' } as const;
+    try {
+      const snapshot = await this.#observe(assignment, this.background(signal));
+      const { move, memory } = decide(
+        snapshot,
+        assignment,
+        atCallStart(this.#memory, now()),
+        now(),
+      );
+      this.#memory = { ...memory, said: this.#memory.said };
+      if (move.kind !== 'end' || toldBy(move) !== this.#told) this.askStatus();
+    } catch {
+      // The status meets the same error, and reports it.
+      if (!signal.aborted) this.askStatus();
+    }
+  }
+
+  #begin(call: StubCall, environment: Environment): void {
+    // koi runs one script at a time, so the stub of an earlier call is gone.
+    this.#call?.close();
+    this.#watch?.abort();
+    this.#call = call;
+    this.#work = within(unwindMax, this.#work).then(
+      () => this.#serve(call, environment),
+      () => this.#process.exit(),
+    );
+  }
+
+  async #serve(call: StubCall, environment: Environment): Promise<void> {
+    try {
+      await this.#answer(call, environment);
+    } catch (error) {
+      if (call.signal.aborted) return;
+      // A6: a fault of the agent is none of the database. The stub starts another agent, which looks anew.
+      call.say(`the agent has failed: ${messageOf(error)}`);
+      this.#process.exit();
+    } finally {
+      call.close();
+      if (this.#call === call) this.#call = undefined;
+      this.#calledAt = now();
+    }
+  }
+
+  async #answer(call: StubCall, environment: Environment): Promise<void> {
+    call.signal.throwIfAborted();
+    // An upgrade has replaced this program. A copy would have to begin anew, so that ends first.
+    const isOutdated =
+      environment['AGENT_IS_OUTDATED'] === '1' && this.#snapshot?.repair === undefined;
+    if (isOutdated) return this.#leave();
+    const action = ACTIONS.find((name) => name === environment['AGENT_ACTION']);
+    const assignment = assignmentIn(action ?? 'status', environment);
+    await this.#database.assign(assignment, environment);
+    if (action === undefined) return await this.#dryRun(call);
+    this.#assignment = assignment;
+    for (let step = this.#forRoot[0]; step !== undefined; step = this.#forRoot[0]) {
+      await step(call);
+      this.#forRoot.shift();
+    }
+    const end = await this.#converge(assignment, call);
+    if (end.say !== undefined) call.say(end.say);
+    call.send(reportLines(end.reports ?? {}, now()));
+    if (end.ending === 'declined') call.send([['declined', end.say ?? '']]);
+    this.#told = action === 'status' ? toldBy(end) : '';
+    const isOver = action === 'stop' && end.ending === 'ok';
+    if (isOver) call.send([['stopped', this.#database.runningFile]]);
+    call.exit(EXIT[end.ending]);
+    if (isOver) this.#leave();
+  }
+
+  async #dryRun(call: StubCall): Promise<void> {
+    try {
+      await this.#database.dryRun(call);
+      call.exit(EXIT.ok);
+    } catch (error) {
+      call.say(`refused: ${messageOf(error)}`);
+      call.exit(EXIT.failed);
+    }
+    this.#leave();
+  }
+
+  async #converge(assignment: Assignment, call: StubCall): Promise<End> {
+    this.#memory = atCallStart(this.#memory, now());
+    for (;;) {
+      const snapshot = await this.#observe(assignment, call);
+      const { move, memory } = decide(snapshot, assignment, this.#memory, now());
+      this.#memory = memory;
+      if (move.kind === 'end') return move;
+      if (move.kind === 'wait') await pause(move.duration, call.signal);
+      if (move.kind !== 'step') continue;
+      if (move.say !== undefined) call.say(move.say);
+      this.#memory = withOutcome(this.#memory, await this.#perform(move.step, assignment, call));
+    }
+  }
+
+  async #observe({ action }: Assignment, task: Task): Promise<Snapshot> {
+    const isStopping = action === 'demote' || action === 'stop' || action === 'failed';
+    const look = this.#database.observe(
+      isStopping ? answerMaxBeforeStop : answerMax,
+      action === 'status',
+    );
+    this.#snapshot = await unlessAborted(look, task.signal);
+    return this.#snapshot;
+  }
+
+  async #perform(step: Step, { action }: Assignment, call: StubCall): Promise<Outcome> {
+    call.signal.throwIfAborted();
+    try {
+      return { step, ...(await this.#database.perform(step, call)) };
+    } catch (error) {
+      call.signal.throwIfAborted();
+      const failure = messageOf(error);
+      // A status reports the failures of these steps as checks, and other actions end with theirs.
+      const isReported = step.kind === 'chore' || step.kind === 'set-confirmers';
+      if (action === 'master-changed' || (action === 'status' && !isReported))
+        call.say(`${step.kind}: ${failure}`);
+      return { step, failure, isHarmless: error instanceof Declined };
+    }
+  }
+}
+
+function toldBy({ ending, reports }: End): string {
+  return `${ending} ${gistOf(reports ?? {})}`;
+}

@@ -1,0 +1,46 @@
+// What the files of a PostgreSQL server show of its data, in the words of the decisions.
+import { existsSync } from 'node:fs';
+import type { Data } from '../core/facts/snapshot.ts';
+import { forksIn, historyName, newestTimeline } from '../core/postgresql/wal-names.ts';
+import { whyUnmounted } from '../io/data-directory.ts';
+import { readMark } from '../io/mark-file.ts';
+import { namesIn, textOf } from '../io/owned-files.ts';
+import { readControl } from './server/control-data.ts';
+import type { Instance } from './server/instance.ts';
+import { hasData, hasDatabases } from './server/server-places.ts';
+
+/** With one of these files a server starts with a recovery, whatever it was before. */
+const RECOVERY_FILES = ['standby.signal', 'recovery.signal', 'backup_label'];
+
+export async function dataOf(instance: Instance, isDown: boolean): Promise<Data> {
+  const { data, look, assignment, places } = instance;
+  const mark = readMark(data, assignment.host === assignment.firstHost);
+  const isThere = hasData(data);
+  // A job changes the files meanwhile.
+  const isReadable = isThere && instance.repair.state === undefined;
+  const control = look === undefined && isReadable ? await readControl(places) : undefined;
+  const history =
+    look?.timeline ?? (isReadable ? newestTimeline(namesIn(instance.inData('pg_wal'))) : undefined);
+  const recovers = () => RECOVERY_FILES.some((name) => existsSync(instance.inData(name)));
+  const wereWritable =
+    look === undefined ? control?.wasPrimary === true && !recovers() : !look.isStandby;
+  const mayMatter =
+    history !== undefined &&
+    (mark.role === 'by-hand' || (wereWritable && history !== mark.history));
+  const mayBeAbsent = !isThere && instance.repair.state === undefined;
+  return {
+    directory: data,
+    mark,
+    isThere,
+    absence: mayBeAbsent ? (places.doubt ?? (await whyUnmounted(data))) : undefined,
+    identity: look?.identity ?? control?.identity,
+    hasDatabases: mark.state === 'none' && hasDatabases(data),
+    wereWritable,
+    history,
+    fork: mayMatter
+      ? forksIn(textOf(instance.inData('pg_wal', historyName(history))) ?? '').at(-1)
+      : undefined,
+    end: isDown && control?.isShutDown ? control.checkpoint : undefined,
+    consistentAt: control?.minimum,
+  };
+}

@@ -1,0 +1,200 @@
+// Tells whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
+import { readlinkSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { keptIn } from '../core/facts/kept-value.ts';
+import type { Position } from '../core/facts/position.ts';
+import { endOfTimeline, lsnOf, offsetOf } from '../core/postgresql/wal-names.ts';
+import { whyUnmounted } from '../io/data-directory.ts';
+import type { Task } from '../io/database.ts';
+import { readMark } from '../io/mark-file.ts';
+import { namesIn } from '../io/owned-files.ts';
+import { outputOf, runProgram } from '../io/programs.ts';
+import { type Control, readControl } from './server/control-data.ts';
+import type { Instance } from './server/instance.ts';
+import { conninfoOf } from './server/peer-connection.ts';
+import { hasData, hasDatabases } from './server/server-places.ts';
+import { LOOK } from './server/server-questions.ts';
+import {
+  checkHost,
+  formerSetting,
+  isFirst,
+  objectionToTakeover,
+  otherManager,
+  tellLostSettings,
+} from './steps/take-over.ts';
+
+/** The end of the WAL here. */
+async function lastPosition(instance: Instance, { checkpoint, redo }: Control): Promise<Position> {
+  // The files tell it, too, if the server does not answer.
+  const look = instance.postmaster && (await instance.local.ask(LOOK).catch(() => undefined));
+  if (look !== undefined) {
+    const [flushed, replayed] = [look.flushed ?? 0n, look.replayed ?? 0n];
+    return { history: look.timeline, offset: flushed > replayed ? flushed : replayed };
+  }
+  // It complains about the first position without a record.
+  const words = [
+    '-q',
+    '-p',
+    instance.inData('pg_wal'),
+    '-t',
+    `${checkpoint.history}`,
+    '-s',
+    lsnOf(redo),
+  ];
+  const { errors } = await runProgram(instance.program('pg_waldump'), words);
+  return {
+    history: checkpoint.history,
+    offset: offsetOf(errors.match(/[0-9A-F]+\/[0-9A-F]+/g)?.at(-1)) ?? redo,
+  };
+}
+
+/** A connection string without its password, which others could read among a program's arguments. */
+function withoutPassword(conninfo: string): {
+  readonly conninfo: string;
+  readonly password: string | undefined;
+} {
+  const [inUri, start, encoded] = /^(postgres\w*:\/\/[^:@/]*):([^@/]*)(?=@)/.exec(conninfo) ?? [];
+  if (inUri !== undefined)
+    return {
+      conninfo: conninfo.replace(inUri, start ?? ''),
+      password: decodeURIComponent(encoded ?? ''),
+    };
+  const [pair = '', quoted, plain] =
+    /(?:^|\s)password\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/.exec(conninfo) ?? [];
+  return {
+    conninfo: conninfo.replace(pair, ''),
+    password: (quoted ?? plain)?.replace(/\\(.)/g, '$1'),
+  };
+}
+
+/** The ways in which this standby reaches its primary before koi. Only libpq understands all of its settings. */
+async function formerConnections(instance: Instance) {
+  const { conninfo, password } = withoutPassword(await formerSetting(instance, 'primary_conninfo'));
+  const { out } = await runProgram(instance.program('pg_isready'), ['-t', '1', '-d', conninfo]);
+  const { address } = instance.memberOf(instance.assignment.firstHost);
+  // It may name several hosts. By the name of the right one, libpq finds the password and checks the certificate.
+  return out
+    .replace(/:[^:]* - .*/s, '')
+    .split(',')
+    .map((name) => {
+      const more = [
+        `host=${name}`,
+        `hostaddr=${address}`,
+        `port=${instance.settings.port}`,
+        'replication=true',
+      ];
+      const isUri = /^postgres\w*:\/\//.test(conninfo);
+      const whole = isUri
+        ? `${conninfo}${conninfo.includes('?') ? '&' : '?'}${more.join('&')}`
+        : `${conninfo} ${more.join(' ')}`;
+      return { conninfo: whole, password };
+    });
+}
+
+/** Sends a command of the replication to the primary, which needs no rights in a database. */
+async function askSource(instance: Instance, source: string, command: string): Promise<string> {
+  const asKoi = {
+    conninfo: `${conninfoOf(instance.settings, [instance.memberOf(source)])} replication=true`,
+    password: undefined,
+  };
+  let why = '';
+  for (const { conninfo, password } of instance.assignment.value === ''
+    ? await formerConnections(instance)
+    : [asKoi]) {
+    try {
+      const options = {
+        limit: 5_000,
+        input: command,
+        environment: password === undefined ? {} : { PGPASSWORD: password },
+      };
+      return await outputOf(
+        instance.program('psql'),
+        ['-XAtqw', '-v', 'ON_ERROR_STOP=1', '-d', conninfo],
+        options,
+      );
+    } catch (error) {
+      why = messageOf(error);
+    }
+  }
+  throw new Error(`${source} does not answer this host, which cannot compare its data: ${why}`);
+}
+
+/** The position after which the data here differ from the primary's; undefined if they do not. */
+async function partingPoint(
+  instance: Instance,
+  source: string,
+  control: Control,
+): Promise<bigint | undefined> {
+  const last = await lastPosition(instance, control);
+  const [identity, timeline = '', end] = (
+    await askSource(instance, source, 'IDENTIFY_SYSTEM')
+  ).split('|');
+  const offset = offsetOf(end);
+  if (!/^\d+$/.test(timeline) || offset === undefined)
+    throw new Error(`${source} sends text where koi expects its timeline`);
+  if (identity !== control.identity) {
+    throw new Error(
+      `${instance.data} belongs to another database than that of ${source}: move it away`,
+    );
+  }
+  const present = { history: Number(timeline), offset };
+  const isEarlier = last.history < present.history;
+  const history = isEarlier
+    ? await askSource(instance, source, `TIMELINE_HISTORY ${timeline}`)
+    : '';
+  const shared = endOfTimeline(last.history, present, history.replace(/^[^|]*\|/, '')) ?? 0n;
+  return last.offset > shared ? shared : undefined;
+}
+
+function copied(instance: Instance, why: string): string {
+  const links = namesIn(instance.inData('pg_tblspc')).map((name) =>
+    readlinkSync(instance.inData('pg_tblspc', name)),
+  );
+  if (links.length === 0) return `copied: ${why}`;
+  const remedy = `first remove the old data in ${instance.data} ${links.join(' ')}`;
+  throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
+}
+
+async function verdictOf(instance: Instance): Promise<string> {
+  const { data, assignment } = instance;
+  const { state } = readMark(data, assignment.host === assignment.firstHost);
+  const objection = state === 'none' ? await objectionToTakeover(instance) : undefined;
+  if (isFirst(instance) && state === 'none') {
+    if (objection !== undefined) throw new Error(objection);
+    if (!hasData(data)) return `created: an empty database in ${data}, which the other hosts copy`;
+    return `kept: the data in ${data}. This host becomes the primary, and its server restarts once`;
+  }
+  const master = assignment.isPromoted ? assignment.host : assignment.master?.name;
+  const source = (assignment.value === '' ? undefined : master) ?? assignment.firstHost;
+  const control = await readControl(instance.places);
+  if (!hasData(data)) return copied(instance, `there are no data in ${data}`);
+  if (state !== 'none' && state !== 'broken' && source === assignment.host)
+    return `kept: the data in ${data} are the cluster's`;
+  if (objection !== undefined) {
+    const isOwn = control !== undefined && control.identity === keptIn(assignment.value)?.identity;
+    if (hasDatabases(data) || isOwn || (await formerSetting(instance, 'primary_conninfo')) !== '')
+      throw new Error(objection);
+    return copied(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);
+  }
+  if (state === 'broken' || control === undefined)
+    return copied(instance, `the data in ${data} are incomplete`);
+  const parted = await partingPoint(instance, source, control);
+  if (parted === undefined)
+    return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;
+  const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They are lost`;
+  return control.canBeRewound
+    ? `rewound: ${changes}`
+    : copied(instance, `${changes}. pg_rewind needs data checksums or wal_log_hints = on`);
+}
+
+/** Rejects with the reason if koi would refuse the data. */
+export async function dryRun(instance: Instance, task: Task): Promise<void> {
+  await checkHost(instance);
+  const absence = await whyUnmounted(instance.data);
+  if (absence !== undefined) throw new Error(absence);
+  const verdict = await verdictOf(instance);
+  await tellLostSettings(instance, task);
+  task.say(verdict);
+  const manager = otherManager(instance);
+  if (manager !== undefined) throw new Error(`not yet: ${manager}`);
+}

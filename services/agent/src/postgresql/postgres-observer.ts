@@ -1,0 +1,232 @@
+// Takes one snapshot of this host's PostgreSQL: from its server if that answers, and from its files.
+import { type FSWatcher, watch } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { keptIn } from '../core/facts/kept-value.ts';
+import type { Check, Server, Snapshot } from '../core/facts/snapshot.ts';
+import { postgresChecks } from '../core/postgresql/postgres-checks.ts';
+import { peersOf } from '../core/rules/readiness.ts';
+import { namesIn, writtenAt } from '../io/owned-files.ts';
+import { runProgram } from '../io/programs.ts';
+import { Refusal } from '../io/repeated-probe.ts';
+import { NoAnswer, now, within } from '../io/waiting.ts';
+import { dataOf } from './data-view.ts';
+import { PostgresProbes } from './postgres-probes.ts';
+import type { Instance } from './server/instance.ts';
+import { readPassfile } from './server/passfile.ts';
+import type { Postmaster } from './server/postmaster.ts';
+import { FILES, LOOK, type Look, STATE } from './server/server-questions.ts';
+import { primaryOf, standbyOf } from './server-view.ts';
+import { dueChores, type Work } from './steps/chores.ts';
+import { sourceOf } from './steps/configure.ts';
+import { ownSlot } from './steps/slots.ts';
+import { hasOnlyRemains } from './steps/stop-server.ts';
+
+/** The server reads all its configuration files for the details, so it is asked less often. */
+const detailsAgeMax: Duration = 4_500;
+
+/** A status waits so long for the first result of a probe, instead of reporting that there is none. */
+const firstProbeMax: Duration = 500;
+
+/** A server that is ready drops connections for a moment when it has lost a process, or a conflict with its replay. */
+const ATTEMPTS = 2;
+
+export class PostgresObserver {
+  readonly #instance: Instance;
+  readonly #probes: PostgresProbes;
+  #watcher: { readonly server: number; readonly watch: FSWatcher } | undefined;
+  #detailsLoadedAt = '';
+  /** How far each standby had replayed at the last look. */
+  #replayed = new Map<string, bigint>();
+  /** The work of the chores that the last snapshot has named. */
+  chores: ReadonlyMap<string, Work> = new Map();
+
+  constructor(instance: Instance) {
+    this.#instance = instance;
+    this.#probes = new PostgresProbes(instance);
+  }
+
+  /** `isThorough`: for a status, which needs the checks and the chores. */
+  async observe(patience: Duration, isThorough: boolean): Promise<Snapshot> {
+    const instance = this.#instance;
+    const { run } = instance;
+    const server = await this.#serverOf(instance.postmaster, patience, isThorough);
+    const data = await dataOf(instance, server.kind === 'stopped');
+    const isTended =
+      isThorough &&
+      server.kind !== 'stopped' &&
+      data.mark.state !== 'none' &&
+      run.has('postgresql.conf');
+    if (isTended) await this.#probe(server);
+    const reachesMaster = this.#probes.peer(instance.assignment.master?.name) !== undefined;
+    this.chores = isTended ? await dueChores(instance, reachesMaster) : new Map();
+    // The server follows, so the last copy has helped, and the primary has all that it needs.
+    if (server.kind === 'standby' && server.receiver !== undefined && data.mark.role === 'standby')
+      run.remove('copies', 'missing');
+    const readsOwnFile =
+      instance.look === undefined || instance.look.file === run.pathOf('postgresql.conf');
+    return {
+      data,
+      server,
+      isStartedByKoi: run.has('up') && readsOwnFile,
+      isConfigured: run.has('postgresql.conf'),
+      source: sourceOf(instance),
+      repair: instance.repair.state,
+      probes: this.#probes.results,
+      checks: isTended ? this.#checks() : [],
+      chores: [...this.chores.keys()],
+      log: instance.log,
+    };
+  }
+
+  async #serverOf(
+    postmaster: Postmaster | undefined,
+    patience: Duration,
+    isThorough: boolean,
+  ): Promise<Server> {
+    const instance = this.#instance;
+    this.#watchSettings(postmaster);
+    if (postmaster === undefined || postmaster.status === 'stopping') {
+      instance.local.close();
+      instance.look = undefined;
+      instance.details = undefined;
+      if (postmaster === undefined) return { kind: 'stopped', hasRemains: false };
+      if (await hasOnlyRemains(instance, postmaster)) return { kind: 'stopped', hasRemains: true };
+      return { kind: 'silent', why: 'it is shutting down', servesOthers: false };
+    }
+    const askedAt = Date.now();
+    let look: Look;
+    try {
+      look = await this.#ask(patience, isThorough);
+    } catch (error) {
+      instance.look = undefined;
+      if (instance.postmaster?.id !== postmaster.id) return { kind: 'stopped', hasRemains: false };
+      return {
+        kind: 'silent',
+        why: messageOf(error),
+        servesOthers: isThorough && (await this.#servesOthers(error, askedAt)),
+      };
+    }
+    instance.look = look;
+    return look.isStandby
+      ? await standbyOf(instance, look, postmaster.id)
+      : primaryOf(instance, look, postmaster.id, this.#probes);
+  }
+
+  async #ask(patience: Duration, isThorough: boolean): Promise<Look> {
+    const instance = this.#instance;
+    const { local, assignment } = instance;
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const look = await local.ask(LOOK, undefined, patience);
+        const readAt = instance.details?.configuration.readAt;
+        const isOld =
+          readAt === undefined ||
+          now() - readAt > detailsAgeMax ||
+          look.loadedAt !== this.#detailsLoadedAt;
+        // Clients wait while a standby seals or is promoted, and the last details are enough for that.
+        const isDue =
+          isThorough && !assignment.isSealing
+            ? isOld
+            : readAt === undefined && assignment.action === 'promote';
+        if (isDue) await this.#readDetails(look, patience);
+        return look;
+      } catch (error) {
+        if (attempt === ATTEMPTS || error instanceof NoAnswer || instance.look === undefined)
+          throw error;
+        local.close();
+      }
+    }
+  }
+
+  async #readDetails({ loadedAt }: Look, patience: Duration): Promise<void> {
+    const { local } = this.#instance;
+    const files = await local.ask(FILES, undefined, patience);
+    const { role, slots, ...state } = await local.ask(STATE, undefined, patience);
+    this.#instance.details = { role, slots, configuration: { ...files, ...state, readAt: now() } };
+    this.#detailsLoadedAt = loadedAt;
+  }
+
+  /**
+   * It refuses only koi, or a lock blocks koi's statement. A connection for replication needs almost nothing that can
+   * be locked.
+   */
+  async #servesOthers(error: unknown, askedAt: number): Promise<boolean> {
+    const instance = this.#instance;
+    if (error instanceof Refusal) return true;
+    if (instance.postmaster?.status !== 'ready') return false;
+    const { sockets, port } = instance.settings;
+    const target = `host=${sockets} port=${port} user=postgres replication=true`;
+    if (
+      (await runProgram(instance.program('pg_isready'), ['-q', '-t', '3', '-d', target])).succeeded
+    )
+      return true;
+    const segments = namesIn(instance.inData('pg_wal')).filter((name) => name.length === 24);
+    return segments.some((name) => writtenAt(instance.inData('pg_wal', name)) > askedAt);
+  }
+
+  /** ALTER SYSTEM can take away what commits wait for. The agent then looks before the reload that usually follows. */
+  #watchSettings(postmaster: Postmaster | undefined): void {
+    if (this.#watcher?.server === postmaster?.id) return;
+    this.#watcher?.watch.close();
+    this.#watcher = undefined;
+    if (postmaster === undefined) return;
+    const { agent, data } = this.#instance;
+    try {
+      const watcher = watch(data, (_, name) => name === 'postgresql.auto.conf' && agent.wake());
+      this.#watcher = { server: postmaster.id, watch: watcher.on('error', () => watcher.close()) };
+    } catch {
+      // The kernel has no watch left. The look of each second remains.
+    }
+  }
+
+  async #probe(server: Server): Promise<void> {
+    const { assignment } = this.#instance;
+    const inSync = assignment.inSync ?? keptIn(assignment.value)?.listed;
+    const followers = server.kind === 'primary' ? server.followers : [];
+    const peers = new Set([
+      ...(inSync ? peersOf({ assignment, inSync }) : []),
+      ...followers.map(({ host }) => host),
+    ]);
+    // A standby that replays nothing may have been paused, and only it can tell.
+    const stuck = followers.filter(
+      ({ host, replayed, flushed }) => replayed < flushed && this.#replayed.get(host) === replayed,
+    );
+    this.#replayed = new Map(followers.map(({ host, replayed }) => [host, replayed]));
+    const lacksSlots = this.#checks().some(
+      ({ name, result }) => name === 'has-failover-slots' && result !== 'passed',
+    );
+    const urgent = [
+      ...stuck.map(({ host }) => host),
+      ...(lacksSlots ? [assignment.master?.name ?? ''] : []),
+    ];
+    const probing = this.#probes.refresh([...peers], urgent);
+    if (assignment.isSealing) return;
+    // A probe without a result is reported as such.
+    await within(firstProbeMax, probing).catch(() => {});
+  }
+
+  #checks(): readonly Check[] {
+    const instance = this.#instance;
+    const { look, details, assignment, settings, places } = instance;
+    if (look === undefined || details === undefined) return [];
+    const master = this.#probes.peer(assignment.master?.name);
+    const copiesSlots =
+      look.isStandby && assignment.master !== undefined && ownSlot(instance) !== undefined;
+    const usable = details.slots
+      .filter(({ isSynced, isUsable }) => isSynced && isUsable)
+      .map(({ name }) => name);
+    const facts = {
+      configuration: details.configuration,
+      commits: assignment.commits,
+      isStandby: look.isStandby,
+      rules: places.rules,
+      log: instance.log,
+      passfileFault: readPassfile(settings.passfile).fault,
+      failoverSlots: copiesSlots
+        ? { wanted: master?.isStandby === false ? master.failoverSlots : undefined, usable }
+        : undefined,
+    };
+    return postgresChecks(facts, details.configuration.readAt);
+  }
+}

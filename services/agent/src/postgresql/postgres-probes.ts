@@ -1,0 +1,117 @@
+// What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+import type { Duration } from '@koi/lib/base/time';
+import type { Probe, Probes } from '../core/facts/snapshot.ts';
+import { probeDisks } from '../io/disk-probe.ts';
+import { writtenAt } from '../io/owned-files.ts';
+import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import type { Instance } from './server/instance.ts';
+import { openLocal } from './server/local-session.ts';
+import { PEER, type Peer } from './server/server-questions.ts';
+import { codeOf } from './server/session.ts';
+
+const diskEvery: Duration = 5_000;
+
+/** Each login costs both hosts a process and a hash. Changes that koi can see bring the next one at once. */
+const loginEvery: Duration = 20_000;
+
+/** While this host waits for something that the other one has to show. */
+const urgentEvery: Duration = 1_000;
+
+/** Backups and pg_rewind leave out files whose names begin like this. */
+const PROBE_FILE = 'pgsql_tmp.koi';
+
+const WRONG_PASSWORD = '28P01';
+const NOT_ADMITTED = '28000';
+
+export class PostgresProbes {
+  readonly #instance: Instance;
+  readonly #disk: RepeatedProbe;
+  readonly #client: RepeatedProbe;
+  readonly #logins = new Map<string, RepeatedProbe<Peer>>();
+
+  constructor(instance: Instance) {
+    const wake = () => instance.agent.wake();
+    this.#instance = instance;
+    this.#disk = new RepeatedProbe(
+      () => probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE),
+      wake,
+    );
+    this.#client = new RepeatedProbe(async () => (await openLocal(instance.address)).close(), wake);
+  }
+
+  get results(): Probes {
+    const logins = [...this.#logins].flatMap(([host, { result }]): [string, Probe][] =>
+      result ? [[host, result]] : [],
+    );
+    return { disk: this.#disk.result, client: this.#client.result, logins: new Map(logins) };
+  }
+
+  /** What a host has answered at the last login. */
+  peer(host: string | undefined): Peer | undefined {
+    return this.#logins.get(host ?? '')?.value;
+  }
+
+  /** Resolves when each probe has a result. `urgent`: the hosts whose next answer this one waits for. */
+  async refresh(peers: readonly string[], urgent: readonly string[]): Promise<void> {
+    const { settings, look, assignment } = this.#instance;
+    const attempts = [this.#disk.refresh(diskEvery)];
+    for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
+    if (look === undefined) {
+      this.#client.forget();
+    } else {
+      attempts.push(
+        this.#client.refresh(
+          loginEvery,
+          `${writtenAt(this.#instance.places.rules)} ${look.loadedAt}`,
+        ),
+      );
+      // The role's password comes to a standby by replication, so a change of it is seen here, too.
+      const { passfile, tls, tlsCa, tlsDomain } = settings;
+      const verifier = this.#instance.details?.role?.verifier;
+      const circumstances = [
+        writtenAt(passfile),
+        passfile,
+        tls,
+        tlsCa,
+        tlsDomain,
+        verifier,
+        assignment.value,
+      ].join(' ');
+      for (const host of peers) {
+        attempts.push(
+          this.#loginTo(host).refresh(
+            urgent.includes(host) ? urgentEvery : loginEvery,
+            circumstances,
+          ),
+        );
+      }
+    }
+    await Promise.all(attempts);
+  }
+
+  #loginTo(host: string): RepeatedProbe<Peer> {
+    const wake = () => this.#instance.agent.wake();
+    const probe = this.#logins.get(host) ?? new RepeatedProbe(() => this.#logIn(host), wake);
+    this.#logins.set(host, probe);
+    return probe;
+  }
+
+  async #logIn(host: string): Promise<Peer> {
+    const { settings, run } = this.#instance;
+    const remedies: Readonly<Record<string, string>> = {
+      [WRONG_PASSWORD]: `Put the same password into ${settings.passfile} on all hosts`,
+      [NOT_ADMITTED]:
+        'If this host connects from another address than koi knows, add that to the setting peer-networks',
+    };
+    const peer = await this.#instance
+      .withPeer(host, 5_000, (session) => session.ask(PEER))
+      .catch((error) => {
+        const remedy = remedies[codeOf(error) ?? ''];
+        throw remedy === undefined ? error : new Refusal(`${error.message}. ${remedy}`);
+      });
+    if (!peer.hasRights)
+      throw new Refusal("the role koi lacks rights there. The master's agent grants them again");
+    if (peer.unarchived !== null) run.write('unarchived', peer.unarchived);
+    return peer;
+  }
+}

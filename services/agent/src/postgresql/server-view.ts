@@ -1,0 +1,107 @@
+// Turns the answers of a PostgreSQL server into the words of the decisions.
+import type { Follower, Primary, Standby } from '../core/facts/snapshot.ts';
+import { pendingSettings } from '../core/postgresql/configuration-facts.ts';
+import { confirmsTooEarly } from '../core/postgresql/postgres-checks.ts';
+import { settingsBelow } from '../core/postgresql/server-settings.ts';
+import { isSameFile } from '../io/owned-files.ts';
+import type { PostgresProbes } from './postgres-probes.ts';
+import { readControl } from './server/control-data.ts';
+import type { Instance } from './server/instance.ts';
+import type { Look } from './server/server-questions.ts';
+import { provedConfirmers } from './steps/set-confirmers.ts';
+
+function pendingOf(instance: Instance, server: number): readonly string[] {
+  const { details, assignment } = instance;
+  if (details === undefined) return [];
+  const { configuration } = details;
+  return [
+    ...pendingSettings(configuration, assignment.members.length),
+    ...(confirmsTooEarly(configuration, assignment.commits) ? ['synchronous_commit'] : []),
+    // An upgrade of the package replaces the program, and leaves the server running.
+    ...(isSameFile(`/proc/${server}/exe`, instance.program('postgres')) ? [] : ['the new release']),
+  ];
+}
+
+/** Each client of the replication chooses its own name, and the server ignores the case of its letters (A8). */
+function standbysOf(
+  { assignment }: Instance,
+  look: Look,
+  probes: PostgresProbes,
+): Pick<Primary, 'followers' | 'impostors'> {
+  const followers: Follower[] = [];
+  const impostors: string[] = [];
+  for (const { name: host } of assignment.members) {
+    // Only a client that reports what it has on disk can confirm a commit.
+    const named = look.senders.filter(
+      ({ name, flushed }) => name.toLowerCase() === host.toLowerCase() && flushed !== null,
+    );
+    // After a break, the server may still have the host's last connection beside its new one.
+    const own = named.findLast(({ role, name }) => role === 'koi' && name === host);
+    impostors.push(...named.filter(({ role }) => role !== 'koi').map(() => host));
+    // A server with changes of its own reports more than it was sent.
+    if (own?.flushed == null || own.sent === null || own.flushed > own.sent) continue;
+    const replayed = own.replayed ?? 0n;
+    const peer = probes.peer(host);
+    const isPaused =
+      peer?.isPaused === true && peer.replayed === replayed && replayed < own.flushed;
+    followers.push({
+      host,
+      flushed: own.flushed,
+      replayed,
+      isStreaming: own.state === 'streaming',
+      isPaused,
+    });
+  }
+  return { followers, impostors };
+}
+
+export function primaryOf(
+  instance: Instance,
+  look: Look,
+  server: number,
+  probes: PostgresProbes,
+): Primary {
+  const standbys = standbysOf(instance, look, probes);
+  // What the server has flushed may end within a record. What a standby has replayed does not.
+  const ends = [look.checkpoint, ...standbys.followers.map(({ replayed }) => replayed)];
+  return {
+    kind: 'primary',
+    position: { history: look.timeline, offset: look.flushed ?? look.checkpoint },
+    complete: ends.reduce((most, end) => (end > most ? end : most)),
+    confirmers: provedConfirmers(instance, server),
+    pending: pendingOf(instance, server),
+    ...standbys,
+  };
+}
+
+/** PostgreSQL pauses the replay if one of the mirrored settings is lower than its primary's. */
+async function lackingSettingOf({ places, details }: Instance): Promise<string | undefined> {
+  const running = new Map(
+    details?.configuration.settings.map(({ name, setting }) => [name, setting]),
+  );
+  const [lacking] = settingsBelow((await readControl(places))?.least ?? new Map(), running);
+  return lacking?.join(' = ');
+}
+
+export async function standbyOf(instance: Instance, look: Look, server: number): Promise<Standby> {
+  const { run } = instance;
+  const replayed = look.replayed ?? 0n;
+  const received = look.flushed ?? 0n;
+  // A server that has just started knows the end of the WAL on its disk only when it looks for more.
+  const isSealed =
+    look.conninfo === '' && look.receiver === null && (look.flushed !== null || look.looksForMore);
+  const hasArchive = run.values('settings').has('restore_command');
+  return {
+    kind: 'standby',
+    position: { history: look.timeline, offset: received > replayed ? received : replayed },
+    replayed,
+    receiver: look.receiver?.isStreaming ? look.receiver.id : undefined,
+    isSealed,
+    hasReplayedAll: isSealed && (replayed >= received || look.looksForMore),
+    isPaused: look.isPaused,
+    lackingSetting: look.isPaused ? await lackingSettingOf(instance) : undefined,
+    archive: hasArchive ? (run.has('missing') ? 'used' : 'unused') : 'none',
+    confirmers: provedConfirmers(instance, server),
+    pending: pendingOf(instance, server),
+  };
+}

@@ -1,0 +1,75 @@
+// The file pg_control, as pg_controldata shows it: what is known of data whose server does not answer.
+import { join } from 'node:path';
+import type { Position } from '../../core/facts/position.ts';
+import { MIRRORED, type ServerSettings } from '../../core/postgresql/server-settings.ts';
+import { offsetOf } from '../../core/postgresql/wal-names.ts';
+import { textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+
+export interface Control {
+  readonly identity: string;
+  /** Whether the server last ran as a primary, and whether it has shut down in order as one. */
+  readonly wasPrimary: boolean;
+  readonly isShutDown: boolean;
+  readonly checkpoint: Position;
+  readonly redo: bigint;
+  /** How far a standby has to replay before its data are consistent. */
+  readonly minimum: Position | undefined;
+  /** The mirrored settings of the primary that these data have last followed. */
+  readonly least: ServerSettings;
+  readonly canBeRewound: boolean;
+}
+
+export function controlIn(text: string): Control | undefined {
+  const fields = new Map(
+    [...text.matchAll(/^([^:\n]+): *(.*)$/gm)].map(([, name, value]) => [name, value]),
+  );
+  const position = (timeline: string, location: string): Position | undefined => {
+    const [history, offset] = [Number(fields.get(timeline)), offsetOf(fields.get(location))];
+    return history > 0 && offset !== undefined ? { history, offset } : undefined;
+  };
+  const identity = fields.get('Database system identifier') ?? '';
+  const checkpoint = position("Latest checkpoint's TimeLineID", 'Latest checkpoint location');
+  if (!/^\d+$/.test(identity) || checkpoint === undefined) return undefined;
+  const state = fields.get('Database cluster state') ?? '';
+  const least = MIRRORED.map(
+    (name) => [name, fields.get(`${name.replace('transaction', 'xact')} setting`)] as const,
+  );
+  return {
+    identity,
+    wasPrimary: ['in production', 'shutting down', 'shut down', 'in crash recovery'].includes(
+      state,
+    ),
+    isShutDown: state === 'shut down',
+    checkpoint,
+    redo: offsetOf(fields.get("Latest checkpoint's REDO location")) ?? checkpoint.offset,
+    minimum: position("Min recovery ending loc's timeline", 'Minimum recovery ending location'),
+    least: new Map(
+      least.flatMap(([name, value = '']) => (/^\d+$/.test(value) ? [[name, value]] : [])),
+    ),
+    canBeRewound:
+      fields.get('Data page checksum version') !== '0' ||
+      fields.get('wal_log_hints setting') === 'on',
+  };
+}
+
+/** The program runs again only if the file has changed. */
+let last: { readonly bytes: string; readonly control: Control } | undefined;
+
+/** Undefined if there are no such data, or if this version cannot read them. */
+export async function readControl({
+  bin,
+  data,
+}: {
+  bin: string;
+  data: string;
+}): Promise<Control | undefined> {
+  const bytes = textOf(join(data, 'global/pg_control'), 'latin1');
+  if (bytes === undefined) return undefined;
+  if (last?.bytes === bytes) return last.control;
+  const { out } = await runProgram(join(bin, 'pg_controldata'), ['-D', data]);
+  // It only warns of a wrong checksum, and then prints nonsense.
+  const control = out.startsWith('WARNING') ? undefined : controlIn(out);
+  last = control && { bytes, control };
+  return control;
+}

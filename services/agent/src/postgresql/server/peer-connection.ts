@@ -1,0 +1,101 @@
+// How this host connects to the others as the role koi: the server and its programs by libpq, the agent by its driver.
+// Both must accept and refuse the same, or a check would not show what a takeover meets.
+import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Member } from '../../core/facts/agent-assignment.ts';
+import { mayAccess } from '../../io/owned-files.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { readPassfile } from './passfile.ts';
+import type { Settings } from './postgres-settings.ts';
+import { codeOf, Session, sessionOptions, TOO_MANY_CONNECTIONS } from './session.ts';
+
+const connectMax: Duration = 2_000;
+
+/** The driver has no code for this. */
+const NO_TLS = 'The server does not support SSL connections';
+
+/** A copy may take hours, and must notice within seconds that the other host has died. */
+const KEEPALIVES =
+  'keepalives_idle=5 keepalives_interval=2 keepalives_count=5 tcp_user_timeout=15000';
+
+/** The name that a host's certificate must have for `verify-full`. */
+function certificateName({ tlsDomain }: Settings, { name }: Member): string {
+  return tlsDomain === '' ? name : `${name}.${tlsDomain}`;
+}
+
+/** libpq's connection string for the first of these hosts that answers. */
+export function conninfoOf(settings: Settings, hosts: readonly Member[]): string {
+  const { port, passfile, tls, tlsCa } = settings;
+  const addresses = hosts.map(({ address }) => address).join(',');
+  const names = hosts.map((host) => certificateName(settings, host)).join(',');
+  return [
+    tls === 'verify-full' ? `host=${names} hostaddr=${addresses}` : `host=${addresses}`,
+    `port=${port} user=koi dbname=postgres passfile=${passfile} connect_timeout=${connectMax / 1000} sslmode=${tls}`,
+    `gssencmode=disable ${KEEPALIVES}`,
+    ...(tlsCa === '' ? [] : [`sslrootcert=${tlsCa}`]),
+  ].join(' ');
+}
+
+function tlsOptions(settings: Settings, host: Member): ConnectionOptions {
+  const file = settings.tlsCa || join(homedir(), '.postgresql/root.crt');
+  if (!mayAccess(file, 'read')) {
+    if (!settings.tls.startsWith('verify-')) return { rejectUnauthorized: false };
+    throw new Refusal(
+      `postgres cannot read ${file}: name the file with the CA in the setting tls-ca`,
+    );
+  }
+  // libpq checks the chain in every mode if it has a CA.
+  return {
+    ca: readFileSync(file),
+    checkServerIdentity: (_, certificate) => {
+      return settings.tls === 'verify-full'
+        ? checkServerIdentity(certificateName(settings, host), certificate)
+        : undefined;
+    },
+  };
+}
+
+/** Errors of the network have a call of the system. Those of TLS have only a code. */
+function isTlsFailure(error: unknown): boolean {
+  if (messageOf(error) === NO_TLS) return true;
+  if (!(error instanceof Error) || codeOf(error) !== undefined || 'syscall' in error) return false;
+  return 'code' in error && error.code !== 'ECONNRESET';
+}
+
+/** Rejects with a `Refusal` if the host will go on refusing this one. */
+export async function openPeer(
+  settings: Settings,
+  version: number,
+  host: Member,
+): Promise<Session> {
+  const { password, fault } = readPassfile(settings.passfile);
+  if (password === undefined) throw new Refusal(fault);
+  if (host.address === '') throw new Error('koi does not know its address yet');
+  const config = {
+    host: host.address,
+    port: settings.port,
+    user: 'koi',
+    password,
+    options: sessionOptions(version),
+    connectionTimeoutMillis: connectMax,
+    enableChannelBinding: true,
+  };
+  const openWith = (ssl: ConnectionOptions | false) =>
+    Session.open({ ...config, ssl }).catch((error) => {
+      // This kind of connection is possible even if clients use all others.
+      if (codeOf(error) === TOO_MANY_CONNECTIONS)
+        return Session.open({ ...config, ssl, replication: 'database' });
+      throw error;
+    });
+  try {
+    return await openWith(tlsOptions(settings, host));
+  } catch (error) {
+    if (!isTlsFailure(error)) throw error;
+    if (settings.tls === 'prefer') return await openWith(false);
+    throw new Refusal(`${messageOf(error)}. Correct its certificate, or the setting tls`);
+  }
+}

@@ -1,0 +1,39 @@
+// The server's main process, as its file postmaster.pid describes it.
+import { join } from 'node:path';
+import { textOf } from '../../io/owned-files.ts';
+import { childrenOf, processText, signalQuietly, worksIn } from '../../io/server-processes.ts';
+
+/** Red Hat's unit starts the server by a link with its old name. */
+export const PROCESS_NAMES = ['postgres', 'postmaster'];
+
+export interface Postmaster {
+  readonly id: number;
+  /** `starting`, `standby`, `ready` or `stopping`; empty in its first moments. */
+  readonly status: string;
+}
+
+export function pidFileOf(data: string): string {
+  return join(data, 'postmaster.pid');
+}
+
+/** Undefined if no server runs with these data. */
+export function postmasterOf(data: string): Postmaster | undefined {
+  const lines = (textOf(pidFileOf(data)) ?? '').split('\n');
+  const id = Number(lines[0]);
+  if (!Number.isInteger(id) || id <= 0 || !worksIn(id, data)) return undefined;
+  return { id, status: lines[7]?.trim() ?? '' };
+}
+
+/** False if no server runs. */
+export function signalServer(data: string, signal: NodeJS.Signals): boolean {
+  const postmaster = postmasterOf(data);
+  if (postmaster !== undefined) signalQuietly(postmaster.id, signal);
+  return postmaster !== undefined;
+}
+
+/** Whether the archiver is the only part of a stopping server that still works. */
+export function onlyArchives({ id }: Postmaster): boolean {
+  // PostgreSQL 18 ends the last two after the archiver.
+  const passive = /: (logger|archiver|checkpointer|io worker)/;
+  return childrenOf(id).every((child) => passive.test(processText(child, 'cmdline')));
+}

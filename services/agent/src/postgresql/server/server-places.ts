@@ -1,0 +1,188 @@
+// Finds this host's server in the places of Debian's packages, of PGDG's for Red Hat's family, or of that family's own.
+import { existsSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readMark } from '../../io/mark-file.ts';
+import { isSameFile, mayAccess, namesIn, writtenAt } from '../../io/owned-files.ts';
+import { type ProgramEnd, runProgram } from '../../io/programs.ts';
+import type { Settings } from './postgres-settings.ts';
+import { postmasterOf } from './postmaster.ts';
+
+const OLDEST_VERSION = 15;
+
+/** The object identifier of the first database that a user creates. */
+const FIRST_USER_OBJECT = 16_384;
+
+export interface Places {
+  readonly data: string;
+  /** The directory of postgresql.conf, and the path of pg_hba.conf. */
+  readonly configuration: string;
+  readonly rules: string;
+  /** The directory of the programs, and their major version. */
+  readonly bin: string;
+  readonly version: number;
+  /** The systemd unit that would start the server; empty if there is none. Debian has start.conf instead. */
+  readonly unit: string;
+  /** Why these places are uncertain, or of no use. */
+  readonly doubt?: string;
+}
+
+interface Layout extends Pick<Places, 'configuration' | 'bin' | 'version' | 'unit'> {
+  /** The usual data directory, and what helps if there are no programs. */
+  readonly usual: string;
+  readonly remedy: string;
+}
+
+export function placesText({ data, rules, configuration, bin, version, unit }: Places): string {
+  return [data, rules, configuration, bin, version, unit, ''].join('\n');
+}
+
+export function placesIn(text: string): Places | undefined {
+  const [data = '', rules = '', configuration = '', bin = '', version, unit] = text.split('\n');
+  return unit === undefined
+    ? undefined
+    : { data, rules, configuration, bin, version: Number(version), unit };
+}
+
+/** Whether the data include databases that a user has created. A crash may have left temporary files there, too. */
+export function hasDatabases(data: string): boolean {
+  return namesIn(join(data, 'base')).some((name) => Number(name) >= FIRST_USER_OBJECT);
+}
+
+export function hasData(data: string): boolean {
+  return existsSync(join(data, 'PG_VERSION'));
+}
+
+/** Asks PostgreSQL for the value that a server with this data directory and configuration file would use. */
+export async function askSetting(
+  bin: string,
+  name: string,
+  directory: string,
+  file: string,
+): Promise<ProgramEnd> {
+  const end = await runProgram(join(bin, 'postgres'), [
+    '-C',
+    name,
+    '-D',
+    directory,
+    '-c',
+    `config_file=${file}`,
+  ]);
+  return { ...end, out: end.out.replace(/\n$/, '') };
+}
+
+function debianLayout({ cluster, programs }: Settings): Layout {
+  const version = Number.parseInt(cluster, 10);
+  const installed = namesIn('/usr/lib/postgresql').filter((name) =>
+    existsSync(`/usr/lib/postgresql/${name}/bin/postgres`),
+  );
+  const other =
+    installed.length === 0 ? '' : `, or add cluster: ${installed.toSorted().at(-1)}/main`;
+  return {
+    usual: `/var/lib/postgresql/${cluster}`,
+    configuration: `/etc/postgresql/${cluster}`,
+    bin: programs || `/usr/lib/postgresql/${version}/bin`,
+    version,
+    unit: '',
+    remedy: `apt install postgresql-${version}${other}`,
+  };
+}
+
+/** PGDG has a package for each version. The setting `cluster` chooses one if there are several. */
+function redHatPrograms({ cluster, programs }: Settings): Pick<Layout, 'bin' | 'remedy'> {
+  const remedy = 'dnf install postgresql-server';
+  if (programs !== '') return { bin: programs, remedy };
+  const wanted = `pgsql-${cluster.split('/')[0]}`;
+  const installed = namesIn('/usr').filter(
+    (name) => name.startsWith('pgsql-') && existsSync(`/usr/${name}/bin/postgres`),
+  );
+  const newest = installed.toSorted().at(-1);
+  if (newest === undefined) return { bin: '/usr/bin', remedy };
+  if (installed.length === 1) return { bin: `/usr/${newest}/bin`, remedy };
+  const example = newest.slice('pgsql-'.length);
+  return {
+    bin: `/usr/${wanted}/bin`,
+    remedy: `name one of the installed versions, as in cluster: ${example}`,
+  };
+}
+
+async function redHatLayout(settings: Settings): Promise<Layout> {
+  const { bin, remedy } = redHatPrograms(settings);
+  const version = Number(
+    /\d+/.exec((await runProgram(join(bin, 'postgres'), ['--version'])).out)?.[0],
+  );
+  const isPgdg = bin.startsWith('/usr/pgsql-');
+  const unit = isPgdg ? `postgresql-${version}` : 'postgresql';
+  // Administrators move the data by this variable.
+  const { out } = await runProgram('systemctl', [
+    'show',
+    '--value',
+    '--property=Environment',
+    unit,
+  ]);
+  const moved = /\bPGDATA=([^\s"]+)/.exec(out)?.[1]?.replace(/\/$/, '');
+  const usual = moved ?? (isPgdg ? `/var/lib/pgsql/${version}/data` : '/var/lib/pgsql/data');
+  return { usual, configuration: settings.data || usual, bin, version, unit, remedy };
+}
+
+/**
+ * If postgresql.conf names another directory than the usual one, and that has data too: either somebody has moved the
+ * data and left the old ones, or koi has continued with the old ones. Undefined if it is not clear which.
+ */
+function chooseData(moved: string, usual: string): string | undefined {
+  if (isSameFile(moved, usual)) return usual;
+  const runs = postmasterOf(usual) !== undefined;
+  if (readMark(usual, false).state === 'none') {
+    return !runs && (hasData(moved) || !hasDatabases(usual)) ? moved : undefined;
+  }
+  const isNewer =
+    writtenAt(join(usual, 'global/pg_control')) > writtenAt(join(moved, 'global/pg_control'));
+  return runs || !hasData(moved) || isNewer ? usual : undefined;
+}
+
+/** Root creates only directories that its own settings name, or that koi has used before. */
+function canBeCreated(data: string): boolean {
+  const isMarkedByRoot = statSync(`${data}.koi`, { throwIfNoEntry: false })?.uid === 0;
+  return existsSync(data) || isMarkedByRoot || mayAccess(dirname(data), 'write');
+}
+
+export async function findPlaces(settings: Settings): Promise<Places> {
+  const layout = existsSync('/etc/debian_version')
+    ? debianLayout(settings)
+    : await redHatLayout(settings);
+  const { usual, bin, version } = layout;
+  const configuration = settings.configuration || layout.configuration;
+  const file = join(configuration, 'postgresql.conf');
+  const placesWith = (data: string, rules = join(configuration, 'pg_hba.conf')): Places => {
+    // With another configuration and other data, the unit belongs to another server.
+    const isUsual = [configuration, data].some(
+      (place) => place === usual || isSameFile(place, usual),
+    );
+    return { data, rules, configuration, bin, version, unit: isUsual ? layout.unit : '' };
+  };
+  const given = settings.data.replace(/\/$/, '');
+  const doubt = (text: string): Places => ({ ...placesWith(given || usual), doubt: text });
+  if (!mayAccess(join(bin, 'postgres'), 'run'))
+    return doubt(`there is no PostgreSQL in ${bin}: ${layout.remedy}`);
+  if (version < OLDEST_VERSION)
+    return doubt(`PostgreSQL ${version} is too old: koi needs ${OLDEST_VERSION} or later`);
+  if (!existsSync(file)) return placesWith(given || usual);
+
+  const ask = (name: string) => askSetting(bin, name, configuration, file);
+  const [rules, named] = await Promise.all([ask('hba_file'), ask('data_directory')]);
+  if (!rules.succeeded) return doubt(`PostgreSQL refuses its configuration: ${rules.errors}`);
+  const own = ['', configuration].includes(named.out) ? usual : named.out.replace(/\/$/, '');
+  if (/\p{Cc}/u.test(`${given || own}${rules.out}`)) {
+    return doubt(`data_directory or hba_file has a control character: correct ${file}`);
+  }
+  if (given !== '') return placesWith(given, rules.out);
+  const data = hasData(usual) ? chooseData(own, usual) : own;
+  if (data === undefined) {
+    return doubt(
+      `the data may be in ${own}, as set in postgresql.conf, or in ${usual}: move one away, or add data: DIRECTORY`,
+    );
+  }
+  if (data === usual || canBeCreated(data)) return placesWith(data, rules.out);
+  return doubt(
+    `postgres cannot create ${data}, its data_directory: mount or create it, or add data: ${data}`,
+  );
+}

@@ -1,0 +1,232 @@
+// What the agent asks PostgreSQL servers regularly.
+import * as v from 'valibot';
+import { MIRRORED } from '../../core/postgresql/server-settings.ts';
+import { Offset, type Question } from './session.ts';
+
+const Text = v.nullable(v.string());
+
+function list<Item extends v.GenericSchema>(item: Item) {
+  return v.pipe(
+    v.nullable(v.array(item)),
+    v.transform((items) => items ?? []),
+  );
+}
+
+/** The timeline that a primary writes. */
+const TIMELINE = `('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int`;
+
+const Sender = v.object({
+  id: v.number(),
+  name: v.string(),
+  role: Text,
+  address: Text,
+  state: Text,
+  sent: v.nullable(Offset),
+  flushed: v.nullable(Offset),
+  replayed: v.nullable(Offset),
+});
+
+const Look = v.object({
+  // It is a signed number in SQL, and an unsigned one everywhere else.
+  identity: v.pipe(
+    v.string(),
+    v.regex(/^-?\d{1,20}$/),
+    v.transform((text) => `${BigInt.asUintN(64, BigInt(text))}`),
+  ),
+  isStandby: v.boolean(),
+  timeline: v.number(),
+  flushed: v.nullable(Offset),
+  replayed: v.nullable(Offset),
+  checkpoint: Offset,
+  isPaused: v.boolean(),
+  receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
+  /** A standby has replayed all WAL that it could find. */
+  looksForMore: v.boolean(),
+  loadedAt: v.string(),
+  file: v.string(),
+  names: v.string(),
+  conninfo: v.string(),
+  senders: list(Sender),
+});
+
+export type Look = v.InferOutput<typeof Look>;
+
+/** Each second. Every new session reads pg_class, so a lock on that must block this statement, too. */
+export const LOOK: Question<Look> = {
+  name: 'look',
+  answer: Look,
+  text: `with receiver as (select pid as id, status = 'streaming' as "isStreaming" from pg_stat_wal_receiver)
+    select json_build_object(
+      'identity', (select system_identifier::text from pg_control_system()),
+      'isStandby', standby,
+      'timeline', case when standby then (select ('x' || left(max(name), 8))::bit(32)::int
+        from pg_ls_dir('pg_wal') as name where length(name) = 24) else ${TIMELINE} end,
+      'replayed', (pg_last_wal_replay_lsn() - '0/0')::text,
+      'receiver', (select to_json(receiver) from receiver),
+      'looksForMore', case when standby and not exists (select from receiver) then
+        exists (select from pg_stat_activity where wait_event = 'RecoveryRetrieveRetryInterval') else false end,
+      'senders', (select json_agg(json_build_object('id', pid, 'name', application_name, 'role', usename,
+        'address', host(client_addr), 'state', state, 'sent', (sent_lsn - '0/0')::text,
+        'flushed', (flush_lsn - '0/0')::text, 'replayed', (replay_lsn - '0/0')::text) order by backend_start)
+        from pg_stat_replication),
+      'checkpoint', (select (checkpoint_lsn - '0/0')::text from pg_control_checkpoint()),
+      'flushed', (case when standby then pg_last_wal_receive_lsn() else pg_current_wal_flush_lsn() end - '0/0')::text,
+      'isPaused', case when standby then pg_is_wal_replay_paused() else false end,
+      'loadedAt', extract(epoch from pg_conf_load_time())::text,
+      'file', current_setting('config_file'),
+      'names', current_setting('synchronous_standby_names'),
+      'conninfo', current_setting('primary_conninfo'))
+    from pg_is_in_recovery() as standby where exists (select from pg_class where oid = 'pg_class'::regclass)`,
+};
+
+/** The settings whose values the agent needs. */
+const WATCHED = [
+  ...MIRRORED,
+  'synchronous_commit',
+  'synchronized_standby_slots',
+  'archive_mode',
+  'archive_command',
+  'restore_command',
+  'wal_segment_size',
+];
+
+const WATCHED_LIST = WATCHED.map((name) => `'${name}'`).join(', ');
+
+const Files = v.object({
+  loads: v.boolean(),
+  lines: list(v.object({ name: Text, setting: Text, place: Text, error: Text })),
+  ruleError: Text,
+});
+
+/** The server reads its files for this as it would for a reload, and notes in the session what needs a restart. */
+export const FILES: Question<v.InferOutput<typeof Files>> = {
+  name: 'files',
+  answer: Files,
+  text: `select json_build_object(
+      'loads', coalesce(bool_or(applied), false),
+      'lines', json_agg(json_build_object('name', lower(name), 'setting', setting,
+        'place', sourcefile || ':' || sourceline, 'error', error) order by seqno)
+        filter (where error is not null or lower(name) in (${WATCHED_LIST})),
+      'ruleError', (select line_number || ': ' || error from pg_hba_file_rules where error is not null limit 1))
+    from pg_file_settings`,
+};
+
+/** What pg_rewind needs on its source. */
+export const FILE_FUNCTIONS = [
+  'pg_ls_dir(text, boolean, boolean)',
+  'pg_stat_file(text, boolean)',
+  'pg_read_binary_file(text)',
+  'pg_read_binary_file(text, bigint, bigint, boolean)',
+];
+
+/** Whether the role koi, as a row of pg_roles or pg_authid, may do what a takeover and a repair need. */
+const HAS_RIGHTS = [
+  'rolcanlogin and rolreplication and rolconnlimit = -1',
+  `coalesce(rolvaliduntil, 'infinity') = 'infinity'`,
+  `pg_has_role(oid, 'pg_monitor', 'usage') and pg_has_role(oid, 'pg_checkpoint', 'usage')`,
+  `has_database_privilege(oid, 'postgres', 'connect')`,
+  ...FILE_FUNCTIONS.map((name) => `has_function_privilege(oid, '${name}', 'execute')`),
+].join(' and ');
+
+const Slot = v.object({
+  name: v.string(),
+  isActive: v.boolean(),
+  isSynced: v.boolean(),
+  isUsable: v.boolean(),
+});
+
+const State = v.object({
+  settings: list(
+    v.object({ name: v.string(), setting: v.string(), source: v.string(), isPending: v.boolean() }),
+  ),
+  unarchived: Text,
+  role: v.nullable(v.object({ verifier: Text, hasRights: v.boolean() })),
+  slots: list(Slot),
+});
+
+export type State = v.InferOutput<typeof State>;
+
+/** After `FILES`. Columns of newer versions are read through JSON. */
+export const STATE: Question<State> = {
+  name: 'state',
+  answer: State,
+  text: `select json_build_object(
+      'settings', (select json_agg(json_build_object('name', name, 'setting', setting, 'source', source,
+        'isPending', pending_restart)) from pg_settings where pending_restart or name in (${WATCHED_LIST})),
+      'unarchived', (select last_failed_wal from pg_stat_archiver
+        where last_failed_time > coalesce(last_archived_time, '-infinity')),
+      'role', (select json_build_object('verifier', rolpassword, 'hasRights', ${HAS_RIGHTS})
+        from pg_authid where rolname = 'koi'),
+      'slots', (select json_agg(json_build_object('name', slot_name, 'isActive', active,
+        'isSynced', to_jsonb(slot) ->> 'synced' is not distinct from 'true',
+        'isUsable', not temporary and wal_status is distinct from 'lost'
+          and to_jsonb(slot) ->> 'invalidation_reason' is null)) from pg_replication_slots as slot))`,
+};
+
+const Peer = v.object({
+  isStandby: v.boolean(),
+  isPaused: v.boolean(),
+  replayed: v.nullable(Offset),
+  hasRights: v.boolean(),
+  /** Of a primary: the first segment that it has not archived. */
+  unarchived: v.nullable(v.pipe(v.string(), v.regex(/^[0-9A-F]{24}$/))),
+  failoverSlots: list(v.string()),
+});
+
+export type Peer = v.InferOutput<typeof Peer>;
+
+/** Asked of the other hosts, as the role koi. */
+export const PEER: Question<Peer> = {
+  answer: Peer,
+  text: `select json_build_object(
+      'isStandby', standby,
+      'isPaused', case when standby then pg_is_wal_replay_paused() else false end,
+      'replayed', (pg_last_wal_replay_lsn() - '0/0')::text,
+      'hasRights', (select ${HAS_RIGHTS} from pg_roles where rolname = 'koi'),
+      'unarchived', case when not standby and current_setting('archive_mode') <> 'off' then
+        least(pg_walfile_name(pg_current_wal_lsn()),
+          (select min(left(name, 24)) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{24}[.]ready$')) end,
+      'failoverSlots', (select json_agg(slot_name) from pg_replication_slots as slot
+        where to_jsonb(slot) ->> 'failover' = 'true' and to_jsonb(slot) ->> 'invalidation_reason' is null))
+    from pg_is_in_recovery() as standby`,
+};
+
+const Log = v.nullable(
+  v.object({
+    version: v.number(),
+    timeline: v.number(),
+    flushed: Offset,
+    history: v.string(),
+    /** The oldest segment that it has, without the timeline in its name. */
+    oldest: v.pipe(v.string(), v.regex(/^[0-9A-F]{16}$/)),
+    segmentBytes: Offset,
+  }),
+);
+
+export type PrimaryLog = NonNullable<v.InferOutput<typeof Log>>;
+
+/** The WAL of another host; null while that is a standby. */
+export const PRIMARY_LOG: Question<PrimaryLog | null> = {
+  answer: Log,
+  text: `select case when not pg_is_in_recovery() then json_build_object(
+      'version', current_setting('server_version_num')::int / 10000,
+      'timeline', ${TIMELINE},
+      'flushed', (pg_current_wal_flush_lsn() - '0/0')::text,
+      'history', coalesce(encode(pg_read_binary_file(
+        'pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '.history', 0, 10000000, true), 'hex'), ''),
+      'oldest', (select min(substr(name, 9)) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'),
+      'segmentBytes', (select setting from pg_settings where name = 'wal_segment_size')) end`,
+};
+
+/** A statement that gives one truth value, a number or a list of texts. */
+export function whether(condition: string): Question<boolean> {
+  return { text: `select to_json((${condition}) is true)`, answer: v.boolean() };
+}
+
+export function numberFrom(query: string): Question<number> {
+  return { text: `select to_json((${query}))`, answer: v.number() };
+}
+
+export function textsFrom(query: string): Question<readonly string[]> {
+  return { text: `select to_json(array(${query}))`, answer: v.array(v.string()) };
+}

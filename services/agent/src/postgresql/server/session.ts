@@ -1,0 +1,135 @@
+// A connection to a PostgreSQL server. Its answers are data, and are validated (A2).
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { Client, type ClientConfig, DatabaseError } from 'pg';
+import * as v from 'valibot';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { within } from '../../io/waiting.ts';
+
+/**
+ * koi's statements must work with any defaults of a server, a database or a role. The owner of a database can set
+ * these, too: with its schemas in the path, koi would call its functions and operators.
+ */
+const PINNED = {
+  search_path: 'pg_catalog,pg_temp',
+  role: 'none',
+  local_preload_libraries: '',
+  standard_conforming_strings: 'on',
+  default_transaction_read_only: 'off',
+  // A standby refuses serializable statements.
+  default_transaction_isolation: 'read\\ committed',
+  statement_timeout: '0',
+  lock_timeout: '0',
+  idle_session_timeout: '0',
+  idle_in_transaction_session_timeout: '0',
+  jit: 'off',
+};
+
+/** The value of libpq's `options` for koi's sessions. */
+export function sessionOptions(
+  version: number,
+  more: Readonly<Record<string, string>> = {},
+): string {
+  const settings = { ...PINNED, ...(version >= 17 && { transaction_timeout: '0' }), ...more };
+  return Object.entries(settings)
+    .map(([name, value]) => `-c ${name}=${value}`)
+    .join(' ');
+}
+
+export const TOO_MANY_CONNECTIONS = '53300';
+
+/** Codes of a server that works, but does not let this client in: its rules, its password, its database, its rights. */
+const REFUSALS = ['28000', '28P01', '3D000', '42501', TOO_MANY_CONNECTIONS];
+
+export function codeOf(error: unknown): string | undefined {
+  if (error instanceof DatabaseError) return error.code;
+  return error instanceof Refusal ? codeOf(error.cause) : undefined;
+}
+
+function classified(error: unknown): unknown {
+  return REFUSALS.includes(codeOf(error) ?? '')
+    ? new Refusal(messageOf(error), { cause: error })
+    : error;
+}
+
+/** A number that may be too large for JSON, which the server therefore sends as text. */
+export const Offset = v.pipe(
+  v.string(),
+  v.regex(/^\d{1,20}$/),
+  v.transform((text) => BigInt(text)),
+);
+
+/** A statement that gives one JSON value, and the form of that. With a name, the server plans it only once. */
+export interface Question<Answer> {
+  readonly name?: string;
+  readonly text: string;
+  readonly answer: v.GenericSchema<unknown, Answer>;
+}
+
+export class Session {
+  readonly #client: Client;
+
+  private constructor(client: Client) {
+    this.#client = client;
+  }
+
+  /** Rejects with a `Refusal` if the server does not let koi in. `onEnd` is called when the connection has ended. */
+  static async open(
+    config: ClientConfig & { replication?: string },
+    onEnd?: () => void,
+  ): Promise<Session> {
+    const client = new Client({ database: 'postgres', application_name: 'koi-agent', ...config });
+    // The statement that an error concerns is rejected with it, and an idle connection just ends.
+    client.on('error', () => {});
+    try {
+      await client.connect();
+    } catch (error) {
+      client.connection.stream.destroy();
+      throw classified(error);
+    }
+    if (onEnd !== undefined) client.once('end', onEnd);
+    return new Session(client);
+  }
+
+  /** Runs statements whose results do not matter. */
+  async run(text: string, values?: readonly string[]): Promise<void> {
+    await this.#client
+      .query(text, values && [...values])
+      .catch((error) => Promise.reject(classified(error)));
+  }
+
+  async ask<Answer>(
+    { name, text, answer }: Question<Answer>,
+    values?: readonly string[],
+  ): Promise<Answer> {
+    const query = {
+      text,
+      rowMode: 'array',
+      ...(name && { name }),
+      ...(values && { values: [...values] }),
+    } as const;
+    const { rows } = await this.#client
+      .query(query)
+      .catch((error) => Promise.reject(classified(error)));
+    const { success, output, issues } = v.safeParse(answer, rows[0]?.[0]);
+    if (success) return output;
+    throw new Error(
+      `it sends text where koi expects numbers, or another wrong answer: ${v.getDotPath(issues[0])}`,
+    );
+  }
+
+  /** Runs `work`, and then closes the connection, at the latest after the limit. */
+  async use<Value>(limit: Duration, work: (session: Session) => Promise<Value>): Promise<Value> {
+    try {
+      return await within(limit, work(this));
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    // A host that has died never answers the goodbye.
+    setTimeout(() => this.#client.connection.stream.destroy(), 1_000).unref();
+    void this.#client.end();
+  }
+}

@@ -1,0 +1,103 @@
+// Keeps koi's lines in pg_hba.conf. Configuration management may write the file again without them.
+import { lstatSync, realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Member } from '../../core/facts/agent-assignment.ts';
+import {
+  hasOpenRule,
+  networksIn,
+  ownRules,
+  withOwnRules,
+} from '../../core/postgresql/access-rules.ts';
+import { membersIn } from '../../io/call-environment.ts';
+import type { Task } from '../../io/database.ts';
+import { neighboursOf } from '../../io/neighbours.ts';
+import { mayAccess, replaceDurably, textOf, writeSynced } from '../../io/owned-files.ts';
+import type { Instance } from '../server/instance.ts';
+import { signalServer } from '../server/postmaster.ts';
+import { textsFrom } from '../server/server-questions.ts';
+
+const CONNECTED =
+  textsFrom(`select application_name || '=' || host(client_addr) from pg_stat_replication
+  where usename = 'koi' and client_addr is not null and application_name ~ '^[A-Za-z0-9._-]+$'`);
+
+interface Rewrite {
+  readonly before: string;
+  readonly after: string;
+  readonly rules: readonly string[];
+}
+
+/** Undefined if the file is as it should be, or does not exist yet. */
+export async function dueRewrite(
+  instance: Instance,
+  connected: readonly Member[] = [],
+): Promise<Rewrite | undefined> {
+  const { places, settings, assignment } = instance;
+  const before = textOf(places.rules, 'latin1');
+  if (before === undefined) return undefined;
+  const rules = ownRules(before, {
+    members: assignment.members,
+    aliases: [...settings.electors, ...(await neighboursOf(assignment.members)), ...connected],
+    networks: settings.peerNetworks,
+    requiresTls: settings.tls !== 'prefer',
+  });
+  const after = withOwnRules(before, rules);
+  return after === before ? undefined : { before, after, rules };
+}
+
+/** The addresses from which the standbys are connected now; undefined if no primary tells them. */
+async function connectedStandbys(instance: Instance): Promise<readonly Member[] | undefined> {
+  const { look, assignment } = instance;
+  if (assignment.isSealing) return undefined;
+  if (look?.isStandby === false) return membersIn((await instance.local.ask(CONNECTED)).join(' '));
+  if (assignment.master === undefined) return undefined;
+  const asking = instance.withPeer(assignment.master.name, 2_000, (session) =>
+    session.ask(CONNECTED),
+  );
+  // The old rule stays until the master answers, and the check of the logins reports why it does not.
+  return await asking.then(
+    (words) => membersIn(words.join(' ')),
+    () => undefined,
+  );
+}
+
+/** False if somebody has changed the file since koi has read it: then the next status tries again. */
+async function rewrite(
+  file: string,
+  { before, after, rules }: Rewrite,
+  task: Task,
+): Promise<boolean> {
+  const target = realpathSync(file);
+  const canWrite = mayAccess(target, 'write');
+  if (canWrite && mayAccess(dirname(target), 'write'))
+    return await replaceDurably(target, after, before);
+  if (canWrite) {
+    if (textOf(target, 'latin1') !== before) return false;
+    await writeSynced(target, after);
+    return true;
+  }
+  const isLink = lstatSync(file).isSymbolicLink();
+  if (mayAccess(dirname(file), 'write')) {
+    if (!(await replaceDurably(file, after, before))) return false;
+  } else if (!(await task.asRoot('admit', file, ...rules))) {
+    throw new Error(`koi cannot write its rules to ${file}: let postgres write that file`);
+  }
+  if (isLink) {
+    task.say(
+      `replaces the link ${file} by a file, because postgres cannot write ${target}: changes there no longer apply. ` +
+        'To keep a link, let postgres write its target',
+    );
+  }
+  return true;
+}
+
+export async function admitPeers(instance: Instance, task: Task): Promise<void> {
+  const file = instance.places.rules;
+  const connected = hasOpenRule(textOf(file, 'latin1') ?? '')
+    ? await connectedStandbys(instance)
+    : [];
+  const due = connected && (await dueRewrite(instance, connected));
+  task.signal.throwIfAborted();
+  if (due === undefined || !(await rewrite(file, due, task))) return;
+  task.say(`admits the role koi in ${file} from: ${networksIn(due.rules).join(' ')}`);
+  signalServer(instance.data, 'SIGHUP');
+}

@@ -1,0 +1,174 @@
+// The WAL that the archive lacks after a change of the primary. PostgreSQL archives only what a primary has written
+// itself, and only while it is one. A restore could not pass the gap.
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import type { Duration } from '@koi/lib/base/time';
+import { fileValue, runningValue } from '../../core/postgresql/configuration-facts.ts';
+import { settingLines } from '../../core/postgresql/server-settings.ts';
+import {
+  commandFor,
+  forksIn,
+  historyName,
+  SEGMENT_NAME,
+  segmentsBefore,
+} from '../../core/postgresql/wal-names.ts';
+import type { Task } from '../../io/database.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { becomesTrue, now, pause, unlessAborted } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { signalServer } from '../server/postmaster.ts';
+import { askSetting } from '../server/server-places.ts';
+import { walMax } from './configure.ts';
+
+const commandMax: Duration = 60_000;
+const retryAfter: Duration = 5_000;
+
+/** A promotion waits no longer for an archive that hangs. */
+const timelineSearchMax: Duration = 1_000;
+
+export const GAP = 'the archive has a gap now, so take a new base backup';
+
+/** The files that this server has not archived, the oldest first. PostgreSQL archives no other names either. */
+export function unarchivedFiles(instance: Instance): readonly string[] {
+  const names = namesIn(instance.inData('pg_wal/archive_status')).map(
+    (name) => /^([\w.]+)\.ready$/.exec(name)?.[1],
+  );
+  return names.filter((name) => name !== undefined).toSorted();
+}
+
+/** The command that koi may run; undefined if the server archives nothing, or also as a standby. */
+async function archiveCommand({ places, run }: Instance): Promise<string | undefined> {
+  const ask = async (name: string) =>
+    (await askSetting(places.bin, name, places.data, run.pathOf('postgresql.conf'))).out;
+  return (await ask('archive_mode')) === 'on' ? await ask('archive_command') : undefined;
+}
+
+/** The command may finish after the job has ended: many never replace an incomplete file in the archive. */
+async function archiveFile(
+  instance: Instance,
+  command: string,
+  name: string,
+  { signal }: Task,
+): Promise<boolean> {
+  signal.throwIfAborted();
+  const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
+  const running = runProgram('sh', words, { directory: instance.data, limit: commandMax });
+  return (await unlessAborted(running, signal)).succeeded;
+}
+
+/** Archives what an old primary has left. Resolves with the file for which that fails, if any. */
+export async function archiveRest(instance: Instance, task: Task): Promise<string | undefined> {
+  const command =
+    unarchivedFiles(instance).length === 0 ? undefined : await archiveCommand(instance);
+  if (command === '')
+    task.say(
+      'there is no archive_command: koi cannot archive the remaining WAL of the old primary',
+    );
+  if (!command) return undefined;
+  for (const name of unarchivedFiles(instance)) {
+    if (existsSync(instance.inData('pg_wal', name))) {
+      if (!(await archiveFile(instance, command, name, task))) return name;
+      task.say(`has archived ${name} of the old primary`);
+    }
+    const status = instance.inData('pg_wal/archive_status', name);
+    await rename(`${status}.ready`, `${status}.done`);
+  }
+  return undefined;
+}
+
+/** The same while its server runs as a standby, and keeps that WAL meanwhile. */
+export async function archiveAsStandby(instance: Instance, task: Task): Promise<void> {
+  const keepWal = (text: string) => {
+    instance.run.write('archive.conf', text);
+    signalServer(instance.data, 'SIGHUP');
+  };
+  keepWal(settingLines(new Map([['wal_keep_size', walMax(instance.data)]])));
+  try {
+    // A primary archives by itself.
+    for (let told: string | undefined; existsSync(instance.inData('standby.signal')); ) {
+      const failed = await archiveRest(instance, task);
+      if (failed === undefined) return;
+      if (failed !== told)
+        task.say(
+          `archive_command fails for ${failed} of the old primary: koi repeats it every 5 s`,
+        );
+      told = failed;
+      await pause(retryAfter, task.signal);
+    }
+  } finally {
+    keepWal('');
+  }
+}
+
+/** The segments before this primary's timeline that its predecessor may not have archived. */
+function inheritedSegments(instance: Instance, timeline: number): readonly string[] {
+  const fork = forksIn(textOf(instance.inData('pg_wal', historyName(timeline))) ?? '').at(-1);
+  const bytes =
+    instance.details && runningValue(instance.details.configuration, 'wal_segment_size');
+  const oldest = namesIn(instance.inData('pg_wal'))
+    .filter((name) => SEGMENT_NAME.test(name))
+    .toSorted()[0];
+  const first = instance.run.read('inherited') || oldest;
+  return fork && bytes && first ? segmentsBefore(fork, first, BigInt(bytes)) : [];
+}
+
+/** After a failover: archives what the dead primary may have left, since it may never come back. */
+export async function archiveInherited(
+  instance: Instance,
+  timeline: number,
+  task: Task,
+): Promise<void> {
+  const names = inheritedSegments(instance, timeline);
+  const command = names.length === 0 ? undefined : await archiveCommand(instance);
+  if (command !== undefined) {
+    // The server archives its history file first. Until it has, the archive may be out of reach.
+    const isReached = () => !unarchivedFiles(instance).includes(historyName(timeline));
+    await becomesTrue(isReached, {
+      limit: Number.POSITIVE_INFINITY,
+      signal: task.signal,
+      every: 500,
+    });
+    const missing: string[] = [];
+    for (const name of names) {
+      const canTry = command !== '' && existsSync(instance.inData('pg_wal', name));
+      if (!canTry || !(await archiveFile(instance, command, name, task))) missing.push(name);
+    }
+    const some =
+      missing.length === 1 ? missing[0] : `${missing.length} files from ${missing[0]} on`;
+    task.say(
+      missing.length === 0
+        ? `has archived the last WAL of the old primary, from ${names[0]} on`
+        : `cannot archive ${some} for the old primary. Unless that has done so itself, ${GAP}`,
+    );
+  }
+  instance.run.remove('inherited');
+}
+
+/** The timelines after this one that are in the archive. PostgreSQL would not take them either. */
+export async function archivedTimelines(
+  instance: Instance,
+  after: number,
+  { signal }: Task,
+): Promise<ReadonlySet<number>> {
+  const configuration = instance.details?.configuration;
+  const isArchived =
+    configuration !== undefined && runningValue(configuration, 'archive_mode') !== 'off';
+  const command = isArchived ? fileValue(configuration, 'restore_command') : undefined;
+  const found = new Set<number>();
+  const deadline = now() + timelineSearchMax;
+  const target = 'pg_wal/koi.fetched';
+  for (let timeline = after + 1; command && now() < deadline; timeline += 1) {
+    const words = ['-c', commandFor(command, historyName(timeline), target)];
+    const { succeeded } = await runProgram('sh', words, {
+      directory: instance.data,
+      limit: deadline - now(),
+      signal,
+    });
+    const isThere = succeeded && existsSync(instance.inData(target));
+    await rm(instance.inData(target), { force: true });
+    if (!isThere) break;
+    found.add(timeline);
+  }
+  return found;
+}

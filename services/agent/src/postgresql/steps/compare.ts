@@ -1,0 +1,80 @@
+// Asks the master what it has, and compares that with the data here.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Position } from '../../core/facts/position.ts';
+import type { Finding, Outcome } from '../../core/facts/step.ts';
+import { endOfTimeline, segmentName } from '../../core/postgresql/wal-names.ts';
+import type { Task } from '../../io/database.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { now, pause, unlessAborted } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/server-questions.ts';
+import { follow } from './configure.ts';
+
+const answerMax: Duration = 2_000;
+
+export type MasterAnswer = Pick<Outcome, 'detail'> & {
+  readonly finding: Finding;
+  readonly log?: PrimaryLog;
+};
+
+/** Finds `follows`, with the master's log, if that accepts writes within `patience`. */
+export async function askMaster(
+  instance: Instance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<MasterAnswer> {
+  const { master } = instance.assignment;
+  if (master === undefined) return { finding: 'silent', detail: 'no other host is master' };
+  const deadline = now() + patience;
+  const asking = instance.withPeer(master.name, patience + answerMax, async (session) => {
+    for (;;) {
+      const log = await session.ask(PRIMARY_LOG);
+      if (log !== null || now() >= deadline) return log;
+      await pause(10, signal);
+    }
+  });
+  try {
+    const log = await unlessAborted(asking, signal);
+    return log === null ? { finding: 'early' } : { finding: 'follows', log };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { finding: error instanceof Refusal ? 'refused' : 'silent', detail: messageOf(error) };
+  }
+}
+
+/** How far the master's log goes in a timeline; undefined if it has never had that one. */
+export function masterEndOf(timeline: number, log: PrimaryLog): bigint | undefined {
+  const history = Buffer.from(log.history, 'hex').toString('latin1');
+  return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, history);
+}
+
+export async function compare(
+  instance: Instance,
+  { position, next, patience }: { position: Position; next: bigint; patience: Duration },
+  task: Task,
+): Promise<MasterAnswer> {
+  const { log, ...answer } = await askMaster(instance, patience, task);
+  if (log === undefined) return answer;
+  const end = masterEndOf(position.history, log);
+  if (end === undefined || position.offset > end) return { finding: 'diverged' };
+  const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);
+  return { finding: needed < log.oldest ? 'removed' : 'follows' };
+}
+
+const NEWEST_TIMELINE = numberFrom(`select ('x' || left(max(name), 8))::bit(32)::int
+  from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'`);
+
+/** A standby follows its source into the newest timeline. That one may have been promoted by hand. */
+export async function fetchFrom(
+  instance: Instance,
+  host: string,
+  position: Position,
+  task: Task,
+): Promise<void> {
+  const asking = instance.withPeer(host, answerMax, (session) => session.ask(NEWEST_TIMELINE));
+  if ((await unlessAborted(asking, task.signal)) > position.history) {
+    throw new Error('it has begun a timeline of its own after them');
+  }
+  await follow(instance, { host, epoch: undefined }, task);
+}

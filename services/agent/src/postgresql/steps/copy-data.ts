@@ -1,0 +1,182 @@
+// Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
+import { existsSync, lstatSync, realpathSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Master } from '../../core/facts/agent-assignment.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import {
+  freeBytesIn,
+  makeDirectory,
+  newCopyIn,
+  oldNamesIn,
+  placeCopy,
+  realPathOf,
+  removeTree,
+} from '../../io/data-directory.ts';
+import { readMark, writeMark } from '../../io/mark-file.ts';
+import { namesIn, syncPath, writeSynced } from '../../io/owned-files.ts';
+import { outputOf } from '../../io/programs.ts';
+import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { conninfoOf } from '../server/peer-connection.ts';
+import { numberFrom, textsFrom } from '../server/server-questions.ts';
+import { restoreBackup } from './restore-backup.ts';
+import { STANDING_SLOTS } from './slots.ts';
+import { stopServer } from './stop-server.ts';
+import { runWithProgress } from './tool-progress.ts';
+
+/** A copy may take hours. After so many that did not help, an administrator has to order the next. */
+const COPIES_MAX = 2;
+
+const TABLESPACES = textsFrom(
+  `select place from pg_tablespace, pg_tablespace_location(oid) as place where place ~ '^/'`,
+);
+const MEGABYTES = numberFrom('select sum(pg_database_size(oid))::bigint >> 20 from pg_database');
+
+/** Refuses a copy that must fail, before anything is copied. Resolves with the directories of the tablespaces. */
+async function checkCopy(
+  instance: Instance,
+  master: string,
+  { signal }: JobTask,
+): Promise<readonly string[]> {
+  const { data, run, assignment } = instance;
+  const spaces = await instance.withPeer(master, 5_000, (session) => session.ask(TABLESPACES));
+  for (const space of spaces) {
+    const isUsable = await mkdir(space, { recursive: true }).then(
+      () => namesIn(space).length === 0,
+      () => false,
+    );
+    if (isUsable) continue;
+    const remedy = 'koi replaces no tablespace: empty it, or drop the tablespace';
+    throw new Error(
+      `${master} has a tablespace in ${space}, which is not an empty directory of postgres here. ${remedy}`,
+    );
+  }
+  // A server with very many files does not add them up in time. Then the copy itself shows whether it fits.
+  const adding = instance.withPeer(master, 60_000, (session) => session.ask(MEGABYTES));
+  const size = await unlessAborted(adding, signal).catch((error) =>
+    error instanceof NoAnswer ? 0 : Promise.reject(error),
+  );
+  if (size * 1024 * 1024 >= freeBytesIn(data)) {
+    const remedy =
+      'koi removes the old data only after the copy: make room, or remove them yourself';
+    throw new Error(`no room in ${data} for a copy of ${master}, which has ${size} MB.\n${remedy}`);
+  }
+  if (run.lines('copies').length >= COPIES_MAX) {
+    const cause = run.lines('vain')[0] ?? `the server did not follow, and ${instance.log} says why`;
+    const remedy = `order another copy: koi-admin stop ${assignment.host}, koi-admin start ${assignment.host}`;
+    throw new Error(
+      `two copies of ${master} did not help: ${cause}\nWhen the cause is repaired, ${remedy}`,
+    );
+  }
+  return spaces;
+}
+
+/** If pg_wal is a link to another disk, the copy's WAL goes there, too. */
+async function findWalDisk(
+  data: string,
+): Promise<{ readonly old: string; readonly next: string } | undefined> {
+  const link = join(data, 'pg_wal');
+  if (!existsSync(link) || !lstatSync(link).isSymbolicLink()) return undefined;
+  const old = realpathSync(link);
+  const disk = old.replace(/\/koi\.\d+$/, '');
+  // Interrupted copies have left theirs.
+  const left = namesIn(disk).filter((name) => /^koi\.\d+$/.test(name) && join(disk, name) !== old);
+  for (const name of left) await removeTree(join(disk, name));
+  return { old, next: join(disk, `koi.${Date.now()}`) };
+}
+
+function countCopy({ run }: Instance, result: 'complete' | 'failed'): void {
+  run.write('copies', `${run.read('copies')}${result}\n`);
+}
+
+/** If the backup is of no use, nothing of it is left. */
+async function copyBackup(
+  instance: Instance,
+  wal: string | undefined,
+  spaces: readonly string[],
+  task: JobTask,
+): Promise<boolean> {
+  const copy = newCopyIn(instance.data);
+  try {
+    await restoreBackup(instance, copy, wal, task);
+    return true;
+  } catch (error) {
+    task.signal.throwIfAborted();
+    const why = messageOf(error).split('\n').slice(-5).join('\n');
+    task.say(`the backup is of no use, so koi copies ${instance.assignment.master?.name}: ${why}`);
+    const inSpaces = spaces.flatMap((space) => namesIn(space).map((name) => join(space, name)));
+    for (const path of [copy, ...(wal === undefined ? [] : [wal]), ...inSpaces])
+      await removeTree(path);
+    return false;
+  }
+}
+
+async function copyPrimary(
+  instance: Instance,
+  master: Master,
+  wal: string | undefined,
+  task: JobTask,
+): Promise<void> {
+  const { data, settings, run } = instance;
+  const copy = newCopyIn(data);
+  task.say(`copies all data of ${master.name} to ${copy}`);
+  const places = ['-D', copy, ...(wal === undefined ? [] : [`--waldir=${wal}`])];
+  const words = [...places, '-X', 'stream', '-c', 'fast', '-d', conninfoOf(settings, [master])];
+  const activity = `copies the data of ${master.name}`;
+  const { succeeded, errors } = await runWithProgress(
+    instance,
+    { program: 'pg_basebackup', words, activity },
+    task,
+  );
+  run.write('vain', succeeded ? '' : errors);
+  if (!succeeded) {
+    // A network failure says nothing about the next copy.
+    if (!/connect|terminat|timeout/.test(errors)) countCopy(instance, 'failed');
+    throw new Error(`${errors}\ncould not copy ${master.name}: the data in ${data} stay there`);
+  }
+  // pg_basebackup has synced its own files.
+  await writeSynced(join(copy, 'standby.signal'), '');
+  await syncPath(copy);
+}
+
+/** Data that were never koi's are kept. */
+async function moveAside(data: string, task: JobTask): Promise<void> {
+  const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
+  task.say(`keeps the old data of ${data} in ${kept}`);
+  await makeDirectory(kept, task);
+  // They may be on another file system.
+  await outputOf('mv', ['-t', kept, ...oldNamesIn(data).map((name) => join(data, name))]);
+}
+
+export async function placeData(instance: Instance, task: JobTask): Promise<void> {
+  task.progress('puts the copy in its place');
+  await writeMark(instance.data, { state: 'broken' }, task);
+  await placeCopy(instance.data, 'PG_VERSION');
+  await writeMark(instance.data, { state: 'good' }, task);
+}
+
+export async function copyData(instance: Instance, master: Master, task: JobTask): Promise<void> {
+  const { data, settings } = instance;
+  await makeDirectory(data, task);
+  await removeTree(newCopyIn(data));
+  const spaces = await checkCopy(instance, master.name, task);
+  const wal = await findWalDisk(data);
+  if (settings.restore === '' || !(await copyBackup(instance, wal?.next, spaces, task))) {
+    await copyPrimary(instance, instance.assignment.master ?? master, wal?.next, task);
+  }
+  await rm(join(newCopyIn(data), STANDING_SLOTS), { force: true });
+  countCopy(instance, 'complete');
+  if (instance.postmaster !== undefined) await stopServer(instance, 60_000, false, task);
+  const isOwn = readMark(data, false).state !== 'none';
+  if (oldNamesIn(data).length > 0) {
+    if (isOwn) task.say(`a complete copy is there: removes the old data in ${data}`);
+    else await moveAside(data, task);
+  }
+  await placeData(instance, task);
+  if (wal === undefined || !isOwn) return;
+  const oldWal = namesIn(wal.old).map((name) => join(wal.old, name));
+  for (const path of oldWal)
+    if (path !== wal.next && !path.endsWith('/lost+found')) await removeTree(path);
+}

@@ -1,0 +1,35 @@
+// The role koi, as which the servers connect to each other. The primary keeps it as its own passfile says.
+import { quoted } from '../../core/postgresql/server-settings.ts';
+import type { Instance } from '../server/instance.ts';
+import { isVerifierOf, readPassfile, verifierOf } from '../server/passfile.ts';
+import { FILE_FUNCTIONS, whether } from '../server/server-questions.ts';
+
+/** What koi has to do about the role; undefined if nothing. */
+export function roleCorrection({ details, settings }: Instance): string | undefined {
+  const { password } = readPassfile(settings.passfile);
+  if (details === undefined || password === undefined) return undefined;
+  if (details.role === null) return 'creates the role koi again';
+  if (!details.role.hasRights) return 'gives the role koi its rights again';
+  return isVerifierOf(password, details.role.verifier ?? '')
+    ? undefined
+    : `gives the role koi the password in ${settings.passfile}`;
+}
+
+/**
+ * The server gets only a hash of the password. The commit waits for no standby, since that may need this role first.
+ */
+export async function makeRole(instance: Instance): Promise<void> {
+  const { password, fault } = readPassfile(instance.settings.passfile);
+  if (password === undefined) throw new Error(fault);
+  await instance.withServer(5_000, async (session) => {
+    const exists = await session.ask(
+      whether(`exists (select from pg_roles where rolname = 'koi')`),
+    );
+    await session.run(`set synchronous_commit = local;
+      ${exists ? 'alter' : 'create'} role koi login replication connection limit -1 valid until 'infinity'
+        password ${quoted(verifierOf(password))};
+      grant pg_monitor, pg_checkpoint to koi;
+      grant connect on database postgres to koi;
+      grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi`);
+  });
+}

@@ -1,0 +1,103 @@
+// The first primary: its empty database if the host has none, and its start under koi.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import {
+  isHalfPlaced,
+  makeDirectory,
+  newCopyIn,
+  oldNamesIn,
+  placeCopy,
+  removeTree,
+} from '../../io/data-directory.ts';
+import { Declined, type Task } from '../../io/database.ts';
+import { outputOf } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { makeRole } from './koi-role.ts';
+import { launch, prepareStart } from './start-server.ts';
+import { flush, stopServer } from './stop-server.ts';
+import { objectionToTakeover, takeFromDebian, whySilent } from './take-over.ts';
+
+/** A large server writes for minutes before it can stop quickly. */
+const flushMax: Duration = 1_800_000;
+
+/** Creates an empty database, completely or not at all. */
+export async function createData(instance: Instance, task: Task): Promise<void> {
+  const { data } = instance;
+  if (!isHalfPlaced(data)) {
+    task.say(`creates an empty database in ${data}`);
+    await makeDirectory(data, task);
+    await removeTree(newCopyIn(data));
+    if (oldNamesIn(data).length > 0)
+      throw new Error(`${data} has files of no database: move them away`);
+    const options = [
+      '-k',
+      '--auth-local=peer',
+      '--auth-host=scram-sha-256',
+      '-E',
+      'UTF8',
+      '--locale=C.UTF-8',
+    ];
+    await outputOf(instance.program('initdb'), ['-D', newCopyIn(data), ...options], {
+      signal: task.signal,
+    });
+  }
+  await placeCopy(data, 'PG_VERSION');
+}
+
+/** The host that lets the role koi in, although no primary has created it for all that the electors know. */
+async function hostOfForgottenCluster(instance: Instance): Promise<string | undefined> {
+  const { assignment, look } = instance;
+  // Its own standbys have the role, too, if an earlier attempt has created it.
+  const others = assignment.members.filter(({ name, address }) => {
+    return name !== assignment.host && !look?.senders.some((sender) => sender.address === address);
+  });
+  const logins = await Promise.allSettled(
+    others.map(({ name }) => instance.withPeer(name, 2_000, async () => {})),
+  );
+  return others.find((_, index) => logins[index]?.status === 'fulfilled')?.name;
+}
+
+/** Clients wait only for what the server writes after this. */
+async function flushBeforeRestart(instance: Instance, task: Task): Promise<void> {
+  const { timeLimit } = instance.assignment;
+  const hasTime = await task.asRoot('need-time', `${flushMax}`);
+  try {
+    // The second one writes what has come during the first.
+    for (const _ of [1, 2]) await flush(instance, hasTime ? flushMax * 0.45 : timeLimit / 4, task);
+  } catch (error) {
+    task.signal.throwIfAborted();
+    task.say(`the server has not made a checkpoint before its restart: ${messageOf(error)}`);
+  }
+  await task.asRoot('need-time', `${timeLimit}`);
+}
+
+/** Makes this host's server the first primary, with its present data. A running server is restarted under koi. */
+export async function makeFirst(instance: Instance, task: Task): Promise<void> {
+  const { timeLimit } = instance.assignment;
+  const objection = await objectionToTakeover(instance);
+  if (objection !== undefined) throw new Declined(objection);
+  const other = await hostOfForgottenCluster(instance);
+  if (other !== undefined)
+    throw new Declined(`${other} has data of a cluster that koi's electors have forgotten`);
+  await takeFromDebian(instance, task);
+  const settings = await prepareStart(instance, task);
+  if (instance.postmaster !== undefined) {
+    task.say(`restarts the server in ${instance.data} under koi`);
+    await flushBeforeRestart(instance, task);
+  }
+  await stopServer(instance, timeLimit / 2, false, task);
+  if (!(await task.asRoot('has-lease')))
+    throw new Error('the lease has ended before the start of the first primary');
+  await launch(instance, settings, task);
+  const isOver = () => !['', 'starting'].includes(instance.postmaster?.status ?? 'gone');
+  await becomesTrue(isOver, { limit: timeLimit * 0.7, signal: task.signal });
+  const silence = await whySilent(instance);
+  if (silence !== undefined)
+    throw new Error(
+      `the first primary does not answer, and ${instance.log} may say why: ${silence}`,
+    );
+  await makeRole(instance).catch((error) => {
+    throw new Error(`the role koi cannot be created: ${messageOf(error)}`);
+  });
+}

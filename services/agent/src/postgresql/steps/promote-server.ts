@@ -1,0 +1,132 @@
+// Promotes a standby.
+import { existsSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { runningValue } from '../../core/postgresql/configuration-facts.ts';
+import { settingsBelow } from '../../core/postgresql/server-settings.ts';
+import { freeTimeline, historyName, SKIPPED_HISTORY } from '../../core/postgresql/wal-names.ts';
+import { Declined, type Task } from '../../io/database.ts';
+import { becomesTrue, pause } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { signalServer } from '../server/postmaster.ts';
+import { numberFrom } from '../server/server-questions.ts';
+import { archivedTimelines } from './archive.ts';
+import { listStandingSlots } from './slots.ts';
+import { launch } from './start-server.ts';
+import { stopServer } from './stop-server.ts';
+
+/** The standbys come first after a promotion, because clients wait for them. */
+const checkpointAfter: Duration = 1_000;
+const checkpointMax: Duration = 600_000;
+
+/**
+ * Lowers settings of which this standby has kept as much as its last primary had. PostgreSQL demands that of standbys
+ * that answer queries. So the server restarts as one that does not, and is promoted at once. That takes a moment, which
+ * only a planned switchover has. Its start has read the lower values, so somebody has restarted it to apply them.
+ */
+async function lowerSettings(instance: Instance, task: Task): Promise<void> {
+  const { run, assignment } = instance;
+  const [running, own] = [run.values('settings'), run.values('fitted')];
+  const raised = [...settingsBelow(running, own).keys()];
+  if (raised.length === 0 || assignment.needed?.isLast !== true) return;
+  task.say('restarts the server with lower settings than the last primary had');
+  await stopServer(instance, assignment.timeLimit / 3, false, task);
+  const lowered = raised.map((name) => [name, own.get(name) ?? ''] as const);
+  await launch(instance, new Map([...running, ...lowered, ['hot_standby', 'off']]), task);
+  const hasStarted = () =>
+    instance.postmaster?.status !== 'starting' && instance.postmaster?.status !== '';
+  await becomesTrue(hasStarted, { limit: assignment.timeLimit / 3, signal: task.signal });
+  if (instance.postmaster?.status === 'standby') return;
+  task.say('the server does not start with them: koi promotes it with the higher ones');
+  await launch(instance, running, task);
+  await becomesTrue(hasStarted, { limit: assignment.timeLimit / 6, signal: task.signal });
+}
+
+/** PostgreSQL takes the first timeline without a history file. So such files take the numbers that koi skips. */
+async function skipTimelines(
+  instance: Instance,
+  from: number,
+  wanted: number,
+  task: Task,
+): Promise<void> {
+  const archives =
+    instance.details && runningValue(instance.details.configuration, 'archive_mode') !== 'off';
+  const archived = await archivedTimelines(instance, from, task);
+  const timeline = freeTimeline(wanted, archived);
+  if (timeline !== wanted)
+    task.say(
+      `the archive has a timeline ${wanted} of another server, so this one takes ${timeline}`,
+    );
+  for (let skipped = from + 1; skipped < timeline; skipped += 1) {
+    const name = historyName(skipped);
+    if (!existsSync(instance.inData('pg_wal', name)))
+      await writeFile(instance.inData('pg_wal', name), SKIPPED_HISTORY);
+    // An archive without them would end before the new timeline.
+    if (archives && !archived.has(skipped))
+      await writeFile(instance.inData('pg_wal/archive_status', `${name}.ready`), '');
+  }
+}
+
+/**
+ * Before its next checkpoint, pg_rewind cannot use a new primary as its source, and a crash would replay everything.
+ */
+async function checkpointSoon(instance: Instance): Promise<void> {
+  const task = instance.agent.background(new AbortController().signal);
+  const server = instance.postmaster?.id;
+  await pause(checkpointAfter, task.signal);
+  try {
+    await instance.withServer(checkpointMax, (session) => session.run('checkpoint'));
+  } catch (error) {
+    const { id, status } = instance.postmaster ?? {};
+    if (id === server && status === 'ready')
+      task.say(`the first checkpoint of the new primary has failed: ${messageOf(error)}`);
+  }
+}
+
+export async function promoteServer(
+  instance: Instance,
+  timeline: number | undefined,
+  task: Task,
+): Promise<void> {
+  const { run, look, assignment } = instance;
+  await lowerSettings(instance, task);
+  try {
+    if (timeline !== undefined && look !== undefined)
+      await skipTimelines(instance, look.timeline, timeline, task);
+    await listStandingSlots(instance);
+  } catch (error) {
+    task.signal.throwIfAborted();
+    throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
+  }
+  // A primary that has shut down in order archives its own WAL.
+  if (assignment.needed?.isLast !== true) run.write('inherited', run.read('unarchived'));
+  // A5: the host may have stood still since koi has started this call.
+  if (!(await task.asRoot('has-lease')))
+    throw new Declined('its lease has ended before the promotion');
+  // The same as pg_promote(), which a server without queries could not take. The file tells what the signal means.
+  writeFileSync(instance.inData('promote'), '');
+  signalServer(instance.data, 'SIGUSR1');
+  void checkpointSoon(instance);
+  // It removes standby.signal when it is nearly promoted. Questions before that would only take time from it.
+  await becomesTrue(() => !existsSync(instance.inData('standby.signal')), {
+    limit: 500,
+    signal: task.signal,
+    every: 4,
+  });
+}
+
+const END_BLOCKING_QUERIES =
+  numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity
+  where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
+    and exists (select from pg_stat_activity where backend_type = 'startup'
+      and (wait_event_type = 'Lock' or wait_event ~ '^RecoveryConflict'))`);
+
+/**
+ * The server ignores a promotion while its replay waits for a query. max_standby_streaming_delay may let it wait for
+ * ever.
+ */
+export async function endBlockingQueries(instance: Instance, task: Task): Promise<void> {
+  if ((await instance.local.ask(END_BLOCKING_QUERIES)) > 0)
+    task.say('ends queries on this standby that hold up its promotion');
+}

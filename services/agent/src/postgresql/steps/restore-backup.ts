@@ -1,0 +1,153 @@
+// Starts a copy from a backup, by the command in the setting `restore`: the primary sends only what is newer.
+import { existsSync } from 'node:fs';
+import { rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { JobTask } from '../../io/background-job.ts';
+import { makeDirectory } from '../../io/data-directory.ts';
+import { namesIn, replaceDurably, writtenAt } from '../../io/owned-files.ts';
+import { outputOf, runProgram } from '../../io/programs.ts';
+import { childrenOf, killAllIn } from '../../io/server-processes.ts';
+import { now, pause, unlessAborted } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { openLocal } from '../server/local-session.ts';
+import { conninfoOf } from '../server/peer-connection.ts';
+import { PROCESS_NAMES, postmasterOf, signalServer } from '../server/postmaster.ts';
+import type { Places } from '../server/server-places.ts';
+import { LOOK, textsFrom } from '../server/server-questions.ts';
+import { configurationText, walMax } from './configure.ts';
+import { argumentsOf, commandLineOf, raisedSettings } from './start-server.ts';
+
+/** A replay that has got nothing for so long never will. A restore_command may take longer for one file. */
+const stillMax: Duration = 30_000;
+const stillMaxWithCommand: Duration = 300_000;
+
+const AUTO_SETTINGS = textsFrom(
+  `select encode(pg_read_binary_file('postgresql.auto.conf'), 'hex')`,
+);
+
+/** Without clients, an archive or a name that counts as a standby. It follows whichever host is the primary. */
+async function replayArguments(
+  instance: Instance,
+  places: Places,
+  task: JobTask,
+): Promise<readonly string[]> {
+  const { run, settings, assignment } = instance;
+  const others = assignment.members.filter(
+    ({ name, address }) => name !== assignment.host && address !== '',
+  );
+  run.write('restoring.conf', configurationText(instance, places, walMax(places.data), ''));
+  run.write('missing');
+  const all = new Map([
+    ...(await commandLineOf(instance, places, run.pathOf('restoring.conf'), task)),
+    ...(await raisedSettings(instance, places, task)),
+    ['unix_socket_directories', places.data],
+    ['listen_addresses', ''],
+    ['archive_mode', 'off'],
+    ['primary_slot_name', ''],
+    ['logging_collector', 'off'],
+    ['log_destination', 'stderr'],
+    [
+      'primary_conninfo',
+      `${conninfoOf(settings, others)} target_session_attrs=read-write application_name=koi.new`,
+    ],
+  ]);
+  return argumentsOf(places.data, all);
+}
+
+/** Changes whenever the replay gets WAL or writes data. */
+function traceOf(copy: string, replayed: bigint | null | undefined): string {
+  const wal = namesIn(join(copy, 'pg_wal')).filter((name) => name.length === 24);
+  const files = ['global/pg_control', ...wal.map((name) => `pg_wal/${name}`)];
+  return `${replayed} ${Math.max(...files.map((file) => writtenAt(join(copy, file))))}`;
+}
+
+/**
+ * Resolves with true when the server receives WAL from the primary: only then it is certain that nothing is missing.
+ */
+async function reachesPrimary(
+  instance: Instance,
+  copy: string,
+  isHopeless: () => boolean,
+  task: JobTask,
+): Promise<boolean> {
+  let [trace, changedAt] = ['', now()];
+  for (let receiver: number | undefined; !isHopeless(); await pause(1_000, task.signal)) {
+    // It answers only once its data are consistent.
+    const opening = openLocal({ ...instance.address, sockets: copy });
+    const look = await opening
+      .then((session) => session.use(5_000, () => session.ask(LOOK)))
+      .catch(() => undefined);
+    if (look?.receiver?.isStreaming && look.receiver.id === receiver) return true;
+    receiver = look?.receiver?.id;
+    const present = traceOf(copy, look?.replayed);
+    if (present !== trace) [trace, changedAt] = [present, now()];
+    const server = postmasterOf(copy);
+    const runsCommand =
+      server !== undefined && childrenOf(server.id).some((child) => childrenOf(child).length > 0);
+    if (now() - changedAt > (runsCommand ? stillMaxWithCommand : stillMax)) return false;
+  }
+  return false;
+}
+
+async function replay(instance: Instance, copy: string, task: JobTask): Promise<void> {
+  // The configuration may be in the data directory.
+  const inCopy = existsSync(instance.places.rules)
+    ? {}
+    : { rules: join(copy, 'pg_hba.conf'), configuration: copy };
+  const words = await replayArguments(
+    instance,
+    { ...instance.places, data: copy, ...inCopy },
+    task,
+  );
+  let isHopeless = false;
+  const takesLine = (line: string) => {
+    // The primary has left the backup's timeline before its end.
+    isHopeless ||= line.includes(' forked ');
+    return line.includes(' LOG: ');
+  };
+  const running = runProgram(instance.program('postgres'), words, { takesLine }).finally(() => {
+    isHopeless = true;
+  });
+  try {
+    const hasReached = await reachesPrimary(instance, copy, () => isHopeless, task);
+    signalServer(copy, hasReached ? 'SIGINT' : 'SIGQUIT');
+    const { succeeded, errors } = await unlessAborted(running, task.signal);
+    if (!hasReached || !succeeded)
+      throw new Error(errors || 'its replay does not reach the primary');
+  } finally {
+    await killAllIn(copy, PROCESS_NAMES, new AbortController().signal);
+  }
+}
+
+/** Makes the copy in `copy`, with its WAL in `wal` if that is given. Rejects with why the backup is of no use. */
+export async function restoreBackup(
+  instance: Instance,
+  copy: string,
+  wal: string | undefined,
+  task: JobTask,
+): Promise<void> {
+  const { restore } = instance.settings;
+  task.say(`restores a backup to ${copy}: ${restore}`);
+  task.progress('restores a backup');
+  await makeDirectory(copy, task);
+  await outputOf('sh', ['-c', `exec >&2; ${restore} "$0"`, copy], { signal: task.signal });
+  if (wal !== undefined) {
+    await outputOf('mv', [join(copy, 'pg_wal'), wal]);
+    await symlink(wal, join(copy, 'pg_wal'));
+  }
+  await rm(join(copy, 'recovery.signal'), { force: true });
+  await writeFile(join(copy, 'standby.signal'), '');
+  task.progress('replays the WAL since the backup');
+  await replay(instance, copy, task);
+  // The tool has left its own settings there.
+  const master = instance.assignment.master?.name ?? '';
+  const [settings = ''] = await instance.withPeer(master, 5_000, (session) =>
+    session.ask(AUTO_SETTINGS),
+  );
+  await replaceDurably(
+    join(copy, 'postgresql.auto.conf'),
+    Buffer.from(settings, 'hex').toString('latin1'),
+  );
+  await outputOf('sync', []);
+}

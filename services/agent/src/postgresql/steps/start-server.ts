@@ -1,0 +1,203 @@
+// Starts the server with koi's configuration. It gets a session of its own, and outlives the agent.
+import { spawn } from 'node:child_process';
+import { closeSync, existsSync, openSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
+import type { Duration } from '@koi/lib/base/time';
+import type { Source } from '../../core/facts/snapshot.ts';
+import {
+  FITTED,
+  FIXED,
+  fitSettings,
+  MIRRORED,
+  type ServerSettings,
+  settingsBelow,
+} from '../../core/postgresql/server-settings.ts';
+import { newCopyIn, removeTree } from '../../io/data-directory.ts';
+import type { Task } from '../../io/database.ts';
+import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { readControl } from '../server/control-data.ts';
+import type { Instance } from '../server/instance.ts';
+import { socketOf } from '../server/postgres-settings.ts';
+import { askSetting, type Places } from '../server/server-places.ts';
+import { admitPeers } from './admit.ts';
+import { editAutoSetting, follow, writeConfiguration } from './configure.ts';
+import { killServer, removePidFile } from './stop-server.ts';
+
+/** The main process writes its pid file before it reads any data. */
+const appearMax: Duration = 25_000;
+
+/** The command line of a server with these places and this configuration file, from the host's own settings. */
+export async function commandLineOf(
+  instance: Instance,
+  places: Places,
+  file: string,
+  task: Task,
+): Promise<ServerSettings> {
+  const { assignment, settings, run } = instance;
+  const answers = await Promise.all(
+    FITTED.map(
+      async (name) => [name, await askSetting(places.bin, name, places.data, file)] as const,
+    ),
+  );
+  // Earlier versions do not know all of them.
+  const own = new Map(
+    answers.flatMap(([name, { succeeded, out }]) => (succeeded ? [[name, out] as const] : [])),
+  );
+  if (own.size === 0)
+    throw new Error(`PostgreSQL refuses its configuration: ${answers[0]?.[1].errors}`);
+  const fitted = fitSettings({
+    own,
+    commits: assignment.commits,
+    host: assignment.host,
+    address: instance.memberOf(assignment.host).address,
+    hostCount: assignment.members.length,
+    archiveSwitch: run.pathOf('missing'),
+  });
+  for (const note of fitted.notes) task.say(note);
+  const mirrored = MIRRORED.map(
+    (name) => `#${name}=${fitted.settings.get(name) ?? own.get(name)}\n`,
+  );
+  run.write('fitted', `\n${mirrored.join('')}`);
+  return new Map([
+    ['config_file', file],
+    ['hba_file', places.rules],
+    ['port', `${settings.port}`],
+    ['unix_socket_directories', settings.sockets],
+    ...FIXED,
+    ...(places.version <= 15 ? [['promote_trigger_file', ''] as const] : []),
+    ...fitted.settings,
+  ]);
+}
+
+/** The mirrored settings of which a standby's data need more than the host's own configuration has. */
+export async function raisedSettings(
+  { run }: Instance,
+  places: Places,
+  task: Task,
+): Promise<ServerSettings> {
+  const own = run.values('fitted');
+  const raised = settingsBelow((await readControl(places))?.least ?? new Map(), own);
+  for (const [name, value] of raised) {
+    task.say(
+      `the server runs with ${name} = ${value} instead of ${own.get(name)}: a standby needs as much as its primary has`,
+    );
+  }
+  return raised;
+}
+
+export function argumentsOf(data: string, settings: ServerSettings): readonly string[] {
+  return ['-D', data, ...[...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])];
+}
+
+/** Says the server's last errors, except answers to clients that connected during its start or stop. */
+export async function tellErrors(instance: Instance, task: Task): Promise<void> {
+  const { out } = await runProgram('tail', ['-c', '200000', instance.log], { signal: task.signal });
+  const errors = out
+    .split('\n')
+    .filter((line) => /FATAL|PANIC|ERROR/.test(line) && !line.includes('the database system is'));
+  for (const line of errors.slice(-5)) task.say(line);
+}
+
+/** Everything that takes time before a start, so that it can happen while an old server still runs. */
+export async function prepareStart(instance: Instance, task: Task): Promise<ServerSettings> {
+  writeConfiguration(instance);
+  await admitPeers(instance, task);
+  return await commandLineOf(
+    instance,
+    instance.places,
+    instance.run.pathOf('postgresql.conf'),
+    task,
+  );
+}
+
+/** Keeps systemd from starting or stopping a server with these data. */
+async function takeFromSystemd({ places, settings, run }: Instance, task: Task): Promise<void> {
+  if (places.unit !== '' && !(await task.asRoot('disable-unit', places.unit))) {
+    throw new Error(`koi cannot disable ${places.unit}, which would start this server, too`);
+  }
+  // When Debian's server has ended, its unit runs `pg_ctlcluster stop`, which would stop the new one. This waits for
+  // it.
+  if (
+    !run.has('settings') &&
+    isSameFile(places.configuration, `/etc/postgresql/${settings.cluster}`)
+  ) {
+    await task.asRoot('stop-unit', `postgresql@${settings.cluster.replace('/', '-')}`);
+  }
+}
+
+async function removeLeftovers(instance: Instance): Promise<void> {
+  const { data } = instance;
+  await removePidFile(instance);
+  // Another server may have that socket by now.
+  const socket = socketOf(instance.settings);
+  if (textOf(`${socket}.lock`)?.split('\n')[1] === data) {
+    for (const file of [socket, `${socket}.lock`]) await rm(file, { force: true });
+  }
+  // Standbys would copy the rest of an interrupted copy, too.
+  await removeTree(newCopyIn(data));
+  // An interrupted promotion leaves history files of skipped timelines, and no timeline after them. The server would
+  // take the last one for its own. An interrupted write leaves an empty file.
+  const histories = namesIn(instance.inData('pg_wal')).filter((name) => name.endsWith('.history'));
+  for (const name of histories.toSorted().toReversed()) {
+    if (/^[^#]/.test(textOf(instance.inData('pg_wal', name)) ?? '')) break;
+    await rm(instance.inData('pg_wal', name));
+  }
+  // ALTER SYSTEM would override the primary that koi has set.
+  await editAutoSetting(instance, 'primary_conninfo');
+  instance.run.remove('missing');
+}
+
+/** Resolves when the main process runs: as a standby if the data have a standby.signal. */
+export async function launch(
+  instance: Instance,
+  settings: ServerSettings,
+  task: Task,
+): Promise<void> {
+  const { run, data } = instance;
+  await takeFromSystemd(instance, task);
+  await killServer(instance, task);
+  await removeLeftovers(instance);
+  task.signal.throwIfAborted();
+  run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
+  const output = openSync(instance.output, 'a', 0o640);
+  const server = spawn(instance.program('postgres'), argumentsOf(data, settings), {
+    detached: true,
+    stdio: ['ignore', output, output],
+  });
+  closeSync(output);
+  run.write('up');
+  let hasEnded = false;
+  const onEnd = () => {
+    hasEnded = true;
+    instance.agent.wake();
+  };
+  server.once('exit', onEnd).once('error', onEnd);
+  await becomesTrue(() => hasEnded || instance.postmaster !== undefined, {
+    limit: appearMax,
+    signal: task.signal,
+  });
+  if (instance.postmaster !== undefined) return;
+  run.remove('up');
+  await tellErrors(instance, task);
+  throw new Error(`the server does not start: ${instance.log} says why`);
+}
+
+export async function startStandby(
+  instance: Instance,
+  source: Source | undefined,
+  task: Task,
+): Promise<void> {
+  const settings = await prepareStart(instance, task);
+  await follow(instance, source, task);
+  const signal = instance.inData('standby.signal');
+  if (!existsSync(signal)) await writeFile(signal, '');
+  // A restored backup has this file, which would take effect again after a promotion.
+  await rm(instance.inData('recovery.signal'), { force: true });
+  await launch(
+    instance,
+    new Map([...settings, ...(await raisedSettings(instance, instance.places, task))]),
+    task,
+  );
+}

@@ -1,0 +1,84 @@
+// Stops the server. Before it ends, it sends the standbys the WAL that they lack.
+import { rm } from 'node:fs/promises';
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { isDoomed, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
+import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
+import { readControl } from '../server/control-data.ts';
+import type { Instance } from '../server/instance.ts';
+import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
+
+/** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
+const foreignClientsMax: Duration = 1_000;
+
+/** Writes what it can while clients still work. */
+export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
+  // Servers before PostgreSQL 19 write unlogged tables only when they stop.
+  const statement = instance.places.version >= 19 ? 'checkpoint (flush_unlogged)' : 'checkpoint';
+  await unlessAborted(
+    instance.withServer(limit, (session) => session.run(statement)),
+    signal,
+  );
+}
+
+/** Whether a primary has shut down in order, and only its archiver continues. */
+export async function hasOnlyRemains(instance: Instance, postmaster: Postmaster): Promise<boolean> {
+  return onlyArchives(postmaster) && (await readControl(instance.places))?.isShutDown === true;
+}
+
+/**
+ * Processes that a killed main process has left no longer write, but keep its shared memory. And if an archive_command
+ * lived on, its file would be there when koi repeats it.
+ */
+export async function killServer(instance: Instance, task: Task): Promise<void> {
+  instance.local.close();
+  const left = await killAllIn(instance.data, PROCESS_NAMES, task.signal);
+  if (left.length === 0) return;
+  if (!left.every(isDoomed)) throw new Error(`the server outlives SIGKILL: ${left.join(' ')}`);
+  task.say(
+    `processes of the server hang in the kernel, and end when their disk answers: ${left.join(' ')}`,
+  );
+}
+
+/** With `leavesRemains`, the archiver may continue until the next start: the next primary need not wait for it. */
+export async function stopServer(
+  instance: Instance,
+  patience: Duration,
+  leavesRemains: boolean,
+  task: Task,
+): Promise<void> {
+  const { run, places, data } = instance;
+  // systemd may restart a server that it has started.
+  if (!run.has('up') && places.unit !== '') await task.asRoot('begin-unit-stop', places.unit);
+  run.remove('up');
+  const { postmaster } = instance;
+  if (postmaster !== undefined) {
+    const foreign = instance.look?.senders.filter(({ role }) => role !== 'koi') ?? [];
+    signalQuietly(postmaster.id, 'SIGINT');
+    instance.local.close();
+    // It removes postmaster.pid before it ends.
+    const isGone = () => !worksIn(postmaster.id, data);
+    const isDown = async () =>
+      isGone() || (leavesRemains && (await hasOnlyRemains(instance, postmaster)));
+    const first = Math.min(patience, foreignClientsMax);
+    if (!(await becomesTrue(isDown, { limit: first, signal: task.signal, every: 3 }))) {
+      for (const { id, name } of foreign.filter(({ id }) => worksIn(id, data))) {
+        task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
+        signalQuietly(id, 'SIGTERM');
+      }
+      const hasStopped = await becomesTrue(isDown, {
+        limit: patience - first,
+        signal: task.signal,
+        every: 10,
+      });
+      if (!hasStopped) task.say(`the server has not stopped within ${patience} ms: koi kills it`);
+    }
+    if (!isGone() && (await isDown())) return;
+  }
+  await killServer(instance, task);
+}
+
+/** A killed server leaves its number next to its data. Another process may have that number by now. */
+export async function removePidFile(instance: Instance): Promise<void> {
+  await rm(pidFileOf(instance.data), { force: true });
+}

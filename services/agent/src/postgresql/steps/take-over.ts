@@ -1,0 +1,167 @@
+// Takes over servers that koi finds on a host, or refuses them with the reason and the remedy.
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { ruleAgainstPostgres } from '../../core/postgresql/access-rules.ts';
+import type { Task } from '../../io/database.ts';
+import { isSameFile, mayAccess, replaceDurably, textOf } from '../../io/owned-files.ts';
+import { processesNamed, processText, worksIn } from '../../io/server-processes.ts';
+import type { Instance } from '../server/instance.ts';
+import { readPassfile } from '../server/passfile.ts';
+import { socketOf } from '../server/postgres-settings.ts';
+import { askSetting } from '../server/server-places.ts';
+import { textsFrom, whether } from '../server/server-questions.ts';
+
+/** Settings of the running server that come from its command line, or from files that koi's server will not read. */
+const FOREIGN_SETTINGS = textsFrom(`select name || ' ' || setting from pg_settings
+  where (source = 'command line' or not starts_with(sourcefile, $1) and sourcefile !~ '/postgresql[.]auto[.]conf$')
+    and not pending_restart and name !~ ('^(config_file|data_directory|(hba|ident)_file|port|unix_socket_directories|'
+      || 'listen_addresses|hot_standby|(recovery|primary|promote)_.*|synchronous_standby_names|wal_log_hints)$')`);
+
+/** Whether there has been no primary yet, and this host gets the first one. */
+export function isFirst({ assignment }: Instance): boolean {
+  return assignment.value === '' && assignment.host === assignment.firstHost;
+}
+
+/** Rejects if no server of koi can work on this host. */
+export async function checkHost(instance: Instance): Promise<void> {
+  if (instance.postmaster === undefined && instance.repair.state === undefined)
+    await instance.findPlaces();
+  const { places, settings } = instance;
+  if (places.doubt !== undefined) throw new Error(places.doubt);
+  const paths = [
+    places.data,
+    places.configuration,
+    settings.sockets,
+    settings.passfile,
+    settings.tlsCa,
+  ];
+  const odd = paths.find((path) => /[^\w/.+-]/.test(path));
+  if (odd !== undefined)
+    throw new Error(`a path may have letters, digits and /._+- here, not: ${odd}`);
+  if (/[^\w.-]/.test(settings.tlsDomain))
+    throw new Error(`tls-domain is no name of a domain: ${settings.tlsDomain}`);
+  const version = textOf(instance.inData('PG_VERSION'))?.split('\n')[0];
+  if (version !== undefined && version !== `${places.version}`) {
+    throw new Error(
+      `${places.data} is of PostgreSQL ${version}, not ${places.version}: pg_upgrade it first`,
+    );
+  }
+  const { fault } = readPassfile(settings.passfile);
+  if (fault !== undefined) throw new Error(fault);
+}
+
+/**
+ * Why koi must wait, if another cluster manager would start and promote this server, too. Its configuration names the
+ * data.
+ */
+export function otherManager({ data }: Instance): string | undefined {
+  const namesData = (file: string) => {
+    try {
+      return readFileSync(file, 'latin1').includes(data);
+    } catch {
+      // Most words of a command line are no files.
+      return false;
+    }
+  };
+  const id = processesNamed(['patroni', 'repmgrd']).find((one) =>
+    processText(one, 'cmdline').split('\0').some(namesData),
+  );
+  if (id === undefined) return undefined;
+  return `${processText(id, 'comm').trim()} manages the server in ${data}: stop it, and disable it for the next boot`;
+}
+
+/** A setting of the server before koi. ALTER SYSTEM counts, too. */
+export async function formerSetting({ places }: Instance, name: string): Promise<string> {
+  return (
+    await askSetting(places.bin, name, places.data, join(places.configuration, 'postgresql.conf'))
+  ).out;
+}
+
+/** Why the server does not answer koi, with the line of pg_hba.conf that may be the reason; undefined if it does. */
+export async function whySilent(instance: Instance): Promise<string | undefined> {
+  try {
+    await instance.withServer(5_000, (session) => session.ask(whether('true')));
+    return undefined;
+  } catch (error) {
+    const { rules } = instance.places;
+    const rule = ruleAgainstPostgres(textOf(rules) ?? '');
+    if (rule === undefined) return messageOf(error);
+    const remedy = 'Put a line before it: local all postgres peer';
+    return `${messageOf(error)}\n${rules}:${rule} lets in postgres only with a password. ${remedy}`;
+  }
+}
+
+/** Why koi cannot take over the server here. One that already serves clients then continues. */
+export async function objectionToTakeover(instance: Instance): Promise<string | undefined> {
+  const { data, settings } = instance;
+  const has = (name: string) => existsSync(instance.inData(name));
+  const silence = instance.postmaster && (await whySilent(instance));
+  if (silence !== undefined)
+    return `the server in ${data} stays as it is, since koi cannot ask it: ${silence}`;
+  if (has('recovery.signal')) {
+    return `the restore of ${data} is not complete: start its server by hand, and wait until it accepts writes`;
+  }
+  const [rival, itsData = ''] = (textOf(`${socketOf(settings)}.lock`) ?? '').split('\n');
+  if (worksIn(Number(rival), itsData) && !isSameFile(itsData, data)) {
+    return `another server has port ${settings.port}, with its data in ${itsData}: stop it, or add data: ${itsData}`;
+  }
+  // Without that file, it would become a second primary with the same timeline.
+  if (isFirst(instance)) {
+    return has('standby.signal')
+      ? `the server in ${data} is a standby: first-host has to be the host of its primary`
+      : undefined;
+  }
+  if (has('standby.signal') || has('backup_label')) return undefined;
+  const remedy = `To lose them, stop this server, and type: touch ${data}/standby.signal`;
+  return `the server in ${data} is not a standby, and may have commits that the primary lacks.\n${remedy}`;
+}
+
+/** Another manager may have passed settings on the command line, or has files of its own. */
+export async function tellLostSettings(instance: Instance, task: Task): Promise<void> {
+  if (instance.postmaster === undefined) return;
+  const { configuration } = instance.places;
+  const lines = await instance.withServer(5_000, (session) =>
+    session.ask(FOREIGN_SETTINGS, [`${configuration}/`]),
+  );
+  for (const line of lines) {
+    const [name = '', value = ''] = line.split(/ (.*)/s);
+    if ((await formerSetting(instance, name)) === value) continue;
+    const file = join(configuration, 'postgresql.conf');
+    task.say(
+      `the server will lose this setting, unless you write it to ${file}: ${name} = '${value}'`,
+    );
+  }
+}
+
+export async function checkTakeover(instance: Instance, task: Task): Promise<void> {
+  const objection = await objectionToTakeover(instance);
+  if (objection !== undefined) throw new Error(objection);
+  await tellLostSettings(instance, task);
+  const slot = isFirst(instance) ? '' : await formerSetting(instance, 'primary_slot_name');
+  if (slot !== '') instance.run.write('former-slot', slot);
+}
+
+async function disableCluster(directory: string, task: Task): Promise<void> {
+  const file = join(directory, 'start.conf');
+  if (/^disabled/m.test(textOf(file) ?? 'disabled')) return;
+  task.say(`from now on koi starts this server, and Debian no longer does: ${file}`);
+  if (mayAccess(directory, 'write')) await replaceDurably(file, 'disabled\n');
+  else if (!(await task.asRoot('disable-cluster', directory)))
+    throw new Error(`${file} cannot be written`);
+}
+
+/** Debian starts its servers at boot in their last role: that could be a second primary. */
+export async function takeFromDebian({ places, settings }: Instance, task: Task): Promise<void> {
+  await disableCluster(places.configuration, task);
+  // Debian's own configuration may name the same data.
+  const debian = `/etc/postgresql/${settings.cluster}`;
+  if (!existsSync(debian) || debian === places.configuration) return;
+  const { out } = await askSetting(
+    places.bin,
+    'data_directory',
+    debian,
+    join(debian, 'postgresql.conf'),
+  );
+  if (isSameFile(out, places.data)) await disableCluster(debian, task);
+}

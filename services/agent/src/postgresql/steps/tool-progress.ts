@@ -1,0 +1,26 @@
+// Runs pg_basebackup and pg_rewind against the master, and reports how far they have got.
+import type { JobTask } from '../../io/background-job.ts';
+import { type ProgramEnd, runProgram } from '../../io/programs.ts';
+import type { Instance } from '../server/instance.ts';
+import { sessionOptions } from '../server/session.ts';
+
+/** Both print lines such as " 1234/56789 kB (2%)". */
+const PROGRESS = /^\s*(\d+)\/(\d+) kB \(/;
+
+export function runWithProgress(
+  instance: Instance,
+  { program, words, activity }: { program: string; words: readonly string[]; activity: string },
+  task: JobTask,
+): Promise<ProgramEnd> {
+  task.progress(activity);
+  return runProgram(instance.program(program), [...words, '--progress'], {
+    signal: task.signal,
+    environment: { PGOPTIONS: sessionOptions(instance.places.version) },
+    takesLine: (line) => {
+      const [, done, total] = PROGRESS.exec(line) ?? [];
+      if (done !== undefined)
+        task.progress(activity, { done: Number(done) * 1024, total: Number(total) * 1024 });
+      return done !== undefined || line === 'waiting for checkpoint';
+    },
+  });
+}
