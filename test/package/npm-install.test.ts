@@ -1,5 +1,5 @@
 // Tests `npm install git+file://…` with these sources: it installs all programs and no tests.
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,6 +49,13 @@ test('it installs every program, and no test', (t) => {
     files.filter((file) => /(^|\/)test(\/|$)|\.ts$/.test(file)),
     [],
   );
+});
+
+test('the launcher of the resident agent finds a Node that runs its bundle', (t) => {
+  const agent = join(user, 'node_modules/koi/services/agent');
+  const bundle = join(agent, 'dist/koi-agent.js');
+  const { stderr } = spawnSync(join(agent, 'bin/koi-agent'), [bundle], { encoding: 'utf8' });
+  t.regex(stderr, /^koi-agent is started by the scripts of an agent/);
 });
 
 test('koi-demo runs a cluster', async (t) => {

@@ -1,9 +1,11 @@
 // The steps of the tests of upgrades, each with its checks. The client of the written cluster writes all the time.
+import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
 import { koiAdmin } from '../cli/koi-admin.ts';
+import { hostProcesses } from '../cluster/host-processes.ts';
 import { assertWithin, timeoutError } from '../deadline.ts';
 import { upgradeHost } from './host-installations.ts';
 import { cluster, cutPower, hosts, missingRows, serverOf, writer } from './written-cluster.ts';
@@ -26,8 +28,15 @@ export async function upgrade(t: ExecutionContext, host: string): Promise<void> 
   const { master, epoch } = await untilReady();
   t.deepEqual([master, epoch], [before.master, before.epoch], cluster.tell());
   t.deepEqual(hosts.map(serverOf), servers, cluster.tell());
+  t.true(runsResidentAgent(host), cluster.tell());
   const gap = await checkRows(t, `upgrade of ${host}`, moment);
   assertWithin('the longest wait for a row', gap, UPGRADE_GAP_MAX);
+}
+
+function runsResidentAgent(host: string): boolean {
+  const ids = hostProcesses(cluster.name, host).join();
+  const listed = execFileSync('ps', ['-ww', '-o', 'user=,args=', '-p', ids], { encoding: 'utf8' });
+  return /^postgres .*\/koi-agent\.js /m.test(listed);
 }
 
 export async function switchOver(t: ExecutionContext, target: string): Promise<void> {

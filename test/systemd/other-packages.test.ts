@@ -51,6 +51,7 @@ const lifeOf = ({ install, upgrade, remove }: Record<'install' | 'upgrade' | 're
 files >before
 ${install} >&2
 inside 'koi-admin --version && koi-elector --version && stat -c "%a %U:%G" /etc/koi/tls'
+inside '/usr/lib/koi/node /usr/lib/koi/koi-agent.js 2>&1 || :'
 inside 'ls /usr/lib/systemd/system/koi-*'
 echo '# mine' >>"$root/etc/koi/koi.yaml"
 ${upgrade} >&2
@@ -62,6 +63,7 @@ files | diff before - | grep '^[<>]' | sed "s#$root##" || true
 function checkLife(t: ExecutionContext, said: string): void {
   const lines = said.trim().split('\n');
   t.deepEqual(lines.slice(0, 3), ['0.1.0', 'koi-elector 0.1.0', '750 root:koi']);
+  t.regex(lines[3] ?? '', /^koi-agent is started by the scripts of an agent/);
   t.is(lines.filter((line) => line.startsWith('/usr/lib/systemd/system/koi-')).length, 3);
   t.is(
     lines.find((line) => /^\d+$/.test(line)),
