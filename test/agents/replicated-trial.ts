@@ -1,10 +1,12 @@
 // Runs the scripts of an agent for a replicated database on three hosts, one after the other, as koi would. So a test
 // can cause an accident at any moment. All hosts see the value that the master stores in the cluster.
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
+import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
+import { healthIn } from '../../services/runner/src/io/script/health-lines.ts';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
 import { killHostProcesses } from '../cluster/host-processes.ts';
 import type { TestNetwork } from '../cluster/test-network.ts';
@@ -74,6 +76,7 @@ export class ReplicatedTrial<Files extends ServerFiles> {
       inSync: this.leader.set,
     });
     if (action !== 'dry-run') this.leader.begins(host, action);
+    if (action === 'status') writeFileSync(join(service.tell, 'health'), '');
     const end = service.run(action, { KOI_NODE: host, ...words, ...changes });
     const take = (name: string) => {
       const file = join(service.tell, name);
@@ -144,10 +147,37 @@ export class ReplicatedTrial<Files extends ServerFiles> {
   /** The same, and what is in memory is gone, as after a power cut. */
   cutPower(host: Host): void {
     this.kill(host);
-    const name = `koi-${basename(this.#service(host).folder)}-${host}-trial`;
+    const name = basename(this.recordOf(host));
     for (const file of readdirSync('/run')) {
       if (file.startsWith(name)) rmSync(join('/run', file), { recursive: true });
     }
+  }
+
+  /** The checks, lags and progress that a host's last status has reported. */
+  health(host: Host): Health {
+    const file = join(this.#service(host).tell, 'health');
+    return healthIn(existsSync(file) ? readFileSync(file, 'utf8') : '');
+  }
+
+  /** Runs a host's status until a check has this result; returns its text. */
+  async untilCheck(host: Host, name: string, result: CheckResult, hosts = [host]): Promise<string> {
+    const check = () => this.health(host).checks.find((one) => one.name === name);
+    await this.until(`${name} of ${host}: ${result}`, () => check()?.result === result, hosts);
+    return check()?.text ?? '';
+  }
+
+  /** Whether a process of a host has asked for a status since this was last called. */
+  hasAskedForStatus(host: Host): boolean {
+    const { tell } = this.#service(host);
+    const file = join(tell, '../ask', basename(tell));
+    const hasAsked = existsSync(file);
+    rmSync(file, { force: true });
+    return hasAsked;
+  }
+
+  /** The directory in which a host's agent remembers something until the host boots. */
+  recordOf(host: Host): string {
+    return `/run/koi-${basename(this.#service(host).folder)}-${host}-trial`;
   }
 
   /** The output of a host's scripts. */

@@ -98,7 +98,7 @@ from17('a logical slot follows the primary, and is replaced on the old one', asy
     }
   };
   await untilCopied('a', 'b');
-  // A status that changes nothing must not reload the configuration: `watch` would ask for the next one.
+  // A status that changes nothing must not reload the configuration: the agent would ask for the next one.
   const loadTime = () => trial.sql('a', 'select pg_conf_load_time()');
   const loaded = loadTime();
   trial.run('a', 'status');
@@ -111,6 +111,75 @@ from17('a logical slot follows the primary, and is replaced on the old one', asy
   t.regex(read('b'), /'new'/);
   await trial.untilFollows('a');
   await trial.untilInStep('a', 'b', 'c');
+  // Until then, a switchover back would lose the slot.
+  t.regex(
+    await trial.untilCheck('a', 'has-failover-slots', 'failed'),
+    /logical slot feed|not seen/,
+  );
   await untilCopied('b', 'a', 'c');
+  await trial.untilCheck('a', 'has-failover-slots', 'passed');
   t.regex(trial.said('a'), /drops the replication slot feed of the old primary/);
+});
+
+test("verify-full accepts only a certificate with the host's name, in the servers and in the checks", async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const place = (name: string) => join(trial.files.folder, 'a', name);
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2'.split(' ');
+  asPostgres(
+    'openssl',
+    ...request,
+    '-subj',
+    '/CN=ca',
+    '-keyout',
+    place('ca.key'),
+    '-out',
+    place('ca'),
+  );
+  const certify = (host: Host, name: string) => {
+    const signed = [
+      '-CA',
+      place('ca'),
+      '-CAkey',
+      place('ca.key'),
+      '-addext',
+      `subjectAltName=DNS:${name}`,
+    ];
+    asPostgres(
+      'openssl',
+      ...request,
+      ...signed,
+      '-subj',
+      '/CN=server',
+      '-keyout',
+      place(`${host}.key`),
+      '-out',
+      place(host),
+    );
+  };
+  for (const host of HOSTS) {
+    certify(host, `${host}.db.example.com`);
+    const lines = `ssl_cert_file = '${place(host)}'\nssl_key_file = '${place(`${host}.key`)}'\nssl = on\n`;
+    writeFileSync(trial.fileOf(host, 'configuration/postgresql.conf'), lines, { flag: 'a' });
+    trial.enter(host, [], {
+      tls: 'verify-full',
+      'tls-ca': place('ca'),
+      'tls-domain': 'db.example.com',
+    });
+  }
+  await trial.settle();
+  t.regex(
+    trial.sql('b', 'show primary_conninfo'),
+    /host=a\.db\.example\.com hostaddr=.* sslmode=verify-full/,
+  );
+  certify('a', 'c.db.example.com');
+  trial.sql('a', 'select pg_reload_conf()');
+  trial.run('b', 'stop');
+  t.regex(
+    await trial.untilCheck('b', 'logs-in-to-peers', 'failed'),
+    /cannot log in to a: .*a\.db\.example\.com/,
+  );
+  t.is(trial.sql('b', 'select count(*) from pg_stat_wal_receiver'), '0');
+  certify('a', 'a.db.example.com');
+  trial.sql('a', 'select pg_reload_conf()');
+  await trial.untilFollows('b');
 });

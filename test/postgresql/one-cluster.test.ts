@@ -11,5 +11,9 @@ import './own-settings.ts';
 import './admitted-hosts.ts';
 import './planned-switchover.ts';
 import './privileges.ts';
+import './ready-checks.ts';
+import './kept-promises.ts';
+import './other-clients.ts';
+import './agent-process.ts';
 
 test.after.always('remove', closeSharedTrial);

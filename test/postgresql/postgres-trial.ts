@@ -1,10 +1,12 @@
 // Runs the scripts of the agent `postgresql` on three hosts with real servers, as koi would.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { HOSTS, type Host, ReplicatedTrial, waitMax } from '../agents/replicated-trial.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
-import { PostgresFiles } from './postgres-files.ts';
+import { BIN, PostgresFiles } from './postgres-files.ts';
 import { runSql } from './run-sql.ts';
 
 export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
@@ -89,6 +91,46 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
   /** Runs a statement on a host; throws if it fails. */
   sql(host: Host, statement: string): string {
     return runSql(join(this.files.folder, host, 'sockets'), statement);
+  }
+
+  /** The path of one of a host's files, such as `data/PG_VERSION`. */
+  fileOf(host: Host, name: string): string {
+    return join(this.files.folder, host, name);
+  }
+
+  /** Starts one of PostgreSQL's programs on a host, as postgres. It ends with the test. */
+  startClient(
+    t: ExecutionContext,
+    host: Host,
+    program: string,
+    ...words: readonly string[]
+  ): ChildProcess {
+    const asPostgres = ['setpriv', '--reuid=postgres', '--regid=postgres', '--init-groups', '--'];
+    const [command = '', ...rest] = [
+      ...this.network.enter(host),
+      ...asPostgres,
+      `${BIN}/${program}`,
+      ...words,
+    ];
+    const client = spawn(command, rest, {
+      cwd: '/',
+      env: { HOME: '/nonexistent', PATH: process.env['PATH'] },
+      stdio: 'ignore',
+    });
+    t.teardown(() => client.kill('SIGKILL'));
+    return client;
+  }
+
+  /** Adds lines to a file of a host's configuration, and reloads. Returns a function that undoes that. */
+  configure(host: Host, name: string, lines: string): () => void {
+    const file = this.fileOf(host, `configuration/${name}`);
+    const before = readFileSync(file, 'utf8');
+    const put = (text: string) => {
+      writeFileSync(file, text);
+      this.sql(host, 'select pg_reload_conf()');
+    };
+    put(`${before}${lines}\n`);
+    return () => put(before);
   }
 
   /** Writes a row, which must never be lost from then on. */

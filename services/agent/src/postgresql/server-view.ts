@@ -8,6 +8,7 @@ import type { PostgresProbes } from './postgres-probes.ts';
 import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
 import type { Look } from './server/server-questions.ts';
+import { wantedConninfo } from './steps/configure.ts';
 import { provedConfirmers } from './steps/set-confirmers.ts';
 
 function pendingOf(instance: Instance, server: number): readonly string[] {
@@ -88,8 +89,8 @@ export async function standbyOf(instance: Instance, look: Look, server: number):
   const replayed = look.replayed ?? 0n;
   const received = look.flushed ?? 0n;
   // A server that has just started knows the end of the WAL on its disk only when it looks for more.
-  const isSealed =
-    look.conninfo === '' && look.receiver === null && (look.flushed !== null || look.looksForMore);
+  const knowsItsEnd = look.flushed !== null || look.looksForMore;
+  const isSealed = wantedConninfo(instance) === '' && look.conninfo === '' && look.receiver === null && knowsItsEnd;
   const hasArchive = run.values('settings').has('restore_command');
   return {
     kind: 'standby',

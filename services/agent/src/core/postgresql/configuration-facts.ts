@@ -27,6 +27,8 @@ export interface Configuration {
   readonly settings: readonly RunningSetting[];
   /** The first error in pg_hba.conf, with its line. */
   readonly ruleError: string | null;
+  /** A role or database with a synchronous_commit of its own that does not wait for a standby's disk. */
+  readonly hasty: string | null;
   /** The file that the archiver has last failed for, if it has not succeeded since. */
   readonly unarchived: string | null;
 }

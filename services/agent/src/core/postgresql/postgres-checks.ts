@@ -39,7 +39,7 @@ export function confirmsTooEarly(configuration: Configuration, commits: CommitPo
   );
 }
 
-const CHECKS: readonly CheckRow[] = [
+export const POSTGRES_CHECKS: readonly CheckRow[] = [
   {
     name: 'configuration-loads',
     severity: 'failed',
@@ -74,6 +74,24 @@ const CHECKS: readonly CheckRow[] = [
       return `with synchronous_commit = ${value}, a failover may lose confirmed commits. ${remedy}`;
     },
   },
+  {
+    name: 'all-commits-wait',
+    severity: 'warning',
+    applies: ({ commits }) => commits !== 'off',
+    failure: ({ configuration: { hasty } }) => {
+      if (hasty === null) return undefined;
+      const remedy = 'Reset that setting unless you want this';
+      return `${hasty || 'every role'} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
+    },
+  },
+  {
+    name: 'allows-writes',
+    severity: 'warning',
+    failure: ({ configuration }) => {
+      if (!/^(on|true|yes|1)$/i.test(serverValue(configuration, 'default_transaction_read_only') ?? '')) return undefined;
+      return 'with default_transaction_read_only = on, clients cannot write here, also after a takeover: remove that';
+    },
+  },
   { name: 'passfile', severity: 'failed', failure: ({ passfileFault }) => passfileFault },
   {
     name: 'has-failover-slots',
@@ -102,7 +120,7 @@ const CHECKS: readonly CheckRow[] = [
 ];
 
 export function postgresChecks(facts: CheckedFacts, triedAt: Instant): readonly Check[] {
-  return CHECKS.filter(({ applies }) => applies?.(facts) ?? true).map(
+  return POSTGRES_CHECKS.filter(({ applies }) => applies?.(facts) ?? true).map(
     ({ name, severity, failure }) => {
       const text = failure(facts);
       return { name, result: text === undefined ? 'passed' : severity, triedAt, text: text ?? '' };

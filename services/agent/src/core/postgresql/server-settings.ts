@@ -59,7 +59,7 @@ export function settingLines(settings: ServerSettings): string {
 export function settingIn(text: string, name: string): string | undefined {
   const lines = [
     ...text.matchAll(
-      new RegExp(`^[ \\t]*${name}[ \\t]*=?[ \\t]*('(?:[^'\\n]|'')*'|[^\\s#]+)`, 'gim'),
+      new RegExp(`^[ \\t]*${name}\\b[ \\t]*=?[ \\t]*('(?:[^'\\n]|'')*'|[^\\s#]+)`, 'gim'),
     ),
   ];
   const value = lines.at(-1)?.[1];

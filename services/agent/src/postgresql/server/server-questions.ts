@@ -84,6 +84,7 @@ const WATCHED = [
   ...MIRRORED,
   'synchronous_commit',
   'synchronized_standby_slots',
+  'default_transaction_read_only',
   'archive_mode',
   'archive_command',
   'restore_command',
@@ -140,6 +141,7 @@ const State = v.object({
     v.object({ name: v.string(), setting: v.string(), source: v.string(), isPending: v.boolean() }),
   ),
   unarchived: Text,
+  hasty: Text,
   role: v.nullable(v.object({ verifier: Text, hasRights: v.boolean() })),
   slots: list(Slot),
 });
@@ -155,6 +157,9 @@ export const STATE: Question<State> = {
         'isPending', pending_restart)) from pg_settings where pending_restart or name in (${WATCHED_LIST})),
       'unarchived', (select last_failed_wal from pg_stat_archiver
         where last_failed_time > coalesce(last_archived_time, '-infinity')),
+      'hasty', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole, 'the database ' || datname)
+        from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
+        where line ~* '^synchronous_commit=(?!(on|true|yes|1|remote_apply)$)' limit 1),
       'role', (select json_build_object('verifier', rolpassword, 'hasRights', ${HAS_RIGHTS})
         from pg_authid where rolname = 'koi'),
       'slots', (select json_agg(json_build_object('name', slot_name, 'isActive', active,

@@ -47,17 +47,15 @@ function followedMaster(instance: Instance): string | undefined {
     : undefined;
 }
 
-const CHORES: readonly Chore[] = [
+export const CHORES: readonly Chore[] = [
   {
     name: 'admits-peers',
     due: async (instance) => (await dueRewrite(instance)) && ((task) => admitPeers(instance, task)),
   },
   {
     name: 'own-settings',
-    due: (instance, reachesMaster) => {
-      const correction = dueCorrection(instance, reachesMaster);
-      return correction && ((task) => correctConfiguration(instance, correction, task));
-    },
+    due: (instance, reachesMaster) =>
+      dueCorrection(instance, reachesMaster) && ((task) => correctConfiguration(instance, reachesMaster, task)),
   },
   {
     name: 'role-koi',

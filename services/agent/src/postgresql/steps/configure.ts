@@ -209,10 +209,11 @@ export function dueCorrection(instance: Instance, reachesMaster: boolean): Corre
 
 export async function correctConfiguration(
   instance: Instance,
-  correction: Correction,
-  task: Task,
-): Promise<void> {
+  reachesMaster: boolean, task: Task): Promise<void> {
   const { run } = instance;
+  // Not the one of the last look: since then the server may have been told to follow nobody.
+  const correction = dueCorrection(instance, reachesMaster);
+  if (correction === undefined) return;
   for (const name of ['confirmers.conf', 'archive.conf'] as const) run.write(name, run.read(name));
   run.write('follow.conf', correction.followLine);
   run.write('postgresql.conf', correction.text);

@@ -1,0 +1,149 @@
+// Snapshots and assignments of a healthy cluster of a, b and c, for tests that change one thing about them.
+import { decide } from './decide.ts';
+import type { Assignment } from './facts/agent-assignment.ts';
+import { atCallStart, type Memory, NO_MEMORY, withOutcome } from './facts/agent-memory.ts';
+import type { Move } from './facts/move.ts';
+import type { Data, Follower, Primary, Snapshot, Standby } from './facts/snapshot.ts';
+import type { Outcome } from './facts/step.ts';
+
+export const AT = { history: 3, offset: 5_000n };
+
+export const ON_A: Assignment = {
+  action: 'status',
+  host: 'a',
+  members: ['a', 'b', 'c'].map((name, index) => ({ name, address: `192.0.2.${index + 1}` })),
+  state: 'master',
+  isPromoted: true,
+  epoch: 7,
+  master: undefined,
+  reason: '',
+  timeLimit: 30_000,
+  isSealing: false,
+  inSync: { commits: 'available', members: ['a', 'b', 'c'], next: [] },
+  needed: undefined,
+  value: '42 3 7 sync =',
+  isKept: true,
+  commits: 'available',
+  firstHost: 'a',
+  acceptedLoss: undefined,
+};
+
+export const ON_B: Assignment = {
+  ...ON_A,
+  host: 'b',
+  state: 'standby',
+  isPromoted: false,
+  master: { name: 'a', address: '192.0.2.1', epoch: 7 },
+};
+
+export function follower(host: string, changes: Partial<Follower> = {}): Follower {
+  return {
+    host,
+    flushed: AT.offset,
+    replayed: AT.offset,
+    isStreaming: true,
+    isPaused: false,
+    ...changes,
+  };
+}
+
+function snapshotOf(server: Primary | Standby, data: Partial<Data>): Snapshot {
+  const probe = { triedAt: 0 };
+  return {
+    data: {
+      directory: '/data',
+      mark: { state: 'good', role: 'standby' },
+      isThere: true,
+      absence: undefined,
+      identity: '42',
+      hasDatabases: false,
+      wereWritable: false,
+      history: AT.history,
+      fork: undefined,
+      end: undefined,
+      consistentAt: undefined,
+      ...data,
+    },
+    server,
+    isStartedByKoi: true,
+    isConfigured: true,
+    source: server.kind === 'standby' ? { host: 'a', epoch: 7 } : undefined,
+    repair: undefined,
+    probes: {
+      disk: probe,
+      client: probe,
+      logins: new Map(['a', 'b', 'c'].map((host) => [host, probe])),
+    },
+    checks: [],
+    chores: [],
+    log: '/log',
+  };
+}
+
+export function primary(changes: Partial<Primary> = {}, data: Partial<Data> = {}): Snapshot {
+  const server: Primary = {
+    kind: 'primary',
+    position: AT,
+    complete: AT.offset,
+    confirmers: { needed: 1, hosts: ['b', 'c'] },
+    pending: [],
+    followers: [follower('b'), follower('c')],
+    impostors: [],
+    ...changes,
+  };
+  return snapshotOf(server, {
+    mark: { state: 'good', role: 'primary', history: 3 },
+    wereWritable: true,
+    ...data,
+  });
+}
+
+export function standby(changes: Partial<Standby> = {}, data: Partial<Data> = {}): Snapshot {
+  const server: Standby = {
+    kind: 'standby',
+    position: AT,
+    replayed: AT.offset,
+    confirmers: { needed: 1, hosts: ['a', 'c'] },
+    pending: [],
+    receiver: 100,
+    isSealed: false,
+    hasReplayedAll: false,
+    isPaused: false,
+    lackingSetting: undefined,
+    archive: 'none',
+    ...changes,
+  };
+  return snapshotOf(server, data);
+}
+
+/** A standby that follows nobody, and has replayed everything. */
+export function sealed(changes: Partial<Standby> = {}, data: Partial<Data> = {}): Snapshot {
+  const server = { receiver: undefined, isSealed: true, hasReplayedAll: true, ...changes };
+  return { ...standby(server, data), source: undefined };
+}
+
+export interface Course {
+  /** The moments of earlier looks that have seen the same, or something else. */
+  readonly before?: readonly (number | readonly [number, Snapshot])[];
+  /** How the first steps of the call end. They change nothing that the agent sees. */
+  readonly outcomes?: readonly Omit<Outcome, 'step'>[];
+  readonly now?: number;
+  readonly elapsed?: number;
+}
+
+/** The move after this course. */
+export function moveAfter(snapshot: Snapshot, assignment: Assignment, course: Course = {}): Move {
+  const { before = [], outcomes = [], now = 1_000, elapsed = 0 } = course;
+  let memory: Memory = NO_MEMORY;
+  for (const look of before) {
+    const [at, seen] = typeof look === 'number' ? [look, snapshot] : look;
+    ({ memory } = decide(seen, assignment, atCallStart(memory, at), at));
+  }
+  memory = atCallStart(memory, now - elapsed);
+  for (const outcome of outcomes) {
+    const decision = decide(snapshot, assignment, memory, now);
+    if (decision.move.kind !== 'step') throw new Error(`${decision.rule} takes no step`);
+    memory = withOutcome(decision.memory, { step: decision.move.step, ...outcome });
+  }
+  return decide(snapshot, assignment, memory, now).move;
+}

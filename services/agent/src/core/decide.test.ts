@@ -1,0 +1,462 @@
+// Tables of what the agent sees, what koi asks, and the move that has to follow.
+import test from 'ava';
+import {
+  AT,
+  type Course,
+  follower,
+  moveAfter,
+  ON_A,
+  ON_B,
+  primary,
+  sealed,
+  standby,
+} from './agent.fixture.ts';
+import type { Assignment } from './facts/agent-assignment.ts';
+import type { Snapshot } from './facts/snapshot.ts';
+
+type Row = readonly [title: string, Snapshot, Assignment, move: object, Course?];
+
+const FAR = 100_000_000n;
+const STOPPED = { kind: 'stopped', hasRemains: false } as const;
+const SEALING = { ...ON_B, isSealing: true, master: undefined };
+const NEXT_MASTER = { ...ON_B, master: { name: 'c', address: '192.0.2.3', epoch: 8 } };
+const PROMOTE = {
+  ...ON_B,
+  action: 'promote',
+  isPromoted: true,
+  state: 'master',
+  epoch: 9,
+  master: undefined,
+} as const;
+const START = { ...ON_B, action: 'start' } as const;
+const BY_HAND = {
+  mark: { state: 'astray', role: 'by-hand' },
+  history: 4,
+  fork: { history: 3, offset: 4_000n },
+} as const;
+const OWN_TIMELINE = { position: { history: 4, offset: 9_000n }, replayed: 9_000n };
+
+const needs = (offset: bigint, isLast = false) => ({
+  needed: { host: 'c', position: { ...AT, offset }, isLast },
+});
+const inSync = (members: string, next = '') => ({
+  inSync: { commits: 'available' as const, members: [...members], next: [...next] },
+});
+const step = (wanted: object) => ({ kind: 'step', step: wanted });
+const ends = (ending: string, reports?: object) => ({
+  kind: 'end',
+  ending,
+  ...(reports && { reports }),
+});
+const behind = (flushed: bigint) =>
+  primary({
+    position: { ...AT, offset: FAR },
+    followers: [follower('b', { flushed }), follower('c', { flushed: FAR })],
+  });
+const hanging = (snapshot: Snapshot): Snapshot => ({
+  ...snapshot,
+  probes: {
+    ...snapshot.probes,
+    disk: { triedAt: 0, failure: { kind: 'silent', why: 'no answer', since: 0 } },
+  },
+});
+
+const PRIMARY: readonly Row[] = [
+  [
+    'rests while all is well',
+    primary(),
+    ON_A,
+    ends('promoted', { isSetInForce: true, rest: 5_000, durable: '3.5000' }),
+  ],
+  [
+    'keeps a standby that is far behind while it gets further',
+    behind(2n),
+    ON_A,
+    ends('promoted', { replicas: { hosts: ['b', 'c'] } }),
+    { before: [[0, behind(1n)]], now: 9_000 },
+  ],
+  [
+    'drops one that gets no further',
+    behind(1n),
+    ON_A,
+    ends('promoted', { replicas: { hosts: ['c'] } }),
+    { before: [0], now: 5_000 },
+  ],
+  [
+    'lets none join that is far behind',
+    {
+      ...behind(1n),
+      server: {
+        ...behind(1n).server,
+        confirmers: { needed: 1, hosts: ['c'] },
+      } as Snapshot['server'],
+    },
+    { ...ON_A, ...inSync('ac') },
+    ends('promoted', { replicas: { hosts: ['c'] } }),
+  ],
+  [
+    'drops a paused one',
+    primary({ followers: [follower('b', { isPaused: true })] }),
+    ON_A,
+    ends('promoted', { replicas: { hosts: [] } }),
+  ],
+  [
+    'sets confirmers that are not in force',
+    primary({ confirmers: undefined }),
+    ON_A,
+    step({ kind: 'set-confirmers' }),
+  ],
+  [
+    'confirms no set if that fails',
+    primary({ confirmers: undefined }),
+    ON_A,
+    ends('promoted', { isSetInForce: false }),
+    { outcomes: [{ failure: 'no reload' }] },
+  ],
+  [
+    'waits for one more beside an impostor',
+    primary({ impostors: ['b'] }),
+    ON_A,
+    step({ confirmers: { needed: 2 } }),
+  ],
+  [
+    'waits for both sets during a change',
+    primary(),
+    { ...ON_A, ...inSync('ab', 'abc') },
+    step({ confirmers: { needed: 1, hosts: ['b'] } }),
+  ],
+  [
+    'confirms no set before a joining standby has the earlier commits',
+    primary({
+      confirmers: { needed: 1, hosts: ['b'] },
+      followers: [follower('b', { flushed: 1n })],
+    }),
+    { ...ON_A, ...inSync('a', 'ab') },
+    ends('promoted', { isSetInForce: false, asksStatus: true }),
+    { elapsed: 500 },
+  ],
+  [
+    'waits for anybody when strict and alone',
+    primary({ confirmers: undefined }),
+    { ...ON_A, ...inSync('a'), commits: 'strict' },
+    step({ confirmers: { needed: 1, hosts: ['b', 'c'] } }),
+  ],
+  [
+    'gives up with a disk that hangs',
+    hanging(primary()),
+    ON_A,
+    ends('failed'),
+    { before: [0], now: 30_000 },
+  ],
+  [
+    'stays with such a disk if nobody could follow',
+    hanging(primary({ followers: [] })),
+    ON_A,
+    ends('promoted'),
+    { before: [0], now: 30_000 },
+  ],
+  [
+    'stays if its log grows meanwhile',
+    hanging(primary({ position: { ...AT, offset: 5_001n } })),
+    ON_A,
+    ends('promoted'),
+    { before: [[0, primary()]], now: 30_000 },
+  ],
+  ['has failed when its server has ended', { ...primary(), server: STOPPED }, ON_A, ends('failed')],
+  [
+    'reports the end of its log after a shutdown',
+    { ...primary({}, { end: AT }), server: STOPPED },
+    { ...ON_A, action: 'demote' },
+    ends('ok', { position: '3.5000.1' }),
+    { outcomes: [{}] },
+  ],
+];
+
+const STANDBY: readonly Row[] = [
+  [
+    'is ready and rests while it follows',
+    standby(),
+    ON_B,
+    ends('standby', { rest: 5_000 }),
+    { before: [0] },
+  ],
+  [
+    'calls only replayed records durable',
+    standby({ replayed: 4_000n }),
+    ON_B,
+    ends('standby', { durable: '3.4000' }),
+    { before: [0] },
+  ],
+  [
+    'is not ready with much to replay',
+    standby({ position: { ...AT, offset: FAR } }),
+    ON_B,
+    ends('live'),
+  ],
+  ['is not ready with a disk that hangs', hanging(standby()), ON_B, ends('live')],
+  ['stops following to seal', standby(), SEALING, step({ kind: 'follow', source: undefined })],
+  [
+    'reports no position while it receives',
+    standby(),
+    SEALING,
+    ends('standby', { position: undefined }),
+    { outcomes: [{}], elapsed: 1_000 },
+  ],
+  [
+    'seals with what it has not replayed',
+    sealed({ replayed: 1n }),
+    SEALING,
+    ends('standby', { position: '3.5000' }),
+  ],
+  [
+    'seals with nothing if its data are broken',
+    { ...sealed({}, { mark: { state: 'broken' } }), server: STOPPED, isStartedByKoi: false },
+    SEALING,
+    ends('live', { position: '0' }),
+  ],
+  [
+    'takes no more from the old primary',
+    standby(),
+    NEXT_MASTER,
+    step({ kind: 'follow', source: undefined }),
+  ],
+  [
+    'follows at once after a shutdown in order',
+    standby(),
+    { ...NEXT_MASTER, ...needs(4_900n, true) },
+    step({ source: { host: 'c', epoch: 8 } }),
+  ],
+  [
+    'compares if it has more than the master needed',
+    sealed(),
+    { ...NEXT_MASTER, ...needs(4_900n) },
+    step({ kind: 'compare' }),
+  ],
+  [
+    'is rewound on evidence',
+    sealed(),
+    NEXT_MASTER,
+    step({ mark: { state: 'astray' } }),
+    { outcomes: [{ finding: 'diverged' }] },
+  ],
+  [
+    'is copied if a rewind has not helped',
+    sealed({}, { mark: { state: 'rewound' } }),
+    NEXT_MASTER,
+    step({ mark: { state: 'broken' } }),
+    { outcomes: [{ finding: 'diverged' }] },
+  ],
+  [
+    'keeps its data however long it does not follow',
+    standby({ receiver: undefined }),
+    ON_B,
+    ends('live'),
+    { before: [0], now: 3_600_000, outcomes: [{ finding: 'follows' }] },
+  ],
+  [
+    'is copied if its log is gone',
+    standby({ receiver: undefined }),
+    ON_B,
+    step({ mark: { state: 'broken' } }),
+    { before: [0], now: 4_000, outcomes: [{ finding: 'removed' }] },
+  ],
+  [
+    'tries the archive first',
+    standby({ receiver: undefined, archive: 'unused' }),
+    ON_B,
+    step({ kind: 'use-archive' }),
+    { before: [0], now: 4_000, outcomes: [{ finding: 'removed' }] },
+  ],
+  [
+    'stays ready if the master is dead',
+    standby({ receiver: undefined }),
+    ON_B,
+    ends('standby'),
+    { outcomes: [{ finding: 'silent' }] },
+  ],
+  [
+    'is marked after a promotion by hand',
+    primary({}, { mark: { state: 'good', role: 'standby' } }),
+    ON_B,
+    step({ mark: { role: 'by-hand' } }),
+  ],
+  [
+    'then seals where it has left the history of koi',
+    sealed(OWN_TIMELINE, BY_HAND),
+    SEALING,
+    ends('standby', { position: '3.4000', data: '3.4000' }),
+  ],
+  [
+    'or not at all if that is not known',
+    sealed({}, { ...BY_HAND, fork: { history: 2, offset: 9n } }),
+    SEALING,
+    ends('standby', { position: undefined }),
+  ],
+];
+
+const PROMOTION: readonly Row[] = [
+  ['marks the data first', sealed(), PROMOTE, step({ mark: { state: 'good', role: 'primary' } })],
+  [
+    'numbers the history by the epoch',
+    sealed(),
+    PROMOTE,
+    step({ kind: 'promote', history: 5 }),
+    { outcomes: [{}] },
+  ],
+  [
+    'declines without the mark',
+    sealed(),
+    PROMOTE,
+    ends('declined'),
+    { outcomes: [{ failure: 'full' }] },
+  ],
+  [
+    'declines if commits would not wait',
+    sealed({ confirmers: undefined }),
+    PROMOTE,
+    ends('declined'),
+    { outcomes: [{ failure: 'no reload' }] },
+  ],
+  [
+    'fetches missing commits',
+    sealed(),
+    { ...PROMOTE, ...needs(5_001n) },
+    step({ kind: 'fetch', host: 'c' }),
+  ],
+  [
+    'declines if they do not come',
+    sealed(),
+    { ...PROMOTE, ...needs(5_001n) },
+    ends('declined'),
+    { outcomes: [{}], elapsed: 15_000 },
+  ],
+  [
+    'needs the whole last record of a shutdown',
+    sealed(),
+    { ...PROMOTE, ...needs(5_000n, true) },
+    step({ kind: 'fetch' }),
+  ],
+  ['declines with another database', sealed({}, { identity: '43' }), PROMOTE, ends('declined')],
+  ['declines with changes by hand', sealed(OWN_TIMELINE, BY_HAND), PROMOTE, ends('declined')],
+  [
+    'takes them after an accepted loss',
+    sealed({ ...OWN_TIMELINE, confirmers: { needed: 0, hosts: [] } }, BY_HAND),
+    { ...PROMOTE, ...inSync('b') },
+    step({ kind: 'mark' }),
+  ],
+  [
+    'stores the value if an earlier agent has promoted',
+    primary({ position: { ...AT, history: 5 } }, { mark: { state: 'good', role: 'primary' } }),
+    PROMOTE,
+    ends('ok', { keep: '42 5 9 sync =' }),
+  ],
+];
+
+const stopped = (data: Parameters<typeof standby>[1]): Snapshot => ({
+  ...standby({}, data),
+  server: STOPPED,
+});
+
+const STARTING: readonly Row[] = [
+  [
+    'follows nobody before a status has compared',
+    stopped({}),
+    START,
+    step({ kind: 'start-server', source: undefined }),
+    { outcomes: [{}] },
+  ],
+  [
+    'refuses a host that cannot work',
+    stopped({}),
+    START,
+    { ending: 'failed', say: 'no programs' },
+    { outcomes: [{ failure: 'no programs' }] },
+  ],
+  [
+    "never replaces somebody's databases",
+    stopped({ mark: { state: 'none' }, identity: '1', hasDatabases: true }),
+    START,
+    ends('failed'),
+    { outcomes: [{}] },
+  ],
+  [
+    'waits for a disk that is not mounted',
+    stopped({ isThere: false, identity: undefined, absence: 'mount it' }),
+    START,
+    { ending: 'failed', say: 'mount it' },
+    { outcomes: [{}] },
+  ],
+  [
+    'keeps diverged data while no primary accepts writes',
+    stopped({ mark: { state: 'astray' } }),
+    START,
+    step({ kind: 'start-server' }),
+    { outcomes: [{}, { finding: 'silent' }] },
+  ],
+  [
+    'repairs them when one does',
+    stopped({ mark: { state: 'astray' } }),
+    START,
+    step({ kind: 'begin-repair' }),
+    { outcomes: [{}, { finding: 'follows' }] },
+  ],
+  [
+    'notices a restore before a start hides it',
+    stopped({ mark: { state: 'good', role: 'primary', history: 2 }, wereWritable: true }),
+    START,
+    step({ mark: { role: 'by-hand' } }),
+    { outcomes: [{}] },
+  ],
+];
+
+for (const [subject, rows] of Object.entries({
+  'a primary': PRIMARY,
+  'a standby': STANDBY,
+  'a promotion': PROMOTION,
+  'a start': STARTING,
+})) {
+  for (const [title, snapshot, assignment, move, course] of rows) {
+    test(`${subject} ${title}`, (t) => {
+      t.like(moveAfter(snapshot, assignment, course), move);
+    });
+  }
+}
+
+function failedChecks(snapshot: Snapshot, course: Course = {}): readonly string[] {
+  const move = moveAfter(snapshot, ON_B, course);
+  const checks = move.kind === 'end' ? (move.reports?.checks ?? []) : [];
+  return checks.filter(({ result }) => result === 'failed').map(({ name }) => name);
+}
+
+test('a check that has not been tried, or not lately, has failed', (t) => {
+  t.deepEqual(failedChecks(standby()), []);
+  t.deepEqual(failedChecks(standby(), { now: 61_000 }), [
+    'accepts-clients',
+    'disk-takes-writes',
+    'logs-in-to-peers',
+  ]);
+  t.deepEqual(failedChecks({ ...standby(), probes: { ...standby().probes, client: undefined } }), [
+    'accepts-clients',
+  ]);
+});
+
+test('a refused login fails at once, and silence only when it lasts', (t) => {
+  const withLogin = (kind: 'refused' | 'silent'): Snapshot => {
+    const { probes } = standby();
+    const logins = new Map([
+      ...probes.logins,
+      ['c', { triedAt: 0, failure: { kind, why: '', since: 0 } }],
+    ]);
+    return { ...standby(), probes: { ...probes, logins } };
+  };
+  t.deepEqual(failedChecks(withLogin('refused')), ['logs-in-to-peers']);
+  t.deepEqual(failedChecks(withLogin('silent')), []);
+  t.deepEqual(failedChecks(withLogin('silent'), { now: 10_000 }), ['logs-in-to-peers']);
+});
+
+test('a chore that fails is a failed check of its name', (t) => {
+  t.deepEqual(
+    failedChecks({ ...standby(), chores: ['role-koi'] }, { outcomes: [{ failure: 'no' }] }),
+    ['role-koi'],
+  );
+});

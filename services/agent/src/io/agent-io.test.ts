@@ -1,0 +1,93 @@
+// Tests the parts of the agent that every database shares, without a server.
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { placeCopy } from './data-directory.ts';
+import { markIn } from './mark-file.ts';
+import { replaceDurably } from './owned-files.ts';
+import { runProgram } from './programs.ts';
+import { CallReader } from './stub-link.ts';
+
+function directoryFor(t: ExecutionContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'koi-agent-io-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+test('a call arrives whole in any pieces, and the rest of a killed stub is dropped', (t) => {
+  const text = [
+    '',
+    'call:1',
+    'A=lost',
+    'B=ha',
+    'call:2',
+    'A=x=y\nz',
+    '.',
+    '',
+    'done:2:1',
+    '',
+    'cancel:2',
+    '',
+  ].join('\0');
+  for (const size of [1, 7, text.length]) {
+    const heard: unknown[] = [];
+    const hear = (...words: unknown[]) => heard.push(words);
+    const reader = new CallReader({ onCall: hear, onDone: hear, onCancel: hear });
+    for (let at = 0; at < text.length; at += size) reader.read(text.slice(at, at + size));
+    t.deepEqual(heard, [['2', { A: 'x=y\nz' }], ['2', 1], ['2']]);
+  }
+});
+
+test('the marks of earlier releases are read, and an unreadable one means broken data', (t) => {
+  t.deepEqual(markIn('good\n'), { state: 'good' });
+  t.deepEqual(markIn('good\nprimary 7\n'), { state: 'good', role: 'primary', history: 7 });
+  t.deepEqual(
+    [undefined, '', '\0\0'].map((text) => markIn(text).state),
+    ['none', 'broken', 'broken'],
+  );
+});
+
+test('a line that somebody adds while koi rewrites a file stays', async (t) => {
+  const file = join(directoryFor(t), 'rules');
+  writeFileSync(file, 'own\n', { mode: 0o640 });
+  const replacing = replaceDurably(file, 'koi\nown\n', 'own\n');
+  writeFileSync(file, 'added\n', { flag: 'a' });
+  t.false(await replacing);
+  t.is(readFileSync(file, 'utf8'), 'own\nadded\n');
+  t.true(await replaceDurably(file, 'koi\nown\nadded\n', 'own\nadded\n'));
+  t.is(statSync(file).mode & 0o777, 0o640);
+});
+
+test('a copy takes the place of the data after an interruption at any point', async (t) => {
+  const interruptions = [
+    ['old', 'LAST', 'koi.new/one', 'koi.new/two', 'koi.new/LAST'],
+    ['old', 'koi.copy/one', 'koi.copy/two', 'koi.copy/LAST'],
+    ['one', 'koi.rest/two', 'koi.rest/LAST'],
+  ];
+  for (const files of interruptions) {
+    const data = directoryFor(t);
+    for (const file of files) {
+      mkdirSync(join(data, file, '..'), { recursive: true });
+      writeFileSync(join(data, file), file);
+    }
+    await placeCopy(data, 'LAST');
+    t.deepEqual(readdirSync(data).toSorted(), ['LAST', 'one', 'two']);
+    t.regex(readFileSync(join(data, 'LAST'), 'utf8'), /^koi\./);
+  }
+});
+
+test('a program that hangs is killed with its children, and a missing one fails with the reason', async (t) => {
+  t.like(await runProgram('sh', ['-c', 'echo why >&2; sleep 600; :'], { limit: 1_000 }), {
+    succeeded: false,
+  });
+  t.regex((await runProgram('/no/such/program', [])).errors, /ENOENT/);
+});

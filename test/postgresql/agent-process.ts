@@ -1,0 +1,128 @@
+// Tests the resident process: it has no privilege, it is not the database, and it goes first after a lost lease.
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import type { Host } from '../agents/replicated-trial.ts';
+import { signalProcess } from '../cluster/host-processes.ts';
+import { test } from './namespaced-test.ts';
+import { beginServer } from './own-server.ts';
+import type { PostgresTrial } from './postgres-trial.ts';
+import { settledTrial } from './shared-trial.ts';
+
+function agentOf(trial: PostgresTrial, host: Host): number {
+  return Number.parseInt(readFileSync(`${trial.recordOf(host)}.link/agent`, 'utf8'), 10);
+}
+
+function serverOf(trial: PostgresTrial, host: Host): number {
+  return Number.parseInt(readFileSync(trial.fileOf(host, 'data/postmaster.pid'), 'utf8'), 10);
+}
+
+/** A process that nobody has reaped yet has no directory. */
+function runs(id: number): boolean {
+  return existsSync(`/proc/${id}/cwd`);
+}
+
+test('the agent runs as postgres, and cannot open what root uses', async (t) => {
+  const { trial, a } = await settledTrial(t);
+  const { user } = trial.files;
+  const status = readFileSync(`/proc/${agentOf(trial, a)}/status`, 'utf8');
+  t.regex(status, new RegExp(`^Uid:(\\s+${user}){4}$`, 'm'));
+  t.regex(status, /^CapPrm:\s+0+$/m);
+  const { uid, mode } = statSync(`${trial.recordOf(a)}.link`);
+  t.deepEqual([uid, mode & 0o777], [0, 0o700]);
+});
+
+test('an agent that has died, hangs or is outdated is replaced under its running primary', async (t) => {
+  const { trial, a } = await settledTrial(t);
+  const server = serverOf(trial, a);
+  const faults = [
+    (agent: number) => signalProcess(agent, 'SIGKILL'),
+    (agent: number) => signalProcess(agent, 'SIGSTOP'),
+    // The program is newer than the process.
+    () => utimesSync(`${trial.recordOf(a)}.link/agent`, 0, 0),
+  ];
+  for (const fault of faults) {
+    const agent = agentOf(trial, a);
+    fault(agent);
+    t.is(trial.run(a, 'status').code, 90);
+    t.not(agentOf(trial, a), agent);
+    await trial.until('the old agent is gone', () => !runs(agent), []);
+  }
+  t.is(serverOf(trial, a), server);
+  await trial.untilCheck(a, 'commits-wait', 'passed');
+  trial.write(a, '1');
+});
+
+test('without a working agent the primary stays, is not ready, and can still be demoted', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const server = serverOf(trial, a);
+  signalProcess(agentOf(trial, a), 'SIGKILL');
+  const broken = { NODE_OPTIONS: '--no-such-option' };
+  t.is(trial.run(a, 'status', broken).code, 90);
+  t.like(trial.health(a).checks, [{ name: 'agent', result: 'failed' }]);
+  t.is(trial.run(a, 'demote', { ...broken, KOI_REASON: 'planned' }).code, 0);
+  t.false(runs(server));
+  trial.mustPromote(b);
+});
+
+test('after a lost lease the agent and the server are killed, also if the agent hangs', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const [agent, server] = [agentOf(trial, a), serverOf(trial, a)];
+  signalProcess(agent, 'SIGSTOP');
+  t.deepEqual(trial.run(a, 'demote', { KOI_REASON: 'lost-lease' }), { code: 0, said: '' });
+  t.false(runs(server));
+  await trial.until('the agent is gone', () => !runs(agent), []);
+  trial.mustPromote(b);
+});
+
+test('a server is not promoted after the lease has ended', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const lease = join(trial.files.folder, 'lease');
+  mkdirSync(lease);
+  t.teardown(() => rmSync(lease, { recursive: true }));
+  writeFileSync(join(lease, 'lease'), `${trial.epoch + 1} 1 0\n`);
+  trial.kill(a);
+  const { code, said } = trial.promote(b, { KOI_LEASE: lease });
+  t.is(code, 94);
+  t.regex(said, /its lease has ended before the promotion/);
+  t.is(trial.sql(b, 'select pg_is_in_recovery()'), 't');
+  trial.mustPromote(b);
+});
+
+test('a stopped service has no process, until somebody starts its server', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const agent = agentOf(trial, b);
+  t.is(trial.run(b, 'stop').code, 0);
+  t.false(runs(agent));
+  t.is(trial.run(b, 'status').code, 92);
+  t.is(readFileSync(`${trial.recordOf(b)}.link/agent`, 'utf8'), '');
+  beginServer(trial, b);
+  const byHand = serverOf(trial, b);
+  await trial.untilFollows(b);
+  t.not(serverOf(trial, b), byHand);
+});
+
+test('a copy reports how far it has got', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  trial.kill(b);
+  trial.files.write(trial.fileOf(b, 'data.koi'), 'broken\n');
+  trial.network.run(
+    a,
+    'tc',
+    ...'qdisc add dev eth0 root tbf rate 60mbit burst 64kb latency 400ms'.split(' '),
+  );
+  await trial.until('the copy has begun', () => (trial.health(b).progress?.doneBytes ?? 0) > 0, [
+    b,
+  ]);
+  trial.network.run(a, 'tc', 'qdisc', 'del', 'dev', 'eth0', 'root');
+  const { text, totalBytes = 0 } = trial.health(b).progress ?? {};
+  t.is(text, `copies the data of ${a}`);
+  t.true(totalBytes > 10_000_000);
+});

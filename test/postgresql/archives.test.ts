@@ -1,0 +1,60 @@
+// Tests that the archive stays complete and usable through changes of the primary.
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { HOSTS } from '../agents/replicated-trial.ts';
+import { test } from './namespaced-test.ts';
+import { PostgresTrial } from './postgres-trial.ts';
+
+/** A cluster with one archive that takes no second file of a name. It is out of reach while the file `away` exists. */
+async function archivingTrial(t: ExecutionContext) {
+  const trial = await PostgresTrial.openFor(t);
+  const [archive, away] = [trial.fileOf('a', 'sockets'), trial.fileOf('a', 'away')];
+  const store = `if test -e ${archive}/%f; then cmp %p ${archive}/%f; else cp %p ${archive}/%f; fi`;
+  const lines = `archive_mode = on
+archive_command = 'test ! -e ${away} && ${store}'
+restore_command = 'cp ${archive}/%f %p'
+`;
+  for (const host of HOSTS)
+    appendFileSync(trial.fileOf(host, 'configuration/postgresql.conf'), lines);
+  await trial.settle();
+  return { trial, archive, away };
+}
+
+test('after a failover the new primary archives what the dead one has not', async (t) => {
+  const { trial, archive, away } = await archivingTrial(t);
+  trial.files.write(away, '');
+  const segments = ['1', '2', '3'].map((row) => {
+    trial.write('a', row);
+    return trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
+  });
+  trial.write('a', '4');
+  t.regex(await trial.untilCheck('a', 'archives', 'warning'), /cannot archive \w{24}/);
+  trial.kill('a');
+  trial.mustPromote('b');
+  trial.run('b', 'status');
+  rmSync(away);
+  await trial.untilSaid('b', /has archived the last WAL of the old primary/);
+  t.deepEqual(
+    segments.filter((name) => !existsSync(join(archive, name))),
+    [],
+  );
+});
+
+test('a new primary takes no timeline that another server has put into the archive', async (t) => {
+  const { trial, archive } = await archivingTrial(t);
+  const foreign = '1\t0/1500000\tbefore a moment in the past\n';
+  trial.files.write(join(archive, '00000002.history'), foreign);
+  trial.run('a', 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote('b');
+  await trial.untilFollows('a', 'c');
+  trial.write('b', '1');
+  const segment = trial.sql('b', 'select pg_walfile_name(pg_switch_wal())');
+  await trial.until('b archives', () => readdirSync(archive).includes(segment));
+  t.notRegex(segment, /^00000002/);
+  t.is(readFileSync(join(archive, '00000002.history'), 'utf8'), foreign);
+  trial.run('b', 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote('c');
+  await trial.untilFollows('a', 'b');
+  t.is(trial.rows('c'), '1');
+});

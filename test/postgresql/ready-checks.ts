@@ -1,0 +1,146 @@
+// Tests that READY is not assumed: what would stop a takeover fails a named check before, with its remedy, or is put
+// right.
+import { readFileSync } from 'node:fs';
+import { HOSTS } from '../agents/replicated-trial.ts';
+import { test } from './namespaced-test.ts';
+import { settledTrial } from './shared-trial.ts';
+
+test('a healthy cluster passes every check, and the primary reports the lag of each standby', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const unpassed = () =>
+    HOSTS.flatMap((host) => trial.health(host).checks.filter(({ result }) => result !== 'passed'));
+  await trial.until('all checks pass', () => unpassed().length === 0);
+  const names = trial.health(b).checks.map(({ name }) => name);
+  const wanted = [
+    'configuration-loads',
+    'accepts-clients',
+    'disk-takes-writes',
+    'logs-in-to-peers',
+    'commits-wait',
+    'replays',
+  ];
+  t.deepEqual(
+    wanted.filter((name) => !names.includes(name)),
+    [],
+  );
+  trial.network.dropBetween(a, c);
+  trial.write(a, 'x'.repeat(1_000));
+  trial.run(a, 'status');
+  const { lags } = trial.health(a);
+  trial.network.passAll();
+  t.deepEqual(lags.map(({ host }) => host).toSorted(), [b, c].toSorted());
+  t.true((lags.find(({ host }) => host === c)?.bytes ?? 0) >= 1_000);
+});
+
+test('a mistake in the configuration is named with its line, also before a reload meets it', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const mistakes = [
+    [
+      'wal_keep_segments = 64',
+      'configuration-loads',
+      'failed',
+      /postgresql\.conf:5: wal_keep_segments: .* ignores every reload/,
+    ],
+    ["work_mem = '4MB", 'configuration-loads', 'failed', /postgresql\.conf:5: syntax error/],
+    [
+      "work_mem = 'much'",
+      'configuration-starts',
+      'warning',
+      /postgresql\.conf:5: work_mem: .* will not start again/,
+    ],
+  ] as const;
+  for (const [line, name, result, text] of mistakes) {
+    const undo = trial.configure(b, 'postgresql.conf', line);
+    t.regex(await trial.untilCheck(b, name, result), text);
+    undo();
+    await trial.untilCheck(b, name, 'passed');
+  }
+  // A setting that waits for a restart is no mistake.
+  const undo = trial.configure(a, 'postgresql.conf', 'shared_buffers = 20MB');
+  await trial.untilAnswers(
+    a,
+    "select pending_restart from pg_settings where name = 'shared_buffers'",
+    't',
+  );
+  trial.run(a, 'status');
+  t.deepEqual(
+    trial.health(a).checks.filter(({ name, result }) => /^conf/.test(name) && result !== 'passed'),
+    [],
+  );
+  undo();
+});
+
+test('a takeover that a mistake has stopped continues when that is corrected', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  trial.write(a, '1');
+  const file = trial.fileOf(b, 'configuration/postgresql.conf');
+  const before = readFileSync(file, 'utf8');
+  trial.files.write(file, `${before}wal_keep_segments = 64\n`);
+  trial.kill(a);
+  t.is(trial.promote(b).code, 94);
+  // Nobody reloads.
+  trial.files.write(file, before);
+  await trial.until('b is promoted', () => trial.promote(b).code === 0, []);
+  await trial.untilFollows(a, c);
+  t.is(trial.rows(b), '1');
+});
+
+test('a new password takes effect host by host, and no standby loses its connection', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const senders = "select string_agg(pid::text, ' ' order by pid) from pg_stat_replication";
+  const connections = trial.sql(a, senders);
+  const passfile = trial.fileOf(a, 'renewed');
+  trial.files.write(passfile, '*:*:*:koi:rénewed\n', 0o600);
+  const shared = readFileSync(trial.files.passfile, 'utf8');
+  trial.enter(a, [], { passfile });
+  await trial.untilSaid(a, /gives the role koi the password in .*renewed/);
+  const text = await trial.untilCheck(b, 'logs-in-to-peers', 'failed');
+  t.regex(
+    text,
+    /password authentication failed .* Put the same password into .*passfile on all hosts/,
+  );
+  trial.files.write(trial.files.passfile, '*:*:*:koi:rénewed\n', 0o600);
+  for (const host of [b, c]) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
+  t.is(trial.sql(a, senders), connections);
+  trial.kill(a);
+  trial.mustPromote(b);
+  await trial.untilFollows(c);
+  trial.write(b, '1');
+  trial.files.write(trial.files.passfile, shared, 0o600);
+  await trial.untilSaid(b, /gives the role koi the password/);
+});
+
+test('the role koi gets back what an administrator or a restored dump has taken', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const acts = [
+    ["alter role koi password 'other'", /the password in/],
+    ["alter role koi nologin valid until '2020-01-01'", /its rights again/],
+    ['drop owned by koi; drop role koi', /creates the role koi again/],
+  ] as const;
+  for (const [statement, sentence] of acts) {
+    trial.sql(a, statement);
+    await trial.untilSaid(a, sentence);
+    t.is(
+      trial.sql(
+        a,
+        "select rolcanlogin and pg_has_role(oid, 'pg_checkpoint', 'usage') from pg_roles where rolname = 'koi'",
+      ),
+      't',
+    );
+  }
+  trial.run(b, 'stop');
+  await trial.untilFollows(b);
+});
+
+test('a firewall between two standbys is seen before a takeover needs that way', async (t) => {
+  const { trial, b, c } = await settledTrial(t);
+  trial.network.dropBetween(b, c);
+  // Logins are tried again when the passfile changes.
+  trial.files.write(trial.files.passfile, readFileSync(trial.files.passfile, 'utf8'), 0o600);
+  t.regex(
+    await trial.untilCheck(b, 'logs-in-to-peers', 'failed'),
+    new RegExp(`^cannot log in to ${c}: `),
+  );
+  trial.network.passAll();
+  await trial.untilCheck(b, 'logs-in-to-peers', 'passed');
+});
