@@ -144,3 +144,16 @@ test('a firewall between two standbys is seen before a takeover needs that way',
   trial.network.passAll();
   await trial.untilCheck(b, 'logs-in-to-peers', 'passed');
 });
+
+test('settings that give up a promise for some clients get a warning', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  trial.sql(a, 'create role batch; alter role batch set synchronous_commit = off');
+  t.regex(
+    await trial.untilCheck(a, 'all-commits-wait', 'warning'),
+    /^the role batch has a synchronous_commit /,
+  );
+  trial.sql(a, 'drop role batch');
+  const undo = trial.configure(b, 'postgresql.conf', 'default_transaction_read_only = on');
+  await trial.untilCheck(b, 'allows-writes', 'warning');
+  undo();
+});

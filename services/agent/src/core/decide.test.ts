@@ -460,3 +460,9 @@ test('a chore that fails is a failed check of its name', (t) => {
     ['role-koi'],
   );
 });
+
+test('a replay that stands still fails its check', (t) => {
+  const stuck = standby({ replayed: 4_000n });
+  t.false(failedChecks(stuck, { before: [0, 1_000], now: 30_000 }).includes('replays'));
+  t.true(failedChecks(stuck, { before: [0, 1_000], now: 61_000 }).includes('replays'));
+});

@@ -90,7 +90,11 @@ export async function standbyOf(instance: Instance, look: Look, server: number):
   const received = look.flushed ?? 0n;
   // A server that has just started knows the end of the WAL on its disk only when it looks for more.
   const knowsItsEnd = look.flushed !== null || look.looksForMore;
-  const isSealed = wantedConninfo(instance) === '' && look.conninfo === '' && look.receiver === null && knowsItsEnd;
+  const isSealed =
+    wantedConninfo(instance) === '' &&
+    look.conninfo === '' &&
+    look.receiver === null &&
+    knowsItsEnd;
   const hasArchive = run.values('settings').has('restore_command');
   return {
     kind: 'standby',

@@ -17,6 +17,8 @@ export interface FollowingMemory {
   /** When it last followed; undefined if it has not followed this source yet. */
   readonly followedAt: Instant | undefined;
   readonly replayed: bigint;
+  /** Since when it receives the log, but replays none of it. */
+  readonly stuckSince: Instant | undefined;
   readonly usesArchive: boolean;
   readonly progressedAt: Instant;
 }

@@ -81,14 +81,20 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     failure: ({ configuration: { hasty } }) => {
       if (hasty === null) return undefined;
       const remedy = 'Reset that setting unless you want this';
-      return `${hasty || 'every role'} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
+      const who = hasty || 'every role';
+      return `${who} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
     },
   },
   {
     name: 'allows-writes',
     severity: 'warning',
     failure: ({ configuration }) => {
-      if (!/^(on|true|yes|1)$/i.test(serverValue(configuration, 'default_transaction_read_only') ?? '')) return undefined;
+      if (
+        !/^(on|true|yes|1)$/i.test(
+          serverValue(configuration, 'default_transaction_read_only') ?? '',
+        )
+      )
+        return undefined;
       return 'with default_transaction_read_only = on, clients cannot write here, also after a takeover: remove that';
     },
   },

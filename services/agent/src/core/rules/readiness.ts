@@ -21,6 +21,9 @@ const probeAgeMax: Duration = 60_000;
 /** A host that restarts is silent for a while, and one that has died leaves the hosts in sync within this time. */
 const silenceMax: Duration = 10_000;
 
+/** By default a server itself ends a query that has held up its replay for half as long. */
+const replayStillMax: Duration = 60_000;
+
 /** Undefined if the check does not apply now. */
 type Result = Pick<Check, 'triedAt'> & { readonly failure: string | undefined };
 
@@ -77,7 +80,7 @@ function answers({ server }: Situation): boolean {
   return server.kind === 'primary' || server.kind === 'standby';
 }
 
-const CHECKS: readonly CheckRule[] = [
+export const CHECKS: readonly CheckRule[] = [
   {
     name: 'answers',
     result: ({ server, now, log }) => {
@@ -143,12 +146,14 @@ const CHECKS: readonly CheckRule[] = [
   },
   {
     name: 'replays',
-    result: ({ server, now }) => {
+    result: ({ server, memory, now }) => {
       if (server.kind !== 'standby') return undefined;
-      return {
-        triedAt: now,
-        failure: server.isPaused ? 'somebody has paused the replay: resume it' : undefined,
-      };
+      if (server.isPaused)
+        return { triedAt: now, failure: 'somebody has paused the replay: resume it' };
+      const isStuck = now - (memory.following?.stuckSince ?? now) >= replayStillMax;
+      const failure =
+        'the replay has stood still for a minute, probably behind a query on this standby: end that';
+      return { triedAt: now, failure: isStuck ? failure : undefined };
     },
   },
   {

@@ -99,6 +99,7 @@ function followingOf({ server, source, memory, now }: Situation<Standby>): Follo
     before !== undefined && before.receiver === receiver ? before.receiverSince : now;
   const follows =
     receiver !== undefined && (before === undefined || now - receiverSince >= receiverMin);
+  const isStuck = follows && before?.replayed === replayed && replayed < server.position.offset;
   const isStill = !follows && before?.replayed === replayed && before.usesArchive === usesArchive;
   return {
     source,
@@ -106,6 +107,7 @@ function followingOf({ server, source, memory, now }: Situation<Standby>): Follo
     receiverSince,
     followedAt: follows ? now : before?.followedAt,
     replayed,
+    stuckSince: isStuck ? (before.stuckSince ?? now) : undefined,
     usesArchive,
     progressedAt: isStill ? before.progressedAt : now,
   };

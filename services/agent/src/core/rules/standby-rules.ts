@@ -111,7 +111,8 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     name: 'restart-for-a-higher-setting',
     move: (situation) => {
       const { lackingSetting } = situation.server;
-      if (lackingSetting === undefined) return undefined;
+      // Not in the status that has made it follow: the new primary's first commits wait for it.
+      if (lackingSetting === undefined || lastOutcome(situation, 'follow')) return undefined;
       const why = `the server has stopped replaying, since it needs ${lackingSetting}: koi restarts it`;
       return once(situation, stopStep(situation), why);
     },

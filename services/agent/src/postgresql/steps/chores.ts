@@ -55,7 +55,8 @@ export const CHORES: readonly Chore[] = [
   {
     name: 'own-settings',
     due: (instance, reachesMaster) =>
-      dueCorrection(instance, reachesMaster) && ((task) => correctConfiguration(instance, reachesMaster, task)),
+      dueCorrection(instance, reachesMaster) &&
+      ((task) => correctConfiguration(instance, reachesMaster, task)),
   },
   {
     name: 'role-koi',

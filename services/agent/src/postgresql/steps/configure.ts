@@ -209,7 +209,9 @@ export function dueCorrection(instance: Instance, reachesMaster: boolean): Corre
 
 export async function correctConfiguration(
   instance: Instance,
-  reachesMaster: boolean, task: Task): Promise<void> {
+  reachesMaster: boolean,
+  task: Task,
+): Promise<void> {
   const { run } = instance;
   // Not the one of the last look: since then the server may have been told to follow nobody.
   const correction = dueCorrection(instance, reachesMaster);
