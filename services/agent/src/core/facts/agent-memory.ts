@@ -12,6 +12,8 @@ export interface FollowerMemory {
 
 export interface FollowingMemory {
   readonly source: Source | undefined;
+  /** When it was told to follow this source; undefined if that was before the agent's first look. */
+  readonly toldAt: Instant | undefined;
   readonly receiver: number | undefined;
   readonly receiverSince: Instant;
   /** When it last followed; undefined if it has not followed this source yet. */

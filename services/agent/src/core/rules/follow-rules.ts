@@ -24,7 +24,8 @@ export function followStep({ name, epoch }: Master): Step {
 }
 
 export function compareStep({ assignment }: Situation, position: Position, next: bigint): Step {
-  const patience = assignment.action === 'master-changed' ? 2_000 : 500;
+  // Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal.
+  const patience = assignment.action === 'master-changed' ? 1_000 : 500;
   return { kind: 'compare', position, next, patience };
 }
 

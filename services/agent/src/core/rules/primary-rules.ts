@@ -17,10 +17,19 @@ const diskHangMax: Duration = 30_000;
 const aloneAfter: Duration = 2_000;
 
 /** The value that this primary has to store in the cluster. */
-function wantedValue({ kept, assignment, inSync, memory, now }: Situation): string | undefined {
+function wantedValue(situation: Situation<Primary>): string | undefined {
+  const { assignment, inSync, memory, now } = situation;
   const isAlone = memory.aloneSince !== undefined && now - memory.aloneSince >= aloneAfter;
   const listed = isAlone && assignment.commits !== 'strict' ? [] : inSync.members;
-  return kept && valueText(kept, assignment, listed);
+  const start = startOf(situation);
+  return start && valueText(start, assignment, listed);
+}
+
+/** Where this primary's history began. The report of its promotion is lost if koi-runner has died at that moment. */
+function startOf({ kept, data: { identity }, server, assignment: { epoch } }: Situation<Primary>) {
+  const { history } = server.position;
+  const isLost = kept === undefined || (kept.epoch < epoch && kept.history < history);
+  return isLost && identity !== undefined ? { identity, history, epoch } : kept;
 }
 
 function reportsOf(situation: Situation<Primary>): Reports {
@@ -63,11 +72,6 @@ export const PRIMARY_RULES: readonly Rule<Primary>[] = [
         `the disk of ${data.directory} has taken no write for ${diskHangMax / 1000} s`,
       );
     },
-  },
-  {
-    name: 'wait-for-the-first-value',
-    move: (situation) =>
-      situation.kept ? undefined : end('promoted', undefined, reportsOf(situation)),
   },
   {
     // Until the cluster has stored it, a host with an earlier release may go by the hosts in the old value.

@@ -103,6 +103,7 @@ function followingOf({ server, source, memory, now }: Situation<Standby>): Follo
   const isStill = !follows && before?.replayed === replayed && before.usesArchive === usesArchive;
   return {
     source,
+    toldAt: before === undefined ? memory.following && now : before.toldAt,
     receiver,
     receiverSince,
     followedAt: follows ? now : before?.followedAt,

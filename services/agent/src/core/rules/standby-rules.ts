@@ -16,6 +16,9 @@ import { compareStep, condemn, FOLLOW_RULES, undecidedMaster } from './follow-ru
 import { diskHangsSince, REST } from './readiness.ts';
 import { isFollowing, LAG_MAX } from './replication-progress.ts';
 
+/** A standby connects to a new source within this time if nothing is wrong. */
+const connectMax: Duration = 700;
+
 /** A standby connects again within this time if nothing is wrong. */
 const reconnectMax: Duration = 3_000;
 
@@ -137,12 +140,14 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
   },
   ...FOLLOW_RULES,
   {
+    // `master-changed` may have told it a moment ago whom to follow. That is no failed check yet.
     name: 'wait-for-the-connection',
     move: (situation) => {
-      const hasJustFollowed =
-        lastOutcome(situation, 'follow') !== undefined && situation.source !== undefined;
-      return hasJustFollowed && situation.server.receiver === undefined
-        ? waitUpTo(situation, 700)
+      const { source, server, memory, now } = situation;
+      const toldAt = memory.following?.toldAt;
+      const isNew = toldAt !== undefined && now - toldAt < connectMax;
+      return isNew && source !== undefined && server.receiver === undefined
+        ? waitUpTo(situation, connectMax)
         : undefined;
     },
   },
