@@ -67,6 +67,7 @@ const DIRECTORY_ORDER = {
     'simulation',
     'network',
     'plan',
+    'database',
     'hosts',
     'cluster',
     'checkers',

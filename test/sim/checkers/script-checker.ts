@@ -94,6 +94,9 @@ export class ScriptChecker implements Observer {
       this.#reached.set(key, 'started');
     }
     if (action === 'stop') this.#reached.set(key, 'down');
+    // A database that waits for data counts as started without a start.
+    const isWaiting = action === 'status' && up && !promoted && runner.scripts.hasAgent(service);
+    if (isWaiting) this.#reached.set(key, 'started');
   }
 
   promotionChanged(runner: SimRunner): void {

@@ -1,9 +1,9 @@
 // A complete simulated cluster: the hosts that a plan describes, and the streams between them.
 import type { Times } from '../../../services/elector/src/core/facts/options.ts';
+import { ServerCluster } from '../database/server-cluster.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import { type HostKit, SimHost } from '../hosts/sim-host.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
-import { StoreCluster } from '../hosts/store-cluster.ts';
 import type { AnyConnection } from '../network/connection.ts';
 import { drawFlowControl, UNLIMITED } from '../network/flow-control.ts';
 import { Network } from '../network/network.ts';
@@ -40,7 +40,7 @@ export class Cluster {
   /** How often all hosts lost their power at once. */
   powerCuts = 0;
   /** The databases of the service that replicates its data; absent if there is none. */
-  readonly stores: StoreCluster | undefined;
+  readonly servers: ServerCluster | undefined;
   readonly #kit: HostKit;
   /** Additional hosts that are not in the plan. */
   #twins: SimHost[] = [];
@@ -54,16 +54,7 @@ export class Cluster {
     this.pastTimes.add(plan.times);
     this.sim = sim;
     this.network = new Network(sim, plan.weather, draw('network'));
-    const { commits, fast, gentle, lone = false } = plan;
-    // Single failures are measured, so no standby hangs at the same time.
-    const manner = {
-      scale: fast ? 0.25 : 1,
-      isSafe: commits !== 'off',
-      isCalm: gentle || lone,
-      isTold: plan.manners.talks !== undefined,
-    };
-    this.stores =
-      commits && new StoreCluster({ sim, network: this.network, random: draw('stores') }, manner);
+    this.servers = plan.commits && new ServerCluster(plan, plan.commits, sim, this.network);
     const kit: HostKit = {
       plan,
       sim,
@@ -71,7 +62,7 @@ export class Cluster {
       codec: plan.overWire ? wireCodec : plainCodec,
       flow: plan.overWire ? drawFlowControl(draw('flow control')) : UNLIMITED,
       observer: observeAll(observers),
-      stores: this.stores,
+      servers: this.servers,
       draw,
       electorNamed: (name) => this.electorNamed(name),
       keep: (connection) => this.#keep(connection),

@@ -1,6 +1,8 @@
 // A simulated administrator who gives random orders during a storm, each to the elector that another one names as the
 // leader. After the storm, the administrator ends whatever keeps the cluster from having a master.
+import { compareServiceData } from '@koi/lib/protocol/service-data';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
+import type { ClusterView } from '../../../services/elector/src/core/facts/view.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Outcome } from '../hosts/orders-in-flight.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
@@ -139,7 +141,22 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
+    if (view?.waiting.includes('where the data are gone')) this.#acceptLoss(view, random);
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
+  }
+
+  /**
+   * D8: too many members have lost their data, so koi cannot know that the others have everything. They must have it
+   * all the same: the promise about commits still holds.
+   */
+  #acceptLoss({ runners }: ClusterView, random: Random): void {
+    const sealed = runners.map(({ name, report }) => {
+      const service = report?.services.find(({ replication }) => replication !== undefined);
+      return { name, position: service?.replication?.position ?? '' };
+    });
+    const [best] = sealed.sort((a, b) => compareServiceData(b.position, a.position));
+    if (best === undefined) return;
+    this.#give({ kind: 'promote', runner: best.name, acceptLoss: true }, 'admin', random, () => {});
   }
 
   #insist(command: Command, random: Random, group?: string): void {

@@ -118,10 +118,10 @@ export function outpaceAfterLoss(storm: Storm): void {
 
 /** Returns false if there is no standby. */
 function hangStandby(storm: Storm, lasts: number): boolean {
-  const { stores } = storm.cluster;
-  const name = stores?.standby;
+  const { servers } = storm.cluster;
+  const name = storm.random.pick(servers?.standbys ?? [])?.name;
   if (name === undefined) return false;
-  stores?.hang(name, lasts);
+  servers?.hang(name, lasts);
   storm.say(`the database of ${name} gets no records for ${Math.round(lasts)} ms`);
   return true;
 }

@@ -16,8 +16,8 @@ import { OpenFaults } from './open-faults.ts';
 import * as processes from './process-faults.ts';
 import { changeTimes } from './protocol-times-change.ts';
 import { twinRunner } from './second-runner-faults.ts';
+import * as databases from './server-faults.ts';
 import * as services from './service-faults.ts';
-import { setBackDisk } from './set-back-disk.ts';
 import { Storm } from './storm.ts';
 
 /** The most additional faults in a burst, and their average distance in heartbeats. */
@@ -46,8 +46,14 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'crash-all-electors': processes.crashAllElectors,
   'crash-host': processes.crashHost,
   'crash-all-hosts': processes.crashAllHosts,
-  'replace-database': processes.replaceDatabase,
-  'set-back-disk': setBackDisk,
+  'replace-database': databases.replaceDatabase,
+  'set-back-disk': databases.setBackDisk,
+  'reload-with-mistake': databases.reloadWithMistake,
+  'reset-settings': databases.resetSettings,
+  'change-password': databases.changePassword,
+  'promote-by-hand': databases.promoteByHand,
+  'connect-impostor': databases.connectImpostor,
+  'kill-agent': databases.killAgent,
   'outpace-standby': outpaceStandby,
   'outpace-after-loss': outpaceAfterLoss,
   'crash-leader-and-master': processes.crashLeaderAndMaster,
@@ -133,6 +139,8 @@ const TARGETS: Readonly<Partial<Record<FaultKind, Target>>> = {
   'hang-scripts': 'master',
   'lose-master': 'master',
   'set-back-disk': 'master',
+  'promote-by-hand': 'master',
+  'connect-impostor': 'master',
   'outpace-standby': 'master',
   'outpace-after-loss': 'master',
 };
@@ -168,7 +176,7 @@ export class Faults {
   }
 
   #strike(number: number): void {
-    if (this.openFaults.over) return;
+    if (this.openFaults.over || this.openFaults.isHeld) return;
     const { plan } = this.#cluster;
     const random = new Random(plan.seed, `strike ${number}`);
     const { lone, gentle } = plan;
@@ -238,6 +246,7 @@ export class Faults {
   end(): void {
     this.openFaults.end();
     this.#cluster.network.calm = true;
+    this.#cluster.servers?.behave();
     const { runners, seconds } = this.#cluster;
     for (const { scripts } of [...runners, ...seconds]) scripts.behave();
   }

@@ -51,7 +51,7 @@ export class LoneFailovers implements Observer {
     if (!settled || master === undefined) return false;
     const left = electors.filter(({ alive, host }) => alive && host !== master.host);
     // Until a database has replicas, no other host can take over.
-    if (cluster.stores?.isFollowed === false) return false;
+    if (cluster.servers?.standbys.length === 0) return false;
     if (cluster.plan.commits && cluster.leaders[0]?.view()?.blocked.length !== 0) return false;
     const heir = runners.find((one) => one !== master && one.core?.state === 'standby');
     return heir?.mode === 'active' && left.length > electors.length / 2;

@@ -151,16 +151,6 @@ export function crashHost(storm: Storm): void {
   powerCut(storm, storm.host());
 }
 
-/** Crashes a host, which returns with an empty disk in place of its database. */
-export function replaceDatabase(storm: Storm): void {
-  const store = storm.cluster.stores?.replaceable;
-  const host = storm.cluster.hosts.find(({ name }) => name === store?.host);
-  if (store === undefined || host === undefined) return;
-  powerCut(storm, host);
-  store.loseData();
-  storm.say(`the database of ${store.name} is gone`);
-}
-
 /** Cuts the power of all hosts; each returns at its own time. */
 export function crashAllHosts(storm: Storm): void {
   storm.cluster.powerCuts += 1;

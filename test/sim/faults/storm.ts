@@ -53,10 +53,10 @@ export class Storm {
     this.#aimed = true;
   }
 
-  /** Applies something after a delay, unless the storm has ended. */
+  /** Applies something after a delay, unless the storm has ended or a single failure is tried. */
   later(delay: number, strike: () => void): void {
     this.cluster.sim.after(Math.max(0, delay), () => {
-      if (!this.#openFaults.over) strike();
+      if (!this.#openFaults.over && !this.#openFaults.isHeld) strike();
     });
   }
 
@@ -67,6 +67,17 @@ export class Storm {
   /** Registers something broken: `mend` repairs it after `delay`, or earlier if the storm ends. */
   until(delay: number, mend: () => void): void {
     this.#openFaults.until(delay, mend);
+  }
+
+  /** Notes that an administrator has done something to a database. */
+  noteAct(): void {
+    this.#openFaults.acts += 1;
+    this.#openFaults.actedAt = this.cluster.sim.now;
+  }
+
+  /** Registers an administrator's mistake: `correct` ends it after `delay`, or earlier if the storm ends. */
+  untilCorrected(delay: number, correct: () => void): void {
+    this.#openFaults.untilCorrected(delay, correct);
   }
 
   /** Draws how long a fault lasts, mostly close to a lease or heartbeat, since those are the critical lengths. */

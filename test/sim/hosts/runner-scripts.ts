@@ -1,9 +1,9 @@
 // Creates the simulated scripts of one runner, and reports what happens to them to checkers and trace.
 import type { Input } from '../../../services/runner/src/core/facts/input.ts';
 import type { ServiceDefinition } from '../../../services/runner/src/core/facts/service-definition.ts';
+import { DATABASE } from '../database/sim-database.ts';
 import type { HostPlan } from '../plan/plan.ts';
 import { ServiceSpeech } from './service-speech.ts';
-import { DATABASE, SimDatabase } from './sim-database.ts';
 import type { RunnerKit } from './sim-kit.ts';
 import { SimulatedScripts } from './simulated-scripts.ts';
 
@@ -15,38 +15,38 @@ interface DatabaseHost {
   readonly host: { readonly name: string };
 }
 
-function databaseOf(runner: DatabaseHost, { stores, plan, draw }: RunnerKit<never>) {
-  const { commits } = plan;
-  if (stores === undefined || commits === undefined || runner.group !== undefined) return undefined;
-  const store = stores.add(runner.goesBy, runner.host.name, draw(`store ${runner.name}`));
-  return new SimDatabase(store, commits);
+function databaseOf(runner: DatabaseHost, { servers, draw }: RunnerKit<never>) {
+  if (runner.group !== undefined) return undefined;
+  return servers?.add(runner.goesBy, runner.host.name, draw(`server ${runner.name}`));
 }
 
-/**
- * The interval between two statuses of the database service, at default times. If it is told of a new master, its
- * standbys need fewer, and its primary asks for them.
- */
-const DATABASE_STATUS = 300;
-const DATABASE_STATUS_IF_TOLD = 5_000;
+/** The interval between two statuses of the database service, and its time limit, at default times. */
+const DATABASE_STATUS = 1_000;
+const DATABASE_TIMEOUT = 6_000;
 
 /** The service definitions that a runner reads from its services directory. */
 export function definitionsOf(
   { services, groupServices = services }: NonNullable<HostPlan['runner']>,
-  { plan, stores }: Pick<RunnerKit<never>, 'plan' | 'stores'>,
+  { plan, servers }: Pick<RunnerKit<never>, 'plan' | 'servers'>,
   group: string | undefined,
 ): readonly ServiceDefinition[] {
   const { fast, manners } = plan;
   const fall = manners.talks?.fall;
-  const interval = manners.talks === undefined ? DATABASE_STATUS : DATABASE_STATUS_IF_TOLD;
-  const every = interval * (fast ? 0.25 : 1);
+  const scale = fast ? 0.25 : 1;
+  const every = DATABASE_STATUS * scale;
+  const timeout = DATABASE_TIMEOUT * scale;
   return (group === undefined ? services : groupServices).map((service) => ({
     ...service,
     disabled: false,
     fingerprint: '',
     ...(manners.talks && { extra: ['before-demote', 'master-changed'], status: { fall } }),
-    ...(stores &&
+    ...(servers &&
       group === undefined &&
-      service.name === DATABASE && { status: { every, fall, ...service.status } }),
+      service.name === DATABASE && {
+        extra: ['before-demote', 'master-changed'],
+        status: { every, fall, ...service.status },
+        timeouts: { status: timeout, promote: timeout },
+      }),
   }));
 }
 

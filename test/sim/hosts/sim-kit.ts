@@ -1,5 +1,7 @@
 // The objects that all parts of a simulated cluster share, such as the simulation, the network and the plan, and the
 // observers that receive their events.
+
+import type { ServerCluster } from '../database/server-cluster.ts';
 import type { AnyConnection, Station } from '../network/connection.ts';
 import type { FlowControl } from '../network/flow-control.ts';
 import type { Network } from '../network/network.ts';
@@ -10,7 +12,6 @@ import type { SimProcess } from '../simulation/sim-process.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { ElectorEvents, RunnerEvents } from './daemon-events.ts';
 import type { ElectorServer } from './elector-server.ts';
-import type { StoreCluster } from './store-cluster.ts';
 
 export interface SimKit {
   readonly plan: Plan;
@@ -18,7 +19,7 @@ export interface SimKit {
   readonly network: Network;
   readonly codec: Codec;
   /** Absent if no service replicates its data. */
-  readonly stores?: StoreCluster | undefined;
+  readonly servers?: ServerCluster | undefined;
   readonly flow: FlowControl;
   readonly draw: (name: string) => Random;
   readonly keep: (connection: AnyConnection) => void;

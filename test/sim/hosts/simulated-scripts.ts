@@ -1,19 +1,20 @@
 // Simulates the services of one host and the scripts that change them, which may be slow, hang, fail or ignore
 // SIGTERM. Checkers learn from here what is really promoted, in true time, not from the core. A service counts as
 // promoted from the start of its promote script until a demote or stop has succeeded or its processes are killed.
+import { EXIT } from '../../../services/agent/src/core/facts/move.ts';
 import type {
   Input,
   ScriptEnd,
   ScriptReport,
 } from '../../../services/runner/src/core/facts/input.ts';
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
+import { DATABASE, type SimDatabase } from '../database/sim-database.ts';
 import type { ScriptManners } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { ScriptEvents, ScriptOrder } from './script-order.ts';
 import type { ServiceSpeech } from './service-speech.ts';
 import type { Standing, Truth } from './service-truth.ts';
-import { DATABASE, type SimDatabase } from './sim-database.ts';
 
 /** The time from SIGTERM to SIGKILL, as in the production code that runs scripts. */
 const TERM_GRACE = 1_000;
@@ -31,6 +32,10 @@ interface Running {
   readonly order: ScriptOrder;
   readonly ignoresTerm: boolean;
   reason: ScriptEnd | undefined;
+  /** Whether the database agent has begun to answer it. */
+  isAnswering: boolean;
+  /** When it times out. */
+  readonly deadline: number;
   callOff: () => void;
 }
 
@@ -65,7 +70,7 @@ export class SimulatedScripts {
     this.#random = random;
     this.speech = speech;
     this.#database = database;
-    if (database !== undefined) database.store.askStatus = () => this.askStatus(DATABASE);
+    if (database !== undefined) database.askStatus = () => this.askStatus(DATABASE);
     this.#manners = manners;
     this.#scale = scale;
     this.#events = events;
@@ -82,6 +87,11 @@ export class SimulatedScripts {
     return services.every((name) => this.#truths.get(name)?.promoted === true);
   }
 
+  /** Whether the database agent answers for this service. */
+  hasAgent(service: string): boolean {
+    return service === DATABASE && this.#database !== undefined;
+  }
+
   /** The real state of a service, which its scripts and the core may see differently. */
   standing(service: string): Standing {
     const truth = this.#truths.get(service);
@@ -94,9 +104,9 @@ export class SimulatedScripts {
   behave(): void {
     this.#manners = { ...this.#manners, slow: 0, hangs: 0, fails: 0, ignoresTerm: 0 };
     this.speech.behave();
-    this.#database?.store.behave();
     for (const truth of this.#truths.values()) truth.broken = false;
     for (const running of this.#running.values()) {
+      if (running.isAnswering) continue;
       running.callOff();
       this.#endsBy(running, this.#random.between(1, 50));
     }
@@ -122,7 +132,7 @@ export class SimulatedScripts {
     this.#running.clear();
     this.#unseen.clear();
     this.#idle.clear();
-    this.#database?.store.crash();
+    this.#database?.crash();
     for (const truth of this.#truths.values()) {
       truth.up = false;
       truth.promoted = false;
@@ -195,6 +205,8 @@ export class SimulatedScripts {
       order,
       ignoresTerm: random.chance(this.#manners.ignoresTerm),
       reason: undefined,
+      isAnswering: false,
+      deadline: this.#sim.now + order.timeout,
       callOff: () => {},
     };
     this.#running.set(order.run, running);
@@ -234,50 +246,73 @@ export class SimulatedScripts {
   #ends(running: Running): void {
     const { service, action } = running.order;
     const truth = this.#truth(service);
-    const { environment } = running.order;
     const fails = action !== 'status' && this.#random.chance(this.#manners.fails);
     if (fails) {
       this.#finish(running, { kind: 'exited', code: 1 });
       return;
     }
-    if (action === 'status') {
-      const code = this.#statusCode(truth, this.#database?.isReady(service));
-      const spoken = this.speech.inStatus(truth, this.#sim.now);
-      const told = this.#database?.status(service, environment);
-      this.#finish(running, { kind: 'exited', code }, told ?? spoken);
+    const isFailing = action === 'status' && truth.broken;
+    if (action === 'promote' && this.speech.declines(service)) {
+      this.#exits(running, EXIT.declined, { declined: 'not now' });
+    } else if (service === DATABASE && this.#database !== undefined && !isFailing) {
+      this.#callAgent(this.#database, running);
+    } else if (action === 'status') {
+      const spoken = this.hasAgent(service) ? {} : this.speech.inStatus(truth, this.#sim.now);
+      this.#finish(running, { kind: 'exited', code: this.#statusCode(truth) }, spoken);
+    } else {
+      this.#exits(running, EXIT.ok);
+    }
+  }
+
+  #callAgent(database: SimDatabase, running: Running): void {
+    const { order, deadline, reason } = running;
+    if (reason !== undefined) {
+      this.#finish(running, { kind: 'signalled', signal: 'SIGTERM' });
       return;
     }
-    const declined = action === 'promote' ? this.#reasonToDecline(service, environment) : undefined;
-    if (declined !== undefined) {
+    running.isAnswering = true;
+    const timeOut = { kind: 'timed-out', after: order.timeout } as const;
+    const callOffTimeout = this.#sim.at(deadline, () => this.#terminate(running, timeOut));
+    const interrupt = database.call(order, (code, reported) => {
+      const truth = this.#truth(DATABASE);
+      if (order.action === 'status' && code >= EXIT.promoted) {
+        truth.up = code !== EXIT.stopped;
+        // Its server may have ended, or its promotion may never have begun.
+        truth.promoted &&= database.isWritable || code === EXIT.promoted;
+      }
+      this.#exits(running, code, reported);
+    });
+    running.callOff = () => {
+      callOffTimeout();
+      interrupt();
+    };
+  }
+
+  /** A script has done its work, or has failed to. */
+  #exits(running: Running, code: number, reported?: ScriptReport): void {
+    const { service } = running.order;
+    const truth = this.#truth(service);
+    if (code === EXIT.declined) {
       // A promotion that declines changes nothing, so the service is not promoted.
       truth.promoted = false;
       this.#events.promotionChanged();
-      this.#finish(running, { kind: 'exited', code: 94 }, { declined });
-      return;
     }
+    const action = code === EXIT.ok ? running.order.action : undefined;
     if (action === 'start') {
       truth.up = true;
       truth.broken = false;
     }
     if (action === 'stop') truth.up = false;
     if (action === 'demote' || action === 'stop') truth.promoted = false;
-    this.#finish(running, { kind: 'exited', code: 0 }, this.#database?.ends(running.order));
+    this.#finish(running, { kind: 'exited', code }, reported);
     this.#events.promotionChanged();
   }
 
-  /** Why a promote asks for another host to be master; undefined if it has promoted this one. */
-  #reasonToDecline(service: string, environment: ScriptOrder['environment']): string | undefined {
-    return this.speech.declines(service)
-      ? 'not now'
-      : this.#database?.promote(service, environment);
-  }
-
-  #statusCode(truth: Truth, isReady = true): number {
+  #statusCode(truth: Truth): number {
     if (truth.broken) return 1;
     if (!this.#manners.tellsTruth) return truth.up ? 0 : 1;
     if (!truth.up) return 92;
-    if (truth.promoted) return 90;
-    return isReady ? 91 : 93;
+    return truth.promoted ? 90 : 91;
   }
 
   #promote(service: string): void {
@@ -341,7 +376,7 @@ export class SimulatedScripts {
       }
       if (truth.promotions === promotions) truth.promoted = false;
       truth.up = false;
-      this.#database?.kill(service);
+      if (service === DATABASE) this.#database?.kill();
       this.#events.promotionChanged();
       if (onKilled !== undefined) onKilled();
       else this.#tellIn(this.#random.between(0, KILL_TAKES_MAX), { kind: 'killed', service });

@@ -1,16 +1,12 @@
 // Mutants of the rules for services that replicate their data: nearly all lose a confirmed commit. The duties of such a
-// service are broken in the simulated one.
-import { editorOf, type Mutant } from './mutant.ts';
+// service are broken in the database agent, or in what it sees of the simulated server.
+import { agent, editorOf, type Mutant } from './mutant.ts';
 
 const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
 const conversation = editorOf('services/elector/src/core/conversation.ts');
 const sets = editorOf('lib/src/protocol/in-sync-set.ts');
-const service = editorOf('test/sim/hosts/sim-store.ts');
-
-/** Storms in which a service of each host replicates its data. */
-const storms = (from: number, count: number) =>
-  ({ seeds: { from, count, database: true } }) as const;
+const snapshot = editorOf('test/sim/database/server-snapshot.ts');
 
 const promise = 'no confirmed commit is lost';
 
@@ -19,43 +15,44 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'a primary takes commits before its set is in force',
     rule: 'D1',
     edits: [
-      service(
-        'this.#inForce = inSync === undefined ? UNKNOWN : confirmersOf(inSync);',
-        'this.#inForce = NOBODY;',
+      agent('rules/promote-rules.ts')(
+        'if (areConfirmersInForce(situation)) return undefined;',
+        'if (situation.now > 0) return undefined;',
       ),
     ],
-    trap: storms(1, 1),
+    trap: { scenario: 'a-busy-standby-is-chosen' },
     promise,
   },
   {
     name: 'a set counts as in force as soon as it is configured',
     rule: 'D1',
     edits: [
-      service('this.#inForce !== this.#wanted || ', ''),
-      service('return this.#inForce.number;', 'return this.#wanted.number;'),
+      snapshot('confirmers: configuration.settled', 'confirmers: configuration.wanted.confirmers'),
     ],
-    trap: storms(28, 1),
+    trap: { scenario: 'a-standby-joins-a-busy-primary' },
     promise,
   },
   {
     name: 'new members need not have what was confirmed before',
     rule: 'D2',
-    edits: [service(' || !this.#isOnMajority(this.#before, last)', ' || last === undefined')],
-    trap: storms(170, 1),
+    edits: [
+      agent('rules/replication-progress.ts')('isStreaming && flushed >= barrier.offset && ', ''),
+    ],
+    trap: { scenario: 'a-standby-joins-without-the-last-commits' },
     promise,
   },
   {
     name: 'the proposed hosts are members before commits wait for them',
     rule: 'D2',
     edits: [keeper('return change({ next: aim });', 'return change({ members: aim });')],
-    trap: storms(1, 1),
+    trap: { scenario: 'a-standby-joins-a-busy-primary' },
     promise,
   },
   {
     name: 'the proposed hosts become members without the proof that commits wait for them',
     rule: 'D2',
     edits: [keeper('set.next.length > 0 && inForce === set.number', 'set.next.length > 0')],
-    trap: storms(58, 1),
+    trap: { scenario: 'a-standby-joins-a-busy-primary' },
     promise,
   },
   {
@@ -69,22 +66,23 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'a service reports what it has replayed, not what is on its disk',
     rule: 'D3',
     edits: [
-      service(
-        'if (this.#cluster.now < this.#replayedAt) return {};',
-        'if (this.#cluster.now < this.#replayedAt) return this.#report({ position: "0.0" });',
+      agent('rules/standby-rules.ts')(
+        'if (!isChangedByHand(situation)) return server.position;',
+        'if (!isChangedByHand(situation)) return { ...server.position, offset: server.replayed };',
       ),
     ],
-    trap: storms(0, 1),
+    trap: { scenario: 'a-standby-has-not-replayed-everything' },
     promise,
   },
   {
     name: 'a service that has sealed goes on following its old primary',
     rule: 'D3',
     edits: [
-      service(
-        '      this.follows = undefined;\n      this.sync();\n      return',
-        '      this.sync();\n      return',
+      agent('rules/status-rules.ts')(
+        "(assignment.isSealing || server.kind === 'primary')",
+        "server.kind === 'primary'",
       ),
+      snapshot('source === undefined && link === undefined && data.last === server.memory', 'true'),
     ],
     trap: { scenario: 'a-commit-after-the-seal' },
     promise,
@@ -98,14 +96,14 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'return commits === undefined || members.length > 0 ? 1 : 0;',
       ),
     ],
-    trap: storms(0, 1),
+    trap: { scenario: 'a-member-has-an-empty-disk' },
     promise,
   },
   {
     name: 'the chosen host need not have what another one has',
     rule: 'D4',
     edits: [sealed("set.end ?? (set.commits === 'off' ? undefined : most(sealed))", 'set.end')],
-    trap: storms(1, 1),
+    trap: { scenario: 'the-next-master-fetches-commits' },
     promise,
   },
   {
@@ -117,26 +115,23 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'return { ...set, ...NOTHING, end: set.end, number: nextNumber(input.charter), members, needed };',
       ),
     ],
-    trap: storms(81, 1),
+    trap: { scenario: 'the-next-master-fetches-commits' },
     promise,
   },
   {
     name: 'a host whose data are gone seals',
     rule: 'D8',
     edits: [
-      service(
-        '    if (!this.isGood) {\n      this.#copy(environment);\n',
-        '    if (!this.isGood) {\n      this.isGood = true;\n',
-      ),
+      agent('decide.ts')("hasNothing && { position: '0' }", "hasNothing && { position: '1.0' }"),
     ],
-    trap: storms(16, 1),
+    trap: { scenario: 'a-member-has-an-empty-disk' },
     promise,
   },
   {
     name: 'a member without data counts as sealed',
     rule: 'D8',
     edits: [sealed("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
-    trap: storms(323, 1),
+    trap: { scenario: 'a-member-has-an-empty-disk' },
     promise,
   },
   {
@@ -148,7 +143,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'if (intact) return answers;',
       ),
     ],
-    trap: storms(163, 1),
+    trap: { scenario: 'a-standby-is-set-back' },
     promise,
   },
   {

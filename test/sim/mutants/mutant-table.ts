@@ -1,5 +1,6 @@
 // Collects all mutants, which are defined in one file for each group of rules.
 import { ADOPTION_MUTANTS } from './adoption-mutants.ts';
+import { AGENT_MUTANTS } from './agent-mutants.ts';
 import { CANDIDACY_MUTANTS } from './candidacy-mutants.ts';
 import { CHARTER_MUTANTS } from './charter-mutants.ts';
 import { CONTRACT_MUTANTS } from './contract-mutants.ts';
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MASTERSHIP_MUTANTS,
   ...GROUP_MUTANTS,
   ...DATA_MUTANTS,
+  ...AGENT_MUTANTS,
   ...RUNNER_MUTANTS,
   ...RARITY_MUTANTS,
   ...ADOPTION_MUTANTS,

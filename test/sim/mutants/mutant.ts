@@ -15,6 +15,11 @@ export function editorOf(file: string): (text: string, instead: string) => Edit 
   return (text, instead) => ({ file, text, instead });
 }
 
+/** Creates edits for a file of the database agent's decisions. */
+export function agent(file: string): (text: string, instead: string) => Edit {
+  return editorOf(`services/agent/src/core/${file}`);
+}
+
 export interface Seeds {
   readonly from: number;
   readonly count: number;
@@ -29,6 +34,11 @@ export interface Seeds {
 /** The runs that must catch a mutant: some consecutive seeds, or a written story. */
 export type Trap = { readonly seeds: Seeds } | { readonly scenario: string };
 
+/** Storms in which a service of each host replicates its data. */
+export function storms(from: number, count: number): Trap {
+  return { seeds: { from, count, database: true } };
+}
+
 /** A promise that is checked in every run, or one that the story makes. */
 export type Promised = PromiseName | { readonly mustHold: string };
 
@@ -36,7 +46,7 @@ export type Promised = PromiseName | { readonly mustHold: string };
 export interface Mutant {
   /** The wrong behaviour, in a few words. */
   readonly name: string;
-  /** The broken rule in docs/development/PROTOCOL.md; `2` means the text about the charter in section 2. */
+  /** The broken rule in docs/development/PROTOCOL.md, or of the agent; `2` means the charter's text in section 2. */
   readonly rule: string;
   readonly edits: readonly Edit[];
   readonly trap: Trap;

@@ -47,16 +47,30 @@ const KINDS_WITH_LATE_LAG: readonly FaultKind[] = [
   'outpace-after-loss',
 ];
 
-/** One storm over a database in so many has an administrator who makes mistakes, and fewer other faults. */
-const ADMINISTERED_EVERY = 12;
-const ADMINISTERED_REMAINDER = 7;
+/** Of so many storms over a database, the first few have an administrator who makes mistakes. */
+const ADMINISTERED_OF = 5;
+const ADMINISTERED = 2;
 
+const ACTS: readonly FaultKind[] = [
+  'set-back-disk',
+  'reload-with-mistake',
+  'reset-settings',
+  'change-password',
+  'promote-by-hand',
+  'connect-impostor',
+];
+
+/** Its acts are listed twice, so that they are drawn more often. */
 const KINDS_WITH_ADMINISTRATOR: readonly FaultKind[] = [
-  'set-back-disk',
-  'set-back-disk',
-  'set-back-disk',
+  ...ACTS,
+  ...ACTS,
+  'kill-agent',
   'crash-host',
+  'crash-all-hosts',
+  'kill-runner',
   'pause-elector',
+  'isolate-master',
+  'outpace-standby',
   'outpace-standby',
 ];
 
@@ -64,11 +78,19 @@ export function isDatabaseStorm({ seed, gentle, lone }: Plan): boolean {
   return seed % DATABASE_EVERY === DATABASE_REMAINDER && !gentle && lone !== true;
 }
 
+export function hasAdministrator(plan: Plan): boolean {
+  const number = Math.floor(plan.seed / DATABASE_EVERY);
+  return isDatabaseStorm(plan) && number % ADMINISTERED_OF < ADMINISTERED;
+}
+
 export function withDatabase(plan: Plan): Plan {
   const random = new Random(plan.seed, 'database');
   const commits = random.oneOf('available', 'available', 'available', 'strict', 'off');
   if (isDatabaseStorm(plan)) {
-    return databaseStorm({ ...plan, commits: commits === 'off' ? 'available' : commits }, random);
+    // The agent's own times do not depend on the protocol's, so its promises are tried with the default ones.
+    const fast = plan.fast && !hasAdministrator(plan);
+    const policy = commits === 'off' ? 'available' : commits;
+    return databaseStorm({ ...plan, fast, commits: policy }, random);
   }
   if (!random.chance(0.3)) return plan;
   // A database that still replays its records says so: it must not be promoted yet.
@@ -93,7 +115,6 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
   const number = Math.floor(plan.seed / DATABASE_EVERY);
   const hasPowerCuts = number % 2 === 0;
   const lagsLate = number % LATE_EVERY === LATE_REMAINDER;
-  const isAdministered = number % ADMINISTERED_EVERY === ADMINISTERED_REMAINDER;
   const scale = plan.fast ? 1 : 4;
   return {
     ...plan,
@@ -108,7 +129,21 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
     faultEvery: 700 * scale,
     faultLasts: 500 * scale,
     stormLasts: 20_000 * scale,
-    ...(isAdministered && { faultKinds: KINDS_WITH_ADMINISTRATOR, faultEvery: 1_500 * scale }),
+    ...(hasAdministrator(plan) && withAdministrator(hasPowerCuts, scale)),
+  };
+}
+
+/**
+ * Fewer faults, so that the cluster is often in order when the administrator acts. READY is tried only if nothing is
+ * late by chance, and nobody gives orders: these would be second failures.
+ */
+function withAdministrator(hasTrials: boolean, scale: number): Partial<Plan> {
+  return {
+    faultKinds: KINDS_WITH_ADMINISTRATOR,
+    unasked: true,
+    faultEvery: (hasTrials ? 2_500 : 1_200) * scale,
+    stormLasts: 40_000 * scale,
+    ...(hasTrials && { hasTrials, orderEvery: 0 }),
   };
 }
 

@@ -54,6 +54,12 @@ const DATABASE_FAULT_KINDS = [
   'crash-all-hosts',
   'replace-database',
   'set-back-disk',
+  'reload-with-mistake',
+  'reset-settings',
+  'change-password',
+  'promote-by-hand',
+  'connect-impostor',
+  'kill-agent',
   'outpace-standby',
   'outpace-after-loss',
 ] as const;
@@ -120,6 +126,8 @@ export interface Plan {
    * This measures how long a cluster has no master.
    */
   readonly lone?: boolean;
+  /** Whenever the leader has said READY for a while, a single failure shows whether that is true. */
+  readonly hasTrials?: boolean;
   /** Preemption (P9) is on, and the storm is long enough for it. */
   readonly preempt: boolean;
   readonly initialPromotion: number;

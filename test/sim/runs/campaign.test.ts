@@ -16,6 +16,7 @@ const small: Campaign = {
   workers: 2,
   failures: 20,
   database: false,
+  administrator: false,
 };
 
 function start(campaign: Campaign, worker?: string) {

@@ -2,7 +2,7 @@
 // so that no seed is lost.
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { isDatabaseStorm } from '../plan/database-plan.ts';
+import { hasAdministrator, isDatabaseStorm } from '../plan/database-plan.ts';
 import { drawPlan } from '../plan/plan.ts';
 import type { Campaign } from './command-line.ts';
 import type { Summary, Tally } from './tally.ts';
@@ -58,6 +58,7 @@ export function runCampaign(options: CampaignOptions): Promise<void> {
     if (over()) return undefined;
     if (returned.length > 0) return returned.shift();
     while (campaign.database && !isDatabaseStorm(drawPlan(next))) next += 1;
+    while (campaign.administrator && !hasAdministrator(drawPlan(next))) next += 1;
     if (taken >= campaign.seeds || next > Number.MAX_SAFE_INTEGER) return undefined;
     taken += 1;
     return next++;

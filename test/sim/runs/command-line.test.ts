@@ -41,7 +41,14 @@ for (const [line, sentence] of refused) {
 test('many seeds, from a given one until enough hours are simulated', (t) => {
   const request = understand(['--hours', '0.5', '--from', '100', '--workers', '3']);
   const infinity = Number.POSITIVE_INFINITY;
-  const limits = { seeds: infinity, seconds: infinity, hours: 0.5, failures: 20, database: false };
+  const limits = {
+    seeds: infinity,
+    seconds: infinity,
+    hours: 0.5,
+    failures: 20,
+    database: false,
+    administrator: false,
+  };
   t.deepEqual(request, { kind: 'campaign', campaign: { from: 100, workers: 3, ...limits } });
 });
 

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { type Excerpt, TROUBLES, type Trouble } from '../plan/run-excerpt.ts';
 
 export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --seconds S
-                      [--from N] [--workers COUNT] [--failures COUNT] [--database]
+                      [--from N] [--workers COUNT] [--failures COUNT] [--database | --administrator]
        npm run sim -- --seed N [--trace | --shrink] [--only LIST] [--without LIST] [--storm MS]
 
   --hours H        run seeds until H cluster-hours are simulated
@@ -15,6 +15,7 @@ export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --second
   --workers COUNT  processes (one for each core of this machine)
   --failures COUNT end after this many failures (20)
   --database       only storms over a service that replicates its data
+  --administrator  only those of them in which an administrator makes mistakes
 
   --seed N         run this seed
   --trace          print the events with their simulated time
@@ -36,6 +37,7 @@ export interface Campaign {
   readonly failures: number;
   /** Whether to leave out all seeds but storms over a service that replicates its data. */
   readonly database: boolean;
+  readonly administrator: boolean;
 }
 
 export type Request =
@@ -61,6 +63,7 @@ const OPTIONS = {
   workers: { type: 'string' },
   failures: { type: 'string' },
   database: { type: 'boolean' },
+  administrator: { type: 'boolean' },
   seed: { type: 'string' },
   trace: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -105,6 +108,7 @@ function requestOf(values: Values): Request {
       'workers',
       'failures',
       'database',
+      'administrator',
     ] as const;
     refuseBeside(values, '--seed', ofMany);
     const traced = values.trace === true;
@@ -126,6 +130,7 @@ function requestOf(values: Values): Request {
       workers === undefined ? availableParallelism() : whole('workers', workers, 1, WORKERS_MAX),
     failures: failures === undefined ? FAILURES_DEFAULT : whole('failures', failures, 1),
     database: values.database === true,
+    administrator: values.administrator === true,
   };
   return { kind: 'campaign', campaign };
 }

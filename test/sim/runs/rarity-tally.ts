@@ -2,10 +2,28 @@
 // and rare faults.
 import type { Result } from './simulate.ts';
 
-const KEYS = ['frozen', 'distant', 'timesChanged', 'calm', 'powerCuts', 'commits'] as const;
+const KEYS = [
+  'frozen',
+  'distant',
+  'timesChanged',
+  'calm',
+  'powerCuts',
+  'commits',
+  'acts',
+  'trials',
+] as const;
 
 export class RarityTally {
-  readonly #sums = { frozen: 0, distant: 0, timesChanged: 0, calm: 0, powerCuts: 0, commits: 0 };
+  readonly #sums = {
+    frozen: 0,
+    distant: 0,
+    timesChanged: 0,
+    calm: 0,
+    powerCuts: 0,
+    commits: 0,
+    acts: 0,
+    trials: 0,
+  };
   /** Simulated milliseconds of the runs in which commits were confirmed, and of those with a power cut. */
   readonly #database = { all: 0, cut: 0 };
   readonly #runs = { calm: 0, otherTimes: 0, alone: 0, four: 0 };
@@ -21,7 +39,7 @@ export class RarityTally {
   }
 
   get lines(): readonly string[] {
-    const { frozen, distant, timesChanged, calm, powerCuts, commits } = this.#sums;
+    const { frozen, distant, timesChanged, calm, powerCuts, commits, acts, trials } = this.#sums;
     const { all, cut } = this.#database;
     const runs = this.#runs;
     return [
@@ -32,6 +50,7 @@ export class RarityTally {
         `${runs.alone} with one`,
       `${commits} commits confirmed in ${inHours(all)} cluster-hours; ` +
         `${powerCuts} power cuts of all hosts, in ${inHours(cut)} of these hours`,
+      `${acts} acts of an administrator on a database; ${trials} single failures after READY`,
     ];
   }
 }

@@ -17,6 +17,7 @@ import { type Observer, onlyOf } from '../cluster/observer.ts';
 import { Administrator } from '../faults/administrator.ts';
 import { Faults } from '../faults/faults.ts';
 import { type LoneFailover, LoneFailovers } from '../faults/lone-failovers.ts';
+import { ReadyTrials } from '../faults/ready-trials.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type Excerpt, planOf, Selection } from '../plan/run-excerpt.ts';
 import { Simulation } from '../simulation/simulation.ts';
@@ -57,6 +58,9 @@ export interface Rarities {
   readonly powerCuts: number;
   /** How many commits a replicating service has confirmed. */
   readonly commits: number;
+  /** How often an administrator has done something to a database, and how often READY has proved true. */
+  readonly acts: number;
+  readonly trials: number;
 }
 
 /** The properties by which results are grouped. */
@@ -106,9 +110,11 @@ export function simulate(seed: number, options: SimulateOptions): Result {
   const selection = new Selection(excerpt);
   const administrator = new Administrator(cluster, selection);
   const faults = new Faults({ cluster, selection, lone });
+  const trials = new ReadyTrials(cluster, faults.openFaults);
   sayPlan(plan, sim);
   cluster.start();
   faults.begin();
+  trials.begin();
   administrator.begin();
   sim.run(plan.stormLasts);
   if (sim.violation === undefined) {
@@ -139,7 +145,9 @@ export function simulate(seed: number, options: SimulateOptions): Result {
       timesChanged: cluster.timesChanged,
       calm: calm.passed,
       powerCuts: cluster.powerCuts,
-      commits: cluster.stores?.commits ?? 0,
+      commits: cluster.servers?.commits ?? 0,
+      acts: faults.openFaults.acts,
+      trials: trials.passed,
     },
     trace: sim.lines,
   };

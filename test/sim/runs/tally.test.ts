@@ -16,7 +16,16 @@ const quiet: Summary = {
   loneFailovers: [],
   terms: 3,
   orders: 1,
-  rarities: { frozen: 1, distant: 2, timesChanged: 0, calm: 18_000, powerCuts: 3, commits: 500 },
+  rarities: {
+    frozen: 1,
+    distant: 2,
+    timesChanged: 0,
+    calm: 18_000,
+    powerCuts: 3,
+    commits: 500,
+    acts: 7,
+    trials: 4,
+  },
   cost: 100,
 };
 
@@ -34,6 +43,7 @@ test('the results of several runs are added up', (t) => {
     "2 hosts frozen with their clocks, 4 far away for a while, 0 changes of the protocol's times without maintenance",
     '0.01 cluster-hours of calm in 2 runs; 0 runs with times of their own, 0 with four electors, 0 with one',
     '1000 commits confirmed in 0.02 cluster-hours; 6 power cuts of all hosts, in 0.02 of these hours',
+    '14 acts of an administrator on a database; 8 single failures after READY',
   ]);
 });
 

@@ -29,18 +29,6 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
   form(`(${RUNNER}) keeps (\\S+)`, ({ stage }, name, value) => {
     runner(stage, name).scripts.speech.value = value === 'nothing' ? undefined : value;
   }),
-  form(`(${RUNNER}) receives (records|no records)`, ({ stage }, name, what) => {
-    const { stores } = stage.cluster;
-    if (stores === undefined) throw new ImpossibleCommand('the cluster has no commits=');
-    stores.hang(runner(stage, name).goesBy, what === 'records' ? 0 : Number.POSITIVE_INFINITY);
-  }),
-  form(`(${RUNNER}) loses its last (\\d+) records`, ({ stage }, name, count) => {
-    const { stores } = stage.cluster;
-    const store = stores?.named(runner(stage, name).goesBy);
-    if (store === undefined) throw new ImpossibleCommand('the cluster has no commits=');
-    if (store.up) throw new ImpossibleCommand('its database runs');
-    stores?.setBack(store, Number(count), () => false);
-  }),
   form(`(${RUNNER}) declines(?: (\\S+))?`, ({ stage }, name, service) => {
     runner(stage, name).scripts.speech.unwilling = service ?? true;
   }),

@@ -151,6 +151,14 @@ const FORMS: readonly StateForm[] = [
     },
   },
   {
+    form: 'the leader says READY (or does not say)',
+    pattern: /^the leader (says|does not say) READY$/,
+    state: (verb) => (stage) => {
+      const blocked = stage.leader?.view()?.blocked ?? ['nobody leads'];
+      return unless((blocked.length === 0) === (verb === 'says'), blocked.join('; ') || 'it does');
+    },
+  },
+  {
     form: 'all is well',
     pattern: /^all is well$/,
     state: () => (stage) => {

@@ -26,6 +26,7 @@ export const PROMISES = [
   'one script at a time',
   'priorities are honoured',
   'a lone failure is over in time',
+  'what is READY takes over',
   'a cluster comes back',
   'in calm nothing changes',
   'in calm the leader stays',

@@ -1,5 +1,5 @@
 // Remembers how much each host has reported as being on its disk, so that a disk that was set back is noticed (D9). It
-// outlasts the runners' sessions, and electors pass it on to each other. It is not stored: it changes with every commit.
+// outlasts the runners' sessions, and electors pass it on to each other. It changes too often to be stored.
 import type { Report } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import type { Role } from '../facts/charter.ts';

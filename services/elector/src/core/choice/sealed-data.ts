@@ -83,7 +83,8 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
 }
 
 function describeSetBack(service: string, { host, data, reported }: SetBack): string {
-  return `${service} on ${host} has less on disk (${data}) than it has reported (${reported}), as after a return to a snapshot`;
+  const less = `has less on disk (${data}) than it has reported (${reported})`;
+  return `${service} on ${host} ${less}, as after a return to a snapshot`;
 }
 
 /**
@@ -259,8 +260,8 @@ function hostsOf(service: string, { runners }: Charter, roster: Roster, now: num
 }
 
 /**
- * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all have
- * answered and one of them has everything that was reported: then waiting would bring nothing more.
+ * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all
+ * have answered and one of them has everything that was reported: then waiting would bring nothing more.
  */
 function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
   const answers = answersOf(set, input);

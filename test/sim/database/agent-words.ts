@@ -1,0 +1,85 @@
+// Translates between the runner's core and the agent's decisions, as a script's environment and reports do.
+import type { Action } from '@koi/lib/base/service-action';
+import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type {
+  Assignment,
+  Needed,
+} from '../../../services/agent/src/core/facts/agent-assignment.ts';
+import type { End } from '../../../services/agent/src/core/facts/move.ts';
+import type { ScriptEnvironment } from '../../../services/runner/src/core/facts/effect.ts';
+import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
+
+/** The part of a script's run that the agent learns. */
+export interface AgentCall {
+  readonly action: Action;
+  readonly timeout: number;
+  readonly environment: ScriptEnvironment;
+}
+
+/** The service's settings on one host. */
+export interface AgentSettings {
+  readonly host: string;
+  readonly firstHost: string;
+  readonly commits: CommitPolicy;
+}
+
+/** `scale`: how many simulated milliseconds one of the agent's takes. */
+export function assignmentOf(
+  { action, timeout, environment }: AgentCall,
+  settings: AgentSettings,
+  scale: number,
+): Assignment {
+  const { master, masterEpoch, inSync, members = [], time = timeout } = environment;
+  return {
+    ...settings,
+    action,
+    members,
+    state: environment.state,
+    isPromoted: environment.promoted,
+    epoch: environment.epoch,
+    master:
+      master === undefined || masterEpoch === undefined
+        ? undefined
+        : { name: master, address: master, epoch: masterEpoch },
+    reason: environment.reason ?? '',
+    timeLimit: time / scale,
+    isSealing: environment.seal === true,
+    inSync: inSync && { commits: inSync.commits, members: inSync.members, next: inSync.next },
+    needed: inSync?.needed && neededOf(inSync.needed.data, inSync.needed.host),
+    value: environment.value ?? '',
+    isKept: environment.kept === true,
+    acceptedLoss: undefined,
+  };
+}
+
+function neededOf(data: string, host: string): Needed {
+  const [history = '0', offset = '0', last] = data.split('.');
+  const position = { history: Number(history), offset: BigInt(offset) };
+  return { host, position, isLast: last === '1' };
+}
+
+export function reportOf(
+  { ending, say, reports = {} }: End,
+  { environment }: AgentCall,
+  { now, scale }: { readonly now: number; readonly scale: number },
+): ScriptReport {
+  const { position, durable, replicas, isSetInForce, checks, rest } = reports;
+  const replication = {
+    ...(position !== undefined && { position }),
+    ...(durable !== undefined && { durable }),
+    ...(replicas && { commits: replicas.commits, replicas: replicas.hosts }),
+    ...(isSetInForce && environment.inSync && { inForce: environment.inSync.number }),
+  };
+  const tried = checks?.map(({ triedAt, ...check }) => ({
+    ...check,
+    age: (now - triedAt) * scale,
+  }));
+  return {
+    data: reports.data,
+    declined: ending === 'declined' ? say : undefined,
+    value: reports.keep,
+    replication: Object.keys(replication).length > 0 ? replication : undefined,
+    health: tried && { checks: tried, lags: [], progress: undefined },
+    rest: rest && rest * scale,
+  };
+}

@@ -1,0 +1,68 @@
+// The settings of a simulated server that koi changes. What its files say comes into force some time after a reload,
+// and never while they have a mistake.
+import type { Confirmers, Source } from '../../../services/agent/src/core/facts/snapshot.ts';
+import type { Random } from '../simulation/random.ts';
+
+export const NOBODY: Confirmers = { needed: 0, hosts: [] };
+
+/** How long a reload takes, and how long new confirmers take if the server is busy. */
+const RELOADS = 20;
+const BUSY = 3_000;
+const BUSY_SHARE = 0.2;
+
+interface Settings {
+  confirmers: Confirmers;
+  source: Source | undefined;
+}
+
+interface Timers {
+  readonly isCalm: boolean;
+  after(delay: number, run: () => void): void;
+}
+
+export class ServerConfiguration {
+  readonly wanted: Settings = { confirmers: NOBODY, source: undefined };
+  inForce: Settings = { ...this.wanted };
+  hasMistake = false;
+  /** Set by a story: new confirmers always take the longest time. */
+  isBusy = false;
+  readonly #timers: Timers;
+  readonly #random: Random;
+  readonly #onChange: () => void;
+
+  /** `onChange` is called when other confirmers have come into force. */
+  constructor(timers: Timers, random: Random, onChange: () => void) {
+    this.#timers = timers;
+    this.#random = random;
+    this.#onChange = onChange;
+  }
+
+  /** The confirmers of the files; undefined if others are still in force. */
+  get settled(): Confirmers | undefined {
+    const { confirmers } = this.wanted;
+    return confirmers === this.inForce.confirmers ? confirmers : undefined;
+  }
+
+  /** At the server's start. */
+  load(): void {
+    this.inForce = { ...this.wanted };
+  }
+
+  reload(): void {
+    if (this.hasMistake) return;
+    const { inForce } = this;
+    const { confirmers, source } = this.wanted;
+    const takes = this.#random.between(0, RELOADS);
+    this.#timers.after(takes, () => {
+      if (this.wanted.source === source) inForce.source = source;
+    });
+    if (confirmers === inForce.confirmers) return;
+    const isBusy = !this.#timers.isCalm && this.#random.chance(BUSY_SHARE);
+    const more = isBusy ? this.#random.between(0, BUSY) : 0;
+    this.#timers.after(takes + (this.isBusy ? BUSY : more), () => {
+      if (this.wanted.confirmers !== confirmers || this.settled !== undefined) return;
+      inForce.confirmers = confirmers;
+      this.#onChange();
+    });
+  }
+}

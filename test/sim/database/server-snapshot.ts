@@ -1,0 +1,110 @@
+// What the agent sees of a simulated server and its data.
+import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type {
+  Check,
+  Data,
+  Follower,
+  Probe,
+  Server,
+} from '../../../services/agent/src/core/facts/snapshot.ts';
+import { postgresChecks } from '../../../services/agent/src/core/postgresql/postgres-checks.ts';
+import { RECORD_BYTES } from './record-tree.ts';
+import type { Servers, SimServer } from './sim-server.ts';
+
+export function dataOf({ data, mark }: SimServer, { tree }: Servers): Data {
+  const { identity, last, wereWritable, isShutDownInOrder, consistentAt } = data;
+  const isThere = identity !== undefined;
+  const fork = tree.forkOf(last);
+  const position = tree.positionOf(last);
+  return {
+    directory: 'the data directory',
+    mark,
+    isThere,
+    absence: undefined,
+    identity,
+    hasDatabases: isThere,
+    wereWritable,
+    history: isThere ? position.history : undefined,
+    fork: fork === undefined ? undefined : tree.positionOf(fork),
+    end: isShutDownInOrder ? { ...position, offset: position.offset - RECORD_BYTES } : undefined,
+    consistentAt: consistentAt === undefined ? undefined : tree.positionOf(consistentAt),
+  };
+}
+
+export function serverOf(server: SimServer, { tree }: Servers): Server {
+  const { state, data, configuration, link } = server;
+  if (state === 'stopped') return { kind: 'stopped', hasRemains: false };
+  if (!server.answers) return { kind: 'silent', why: 'it is starting up', servesOthers: false };
+  const position = tree.positionOf(data.last);
+  const answering = { position, confirmers: configuration.settled, pending: [] };
+  if (state === 'primary') {
+    const impostors = server.impostor === undefined ? [] : [server.impostor];
+    const followers = followersOf(server);
+    return { kind: 'primary', ...answering, followers, impostors, complete: position.offset };
+  }
+  const source = configuration.wanted.source ?? configuration.inForce.source;
+  const isSealed = source === undefined && link === undefined && data.last === server.memory;
+  return {
+    kind: 'standby',
+    ...answering,
+    replayed: tree.positionOf(server.replayed).offset,
+    receiver: link?.openedAt,
+    isSealed,
+    hasReplayedAll: isSealed && server.replayed === data.last,
+    isPaused: false,
+    lackingSetting: undefined,
+    archive: 'none',
+  };
+}
+
+function followersOf({ followers }: SimServer): readonly Follower[] {
+  return [...followers]
+    .filter(([, link]) => link.isOpen)
+    .map(([host, { flushed, replayed, isStreaming }]) => ({
+      host,
+      flushed: BigInt(flushed) * RECORD_BYTES,
+      replayed: BigInt(replayed) * RECORD_BYTES,
+      isStreaming,
+      isPaused: false,
+    }));
+}
+
+/** PostgreSQL's own checks. The only thing that goes wrong here is a configuration that does not load. */
+export function checksOf(server: SimServer, commits: CommitPolicy, now: number): readonly Check[] {
+  if (!server.answers) return [];
+  const loads = !server.configuration.hasMistake;
+  const configuration = {
+    readAt: now,
+    loads,
+    lines: [],
+    settings: [],
+    ruleError: null,
+    unarchived: null,
+    hasty: null,
+  };
+  const isStandby = server.state !== 'primary';
+  const rest = {
+    rules: 'its rules',
+    log: 'its log',
+    passfileFault: undefined,
+    failoverSlots: undefined,
+  };
+  return postgresChecks({ configuration, commits, isStandby, ...rest }, now);
+}
+
+/** A primary gives koi's account the password of its own file. */
+export function choresOf(server: SimServer): readonly string[] {
+  return server.state === 'primary' && !server.admits(server) ? ['password'] : [];
+}
+
+/** Tries to log in to another host. */
+export function loginOf(from: SimServer, host: string, servers: Servers, before?: Probe): Probe {
+  const { now } = servers;
+  const other = servers.reach(from, host);
+  if (other?.answers && other.admits(from)) return { triedAt: now };
+  const [kind, why] = other?.answers
+    ? (['refused', 'the password is wrong'] as const)
+    : (['silent', 'it does not answer'] as const);
+  const since = before?.failure?.kind === kind ? before.failure.since : now;
+  return { triedAt: now, failure: { kind, why, since } };
+}

@@ -1,0 +1,252 @@
+// Simulates a database server that replicates as PostgreSQL does. Records are written, sent, synced and replayed, each
+// at its time, and a crash loses those that were not synced. Only the agent knows koi's rules.
+import type { Mark } from '../../../services/agent/src/core/facts/snapshot.ts';
+import type { Random } from '../simulation/random.ts';
+import type { RecordTree } from './record-tree.ts';
+import { ReplicationLink } from './replication-link.ts';
+import { ServerConfiguration } from './server-configuration.ts';
+
+/** What a server needs of the others. Its times are those at default protocol times: fast times run them quicker. */
+export interface Servers {
+  readonly tree: RecordTree;
+  readonly now: number;
+  /** No connection hangs and no server is busy by chance. */
+  readonly isCalm: boolean;
+  readonly areClientsPaused: boolean;
+  say(server: SimServer, text: string): void;
+  after(delay: number, run: () => void): () => void;
+  /** The running server of a runner, if a connection to it can be made. */
+  reach(from: SimServer, name: string | undefined): SimServer | undefined;
+  /** Delivers something later, unless the way is cut. */
+  travel(from: SimServer, to: SimServer, arrive: () => void): void;
+  /** Whether the connection of a standby carries no records at present. */
+  hangs(standby: SimServer): boolean;
+  /** The password of koi's account in data that end with this record. */
+  passwordAt(record: number): number;
+  setPassword(record: number, password: number): void;
+  confirmed(server: SimServer, record: number): void;
+  promoted(server: SimServer): void;
+}
+
+/** What outlives a crash. */
+export interface DataDirectory {
+  /** Undefined: the directory is empty. */
+  identity: string | undefined;
+  last: number;
+  wereWritable: boolean;
+  isShutDownInOrder: boolean;
+  /** After a rewind: the server answers only when it has replayed this record. */
+  consistentAt: number | undefined;
+}
+
+export const EMPTY_DIRECTORY: Readonly<DataDirectory> = {
+  identity: undefined,
+  last: 0,
+  wereWritable: false,
+  isShutDownInOrder: false,
+  consistentAt: undefined,
+};
+
+/** How long a server takes until it answers, and for a promotion. */
+const STARTS = 400;
+const PROMOTES = 60;
+
+/** How many records a server replays again after its start, and how many at a time. */
+const REPLAYS_AGAIN = 20;
+const REPLAYS_AT_ONCE = 8;
+
+/** How many records a server keeps for its standbys. */
+const KEEPS = 500;
+
+export class SimServer {
+  readonly name: string;
+  readonly host: string;
+  readonly configuration: ServerConfiguration;
+  data: DataDirectory = { ...EMPTY_DIRECTORY };
+  /** The agent's file next to the data. */
+  mark: Mark = { state: 'none' };
+  /** The password in this host's file. */
+  password = 0;
+  state: 'stopped' | 'standby' | 'promoting' | 'primary' = 'stopped';
+  /** Rises when the server stops. */
+  life = 0;
+  /** The last record that it has received or written, and the last one that it has replayed. */
+  memory = 0;
+  replayed = 0;
+  /** The connection by which it receives records, and those by which it sends them. */
+  link: ReplicationLink<SimServer> | undefined;
+  readonly followers = new Map<string, ReplicationLink<SimServer>>();
+  /** A foreign client that confirms every commit at once, under the name of this host. */
+  impostor: string | undefined;
+  isPromotedByHand = false;
+  /** Set by a story. */
+  isReplayStuck = false;
+  /** The last record that it has confirmed, or that it had before its promotion. */
+  answered = 0;
+  readonly #servers: Servers;
+  readonly #random: Random;
+  #answersAt = 0;
+
+  constructor(servers: Servers, name: string, host: string, random: Random) {
+    this.#servers = servers;
+    this.name = name;
+    this.host = host;
+    this.#random = random;
+    this.configuration = new ServerConfiguration(servers, random, () => {
+      const { needed, hosts } = this.configuration.inForce.confirmers;
+      const whom = needed === 0 ? 'nobody' : `${needed} of ${hosts.join(' ')}`;
+      if (this.state === 'primary') servers.say(this, `waits for ${whom}`);
+    });
+  }
+
+  get answers(): boolean {
+    const isConsistent = this.data.consistentAt === undefined;
+    return this.state !== 'stopped' && isConsistent && this.#servers.now >= this.#answersAt;
+  }
+
+  /** Whether koi's account can log in from another server. */
+  admits(other: SimServer): boolean {
+    return other.password === this.#servers.passwordAt(this.replayed);
+  }
+
+  /** Whether it still has the record that follows so many others. */
+  keeps(depth: number): boolean {
+    return depth >= this.#servers.tree.depthOf(this.memory) - KEEPS;
+  }
+
+  /** Does a moment's work. */
+  work(): void {
+    if (this.state === 'primary' && !this.#servers.areClientsPaused) this.write();
+    if (this.#random.chance(0.7)) this.sync();
+    if (this.state === 'primary') return;
+    if (!this.isReplayStuck) this.#replay();
+    const source = this.state === 'standby' ? this.configuration.inForce.source?.host : undefined;
+    if (this.link?.isWanted(source) === false) this.#disconnect();
+    this.link ??= this.#connect(source);
+    this.link?.exchange(this.#random);
+  }
+
+  write(): void {
+    this.memory += 1;
+    this.replayed = this.memory;
+  }
+
+  sync(): void {
+    this.data.last = this.memory;
+    this.confirm();
+  }
+
+  #replay(): void {
+    const { data } = this;
+    const { tree } = this.#servers;
+    this.replayed = tree.at(data.last, tree.depthOf(this.replayed) + REPLAYS_AT_ONCE);
+    if (data.consistentAt !== undefined && tree.has(this.replayed, data.consistentAt)) {
+      data.consistentAt = undefined;
+    }
+  }
+
+  #connect(source: string | undefined): ReplicationLink<SimServer> | undefined {
+    const sender = this.#servers.reach(this, source);
+    if (sender === undefined || !sender.answers || !sender.admits(this)) return undefined;
+    if (!sender.keeps(this.#servers.tree.depthOf(this.memory))) return undefined;
+    const link = new ReplicationLink<SimServer>(this.#servers, sender, this);
+    sender.followers.set(this.name, link);
+    return link;
+  }
+
+  #disconnect(): void {
+    this.link?.close();
+    this.link = undefined;
+  }
+
+  /** Confirms the commits that enough standbys have on disk. */
+  confirm(): void {
+    if (this.state !== 'primary' || this.isPromotedByHand) return;
+    const { tree } = this.#servers;
+    const { needed, hosts } = this.configuration.inForce.confirmers;
+    const own = tree.depthOf(this.data.last);
+    const depths = hosts.flatMap((host) => {
+      const link = this.followers.get(host);
+      return [...(link?.confirms ? [link.flushed] : []), ...(host === this.impostor ? [own] : [])];
+    });
+    const depth = needed === 0 ? own : (depths.sort((a, b) => b - a)[needed - 1] ?? 0);
+    if (Math.min(depth, own) <= tree.depthOf(this.answered)) return;
+    this.answered = tree.at(this.data.last, depth);
+    this.#servers.confirmed(this, this.answered);
+  }
+
+  /** Starts it as a standby. */
+  start(): void {
+    const { tree, now } = this.#servers;
+    const { last } = this.data;
+    this.state = 'standby';
+    this.data = { ...this.data, wereWritable: false, isShutDownInOrder: false };
+    this.memory = last;
+    this.replayed = tree.at(
+      last,
+      Math.max(1, tree.depthOf(last) - this.#random.whole(0, REPLAYS_AGAIN)),
+    );
+    this.#answersAt = now + this.#random.between(0, STARTS);
+    this.configuration.load();
+  }
+
+  /** Begins a promotion, which continues without its caller. */
+  promote(history: number, isByHand = false): void {
+    const { life } = this;
+    this.state = 'promoting';
+    this.#disconnect();
+    this.#servers.after(this.#random.between(0, PROMOTES), () => {
+      if (this.life !== life) return;
+      this.state = 'primary';
+      this.isPromotedByHand = isByHand;
+      this.data.wereWritable = true;
+      this.data.last = this.memory;
+      this.#answersAt = 0;
+      this.answered = this.memory;
+      if (!isByHand) this.#servers.promoted(this);
+      this.memory = this.#servers.tree.branch(this.memory, history);
+      this.replayed = this.memory;
+      this.sync();
+    });
+  }
+
+  /** An administrator promotes it. Its history gets the next number, as that of koi's next primary may. */
+  promoteByHand(): void {
+    this.promote(this.#servers.tree.historyOf(this.memory) + 1, true);
+  }
+
+  /** The host has got a new disk. */
+  loseData(): void {
+    this.data = { ...EMPTY_DIRECTORY };
+    this.mark = { state: 'none' };
+  }
+
+  /** A primary writes a last record, and sends everything to the standbys that take it. */
+  shutDown(): void {
+    if (this.state === 'primary') {
+      this.write();
+      this.data = { ...this.data, last: this.memory, isShutDownInOrder: true };
+      for (const link of this.followers.values()) link.drain();
+    }
+    this.kill();
+  }
+
+  /** The processes end. The kernel writes what they have written, and closes their connections. */
+  kill(): void {
+    if (this.state !== 'stopped') this.data.last = this.memory;
+    this.#disconnect();
+    for (const link of this.followers.values()) link.close();
+    this.crash();
+  }
+
+  /** The host loses its power. */
+  crash(): void {
+    this.state = 'stopped';
+    this.life += 1;
+    this.link = undefined;
+    this.followers.clear();
+    this.impostor = undefined;
+    this.configuration.isBusy = false;
+    this.isPromotedByHand = false;
+  }
+}

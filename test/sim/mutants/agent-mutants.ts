@@ -1,0 +1,104 @@
+// Mutants of the database agent's decisions. Most of them need an administrator's mistake to do harm.
+import { agent, type Mutant, storms } from './mutant.ts';
+
+const confirmers = agent('rules/confirmers.ts');
+const follow = agent('rules/follow-rules.ts');
+const primary = agent('rules/primary-rules.ts');
+const promote = agent('rules/promote-rules.ts');
+const readiness = agent('rules/readiness.ts');
+const situation = agent('facts/agent-situation.ts');
+
+const LOSS = 'no confirmed commit is lost';
+
+export const AGENT_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a primary does not notice that commits have stopped waiting',
+    rule: 'A3',
+    edits: [
+      primary(
+        'if (areConfirmersInForce(situation)) return undefined;',
+        'const isReset = situation.server.confirmers?.needed === 0 && situation.inSync.next.length === 0;\n' +
+          'if (isReset || areConfirmersInForce(situation)) return undefined;',
+      ),
+    ],
+    trap: { scenario: 'the-settings-of-a-primary-are-reset' },
+    promise: LOSS,
+  },
+  {
+    name: 'a configuration with a mistake is no failed check',
+    rule: 'A4',
+    edits: [readiness('[...situation.checks, ...common,', '[...common,')],
+    trap: storms(10, 1),
+    promise: 'what is READY takes over',
+  },
+  {
+    name: 'a login that fails is no failed check',
+    rule: 'A4',
+    edits: [readiness('(answers(situation) ? loginResult(situation) : undefined)', 'undefined')],
+    trap: { scenario: 'a-standby-has-another-password' },
+    promise: { mustHold: 'the leader does not say READY at the end' },
+  },
+  {
+    name: 'a foreign receiver counts as the standby whose name it has',
+    rule: 'A8',
+    edits: [confirmers('needed: needed + impostors.length', 'needed')],
+    trap: { scenario: 'a-foreign-receiver-has-the-name-of-a-standby' },
+    promise: LOSS,
+  },
+  {
+    name: 'what a server has written after a promotion by hand counts',
+    rule: 'A8',
+    edits: [
+      situation(
+        'const { state, role, history } = data.mark;',
+        'const { state, role, history } = data.mark;\nif (data.isThere) return false;',
+      ),
+    ],
+    trap: { scenario: 'a-standby-is-promoted-by-hand' },
+    promise: LOSS,
+  },
+  {
+    name: 'a standby follows a master although it has other changes',
+    rule: 'A8',
+    edits: [
+      follow(
+        "if (finding === 'follows' || finding === 'removed')",
+        "if (finding === 'follows' || finding === 'removed' || String(finding) === 'diverged')",
+      ),
+      agent('rules/standby-rules.ts')(
+        "if (finding === 'diverged') {",
+        "if (String(finding) === '') {",
+      ),
+    ],
+    trap: { scenario: 'an-old-primary-has-other-records' },
+    promise: LOSS,
+  },
+  {
+    name: 'commits wait for the present members alone while others are proposed',
+    rule: 'D2',
+    edits: [confirmers('next.length > 0 ? next : members', 'members')],
+    trap: { scenario: 'a-standby-joins-a-busy-primary' },
+    promise: LOSS,
+  },
+  {
+    name: 'a host is promoted without the commits that it lacks',
+    rule: 'D4',
+    edits: [
+      promote(
+        'needed === undefined || hasNeeded(situation)',
+        'needed === undefined || situation.now > 0',
+      ),
+    ],
+    trap: { scenario: 'the-next-master-fetches-commits' },
+    promise: LOSS,
+  },
+  {
+    name: 'only a promotion stores the value of its history',
+    rule: 'M10',
+    edits: [
+      primary('isLost && identity !== undefined ? { identity, history, epoch } : kept', 'kept'),
+    ],
+    trap: { scenario: 'killed-in-the-first-promotion-of-a-database' },
+    promise: { mustHold: 'the leader says READY at the end' },
+  },
+];
