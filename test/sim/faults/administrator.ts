@@ -141,15 +141,19 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
-    if (view?.waiting.includes('where the data are gone')) this.#acceptLoss(view, random);
+    if (view?.waiting.includes('--accept-loss')) this.#acceptLoss(view, random);
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
   }
 
   /**
-   * D8: too many members have lost their data, so koi cannot know that the others have everything. They must have it
+   * D8: if several members have no usable data, koi cannot know that the others have everything. They must have it
    * all the same: the promise about commits still holds.
    */
   #acceptLoss({ runners }: ClusterView, random: Random): void {
+    const servers = this.#cluster.servers?.all ?? [];
+    const unusable = servers.filter(({ mark }) => mark.state !== 'good');
+    const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
+    if (unusable.length < 2 || isStarting) return;
     const sealed = runners.map(({ name, report }) => {
       const service = report?.services.find(({ replication }) => replication !== undefined);
       return { name, position: service?.replication?.position ?? '' };
