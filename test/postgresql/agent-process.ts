@@ -1,5 +1,6 @@
 // Tests the resident process: it has no privilege, it is not the database, and it goes first after a lost lease.
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -125,4 +126,17 @@ test('a copy reports how far it has got', async (t) => {
   const { text, totalBytes = 0 } = trial.health(b).progress ?? {};
   t.is(text, `copies the data of ${a}`);
   t.true(totalBytes > 10_000_000);
+});
+
+test('files that postgres may not read fail a check, and no failover follows', async (t) => {
+  const { trial, a } = await settledTrial(t);
+  const mark = trial.fileOf(a, 'data.koi');
+  chmodSync(mark, 0);
+  t.is(trial.run(a, 'status').code, 90);
+  t.regex(
+    trial.health(a).checks[0]?.text ?? '',
+    /runs as postgres, cannot check .*permission denied.*data\.koi/,
+  );
+  chmodSync(mark, 0o644);
+  await trial.untilCheck(a, 'commits-wait', 'passed');
 });

@@ -55,6 +55,11 @@ test('text in place of a number, from a server or from the cluster, is no comman
         from real_control_system() $$`,
   );
   await trial.untilAnswers(b, "select to_regproc('real_control_system') is not null", 't');
+  // The agent's present session has planned its statement with the real function.
+  trial.sql(
+    b,
+    "select pg_terminate_backend(pid, 5000) from pg_stat_activity where application_name = 'koi-agent'",
+  );
   const { code, said } = trial.run(b, 'status');
   t.is(code, 93);
   t.regex(said, /it sends text where koi expects numbers/);

@@ -111,11 +111,13 @@ test('a new password takes effect host by host, and no standby loses its connect
 });
 
 test('the role koi gets back what an administrator or a restored dump has taken', async (t) => {
-  const { trial, a, b } = await settledTrial(t);
+  const { trial, a, b, c } = await settledTrial(t);
   const acts = [
     ["alter role koi password 'other'", /the password in/],
     ["alter role koi nologin valid until '2020-01-01'", /its rights again/],
     ['drop owned by koi; drop role koi', /creates the role koi again/],
+    ['drop owned by koi; drop role koi; create role koi', /its rights again/],
+    ['alter role koi rename to former', /creates the role koi again/],
   ] as const;
   for (const [statement, sentence] of acts) {
     trial.sql(a, statement);
@@ -127,9 +129,13 @@ test('the role koi gets back what an administrator or a restored dump has taken'
       ),
       't',
     );
+    const own =
+      "select count(*) from pg_stat_replication where usename = 'koi' and state = 'streaming'";
+    await trial.until('both standbys follow as koi', () => trial.sql(a, own) === '2');
+    await trial.untilInStep(a, b, c);
+    trial.write(a, '1');
   }
-  trial.run(b, 'stop');
-  await trial.untilFollows(b);
+  trial.sql(a, 'drop owned by former; drop role former');
 });
 
 test('a firewall between two standbys is seen before a takeover needs that way', async (t) => {

@@ -150,9 +150,10 @@ export class Resident implements Agent {
       await this.#answer(call, environment);
     } catch (error) {
       if (call.signal.aborted) return;
-      // A6: a fault of the agent is none of the database. The stub starts another agent, which looks anew.
-      call.say(`the agent has failed: ${messageOf(error)}`);
-      this.#process.exit();
+      // A6: a fault of the agent is none of the database, and the stub does without it.
+      call.send([['fault', messageOf(error)]]);
+      // A file that cannot be read would stop the next process, too. After anything else, that one looks anew.
+      if (!(error instanceof Error && 'syscall' in error)) this.#process.exit();
     } finally {
       call.close();
       if (this.#call === call) this.#call = undefined;

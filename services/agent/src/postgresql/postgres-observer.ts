@@ -115,21 +115,11 @@ export class PostgresObserver {
 
   async #ask(patience: Duration, isThorough: boolean): Promise<Look> {
     const instance = this.#instance;
-    const { local, assignment } = instance;
+    const { local } = instance;
     for (let attempt = 1; ; attempt += 1) {
       try {
         const look = await local.ask(LOOK, undefined, patience);
-        const readAt = instance.details?.configuration.readAt;
-        const isOld =
-          readAt === undefined ||
-          now() - readAt > detailsAgeMax ||
-          look.loadedAt !== this.#detailsLoadedAt;
-        // Clients wait while a standby seals or is promoted, and the last details are enough for that.
-        const isDue =
-          isThorough && !assignment.isSealing
-            ? isOld
-            : readAt === undefined && assignment.action === 'promote';
-        if (isDue) await this.#readDetails(look, patience);
+        if (this.#needsDetails(look, isThorough)) await this.#readDetails(look, patience);
         return look;
       } catch (error) {
         if (attempt === ATTEMPTS || error instanceof NoAnswer || instance.look === undefined)
@@ -137,6 +127,16 @@ export class PostgresObserver {
         local.close();
       }
     }
+  }
+
+  #needsDetails(look: Look, isThorough: boolean): boolean {
+    const { details, assignment } = this.#instance;
+    if (details === undefined) return isThorough || assignment.action === 'promote';
+    if (!isThorough) return false;
+    const age = now() - details.configuration.readAt;
+    // Clients wait while a standby seals, and the last details are enough for that.
+    if (assignment.isSealing) return age > 2 * detailsAgeMax;
+    return age > detailsAgeMax || look.loadedAt !== this.#detailsLoadedAt;
   }
 
   async #readDetails({ loadedAt }: Look, patience: Duration): Promise<void> {

@@ -141,7 +141,7 @@ function chooseData(moved: string, usual: string): string | undefined {
 
 /** Root creates only directories that its own settings name, or that koi has used before. */
 function canBeCreated(data: string): boolean {
-  const isMarkedByRoot = statSync(`${data}.koi`, { throwIfNoEntry: false })?.uid === 0;
+  const isMarkedByRoot = existsSync(`${data}.koi`) && statSync(`${data}.koi`).uid === 0;
   return existsSync(data) || isMarkedByRoot || mayAccess(dirname(data), 'write');
 }
 

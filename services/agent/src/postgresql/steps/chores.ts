@@ -9,7 +9,7 @@ import type { Instance } from '../server/instance.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
 import { archiveAsStandby, archiveInherited, unarchivedFiles } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
-import { makeRole, roleCorrection } from './koi-role.ts';
+import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
 import {
   claimSlot,
   dropFormerSlot,
@@ -64,9 +64,22 @@ export const CHORES: readonly Chore[] = [
       const correction = isMaster(instance) ? roleCorrection(instance) : undefined;
       if (correction === undefined) return undefined;
       return async (task) => {
+        const isNew = instance.details?.role === null;
         await makeRole(instance);
         task.say(correction);
+        if (isNew) await disconnect(instance, sendersOfOtherRoles(instance, 'any'));
       };
+    },
+  },
+  {
+    // A restored dump may drop and create the role between two looks.
+    name: 'reconnects-standbys',
+    due: (instance) => {
+      const senders =
+        isMaster(instance) && instance.details?.role
+          ? sendersOfOtherRoles(instance, 'dropped')
+          : [];
+      return senders.length > 0 && (() => disconnect(instance, senders));
     },
   },
   {

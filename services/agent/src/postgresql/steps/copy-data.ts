@@ -64,7 +64,9 @@ async function checkCopy(
     throw new Error(`no room in ${data} for a copy of ${master}, which has ${size} MB.\n${remedy}`);
   }
   if (run.lines('copies').length >= COPIES_MAX) {
-    const cause = run.lines('vain')[0] ?? `the server did not follow, and ${instance.log} says why`;
+    const cause =
+      run.lines('vain').find((line) => !line.startsWith('WARNING')) ??
+      `the server did not follow, and ${instance.log} says why`;
     const remedy = `order another copy: koi-admin stop ${assignment.host}, koi-admin start ${assignment.host}`;
     throw new Error(
       `two copies of ${master} did not help: ${cause}\nWhen the cause is repaired, ${remedy}`,

@@ -33,3 +33,26 @@ export async function makeRole(instance: Instance): Promise<void> {
       grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi`);
   });
 }
+
+/**
+ * The connections under the names of hosts that belong to no role any more, or to another one than koi. After the role
+ * was dropped or renamed, koi's own standbys would count as foreign clients until they connect again.
+ */
+export function sendersOfOtherRoles(
+  { look, assignment }: Instance,
+  which: 'dropped' | 'any',
+): readonly number[] {
+  const named =
+    look?.senders.filter(({ name }) => assignment.members.some((member) => member.name === name)) ??
+    [];
+  return named
+    .filter(({ role }) => (which === 'any' ? role !== 'koi' : role === null))
+    .map(({ id }) => id);
+}
+
+export async function disconnect(instance: Instance, senders: readonly number[]): Promise<void> {
+  await instance.local.run(
+    'select pg_terminate_backend(pid) from pg_stat_replication where pid = any ($1::int[])',
+    [`{${senders.join(',')}}`],
+  );
+}
