@@ -17,7 +17,7 @@ const EVERY = 40;
 const HANGS_SHARE = 0.0015;
 const HANGS = 8_000;
 
-/** After so many statuses the agent has seen what an administrator did: the first may have begun before. */
+/** After so many statuses the agent has seen what an administrator did: the first may have started before. */
 const STATUSES_TO_NOTICE = 2;
 
 export class ServerCluster implements Servers {

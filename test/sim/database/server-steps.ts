@@ -150,7 +150,7 @@ export class ServerSteps {
   #fetch({ host, position }: Extract<Step, { kind: 'fetch' }>): Result {
     const other = this.#servers.reach(this.#server, host);
     if (other?.answers && this.#servers.tree.historyOf(other.memory) > position.history) {
-      return { failure: `${host} has begun another history` };
+      return { failure: `${host} has started another history` };
     }
     this.#server.configuration.wanted.source = { host, epoch: undefined };
     this.#server.configuration.reload();
@@ -179,7 +179,7 @@ export class ServerSteps {
 
   #beginRepair(master: string | undefined): void {
     this.repair = { activity: `repairs its data from ${master}`, trouble: undefined };
-    this.#endRepair = runWork(this.#mend(master), this.#servers, () => {
+    this.#endRepair = runWork(this.#repairData(master), this.#servers, () => {
       this.repair = undefined;
       this.#onRepaired();
     });
@@ -190,7 +190,7 @@ export class ServerSteps {
     this.repair = undefined;
   }
 
-  *#mend(master: string | undefined): Work<void> {
+  *#repairData(master: string | undefined): Work<void> {
     const server = this.#server;
     yield* this.#waitFor(() => this.#primary(master) !== undefined, RETRIES_AFTER);
     const source = this.#primary(master);
