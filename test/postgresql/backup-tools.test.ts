@@ -64,9 +64,10 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   rmSync(place('hang'));
   await trial.untilFollows('a');
   trial.write('b', '2');
-  trial.sql('b', 'select pg_switch_wal()');
-  const last = trial.sql('b', 'select pg_walfile_name(pg_current_wal_lsn() - 1)');
-  await until(() => existsSync(place(`barman/shop/incoming/${last}`)) && !hasUnarchived(trial));
+  // In one statement: the server may begin the next file at any moment.
+  const last = trial.sql('b', 'select pg_walfile_name(pg_switch_wal())');
+  const isArchived = () => existsSync(place(`barman/shop/incoming/${last}`)) && !hasUnarchived(trial);
+  await trial.until('the archive has everything', isArchived, ['a', 'b']);
 
   barman('archive-wal', 'shop');
   barman('show-backup', 'shop', 'latest');
@@ -128,14 +129,6 @@ immediate_checkpoint = true
 function hasUnarchived(trial: PostgresTrial): boolean {
   const names = readdirSync(join(trial.files.folder, 'a/data/pg_wal/archive_status'));
   return names.some((name) => name.endsWith('.ready'));
-}
-
-async function until(isSo: () => boolean): Promise<void> {
-  const deadline = performance.now() + 45_000;
-  while (!isSo()) {
-    if (performance.now() > deadline) throw new Error('the archive does not get everything');
-    await sleep(100);
-  }
 }
 
 /** The rows of a restored database. */
