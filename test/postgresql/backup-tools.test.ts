@@ -66,7 +66,8 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   trial.write('b', '2');
   // In one statement: the server may begin the next file at any moment.
   const last = trial.sql('b', 'select pg_walfile_name(pg_switch_wal())');
-  const isArchived = () => existsSync(place(`barman/shop/incoming/${last}`)) && !hasUnarchived(trial);
+  const isArchived = () =>
+    existsSync(place(`barman/shop/incoming/${last}`)) && !hasUnarchived(trial);
   await trial.until('the archive has everything', isArchived, ['a', 'b']);
 
   barman('archive-wal', 'shop');

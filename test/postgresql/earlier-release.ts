@@ -1,5 +1,6 @@
 // Tests the upgrade from the release whose agent stored the hosts in sync itself, next to the database's name.
-import { readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -56,4 +57,49 @@ test('with a leader of that release a primary continues alone when nobody follow
   await trial.untilFollows(b, c);
   await trial.untilInStep(a, b, c);
   t.is(trial.rows(b), 'alone');
+});
+
+test('a standby that it has started keeps its settings, and seals', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  trial.run(b, 'stop');
+  const run = trial.recordOf(b);
+  for (const directory of [run, `${run}.link`]) rmSync(directory, { recursive: true });
+  const file = (name: string) => trial.fileOf(b, name);
+  const primary = `host=${trial.network.addressOf(a)} user=koi passfile=${trial.files.passfile}`;
+  const files = {
+    up: '',
+    'follow.conf': `primary_conninfo = '${primary} application_name=${b}'\n`,
+    'postgresql.conf': `listen_addresses = '*'
+include_if_exists = '${file('configuration/postgresql.conf')}'
+data_directory = '${file('data')}'
+hba_file = '${file('configuration/pg_hba.conf')}'
+unix_socket_directories = '${file('sockets')}'
+wal_retrieve_retry_interval = 500ms
+include = '${run}/follow.conf'
+`,
+  };
+  mkdirSync(run);
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(run, name), text);
+  const words = [
+    'start',
+    '-D',
+    file('data'),
+    '-l',
+    file('log'),
+    '-o',
+    `-c config_file=${run}/postgresql.conf`,
+  ];
+  await once(trial.startClient(t, b, 'pg_ctl', ...words), 'exit');
+  const started = trial.sql(b, 'select pg_postmaster_start_time()');
+  t.teardown(() => {
+    // Without koi's environment, the other tests would not find this server.
+    trial.run(b, 'stop');
+  });
+  await trial.untilFollows(b);
+  await trial.untilCheck(b, 'commits-wait', 'passed');
+  t.is(trial.sql(b, 'show wal_retrieve_retry_interval'), '500ms');
+  t.is(trial.sql(b, 'select count(*) from pg_settings where pending_restart'), '0');
+  t.is(trial.run(b, 'status', { KOI_SEAL: '1' }).code, 91);
+  t.is(trial.sql(b, 'select count(*) from pg_stat_wal_receiver'), '0');
+  t.is(trial.sql(b, 'select pg_postmaster_start_time()'), started);
 });

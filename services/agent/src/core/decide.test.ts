@@ -61,7 +61,26 @@ const hanging = (snapshot: Snapshot): Snapshot => ({
   },
 });
 
+const withoutClients = (kind: 'silent' | 'refused'): Snapshot => ({
+  ...primary(),
+  probes: { ...primary().probes, client: { triedAt: 0, failure: { kind, why: '', since: 0 } } },
+});
+
 const PRIMARY: readonly Row[] = [
+  [
+    'gives up if it answers no new client',
+    withoutClients('silent'),
+    ON_A,
+    ends('failed'),
+    { before: [0], now: 30_000 },
+  ],
+  [
+    'stays if it only refuses them',
+    withoutClients('refused'),
+    ON_A,
+    ends('promoted'),
+    { before: [0], now: 30_000 },
+  ],
   [
     'rests while all is well',
     primary(),

@@ -10,8 +10,8 @@ import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
 import { diskHangsSince, REST } from './readiness.ts';
 import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
 
-/** A primary whose disk takes no write for so long gives up its role, if a standby can take it (A4). */
-const diskHangMax: Duration = 30_000;
+/** A primary that takes no write or no client for so long gives up its role, if a standby can take it (A4). */
+const uselessMax: Duration = 30_000;
 
 /** While the leader keeps no set, the primary itself continues alone after this time. */
 const aloneAfter: Duration = 2_000;
@@ -60,17 +60,21 @@ export const PRIMARY_RULES: readonly Rule<Primary>[] = [
     },
   },
   {
-    name: 'give-up-with-a-disk-that-hangs',
+    // A server whose log grows still serves somebody.
+    name: 'give-up-what-serves-nobody',
     move: (situation) => {
-      const { memory, inSync, now, data } = situation;
-      const since = Math.max(diskHangsSince(situation) ?? now, memory.written?.since ?? now);
-      if (now - since < diskHangMax) return undefined;
+      const { memory, inSync, now, data, probes, log } = situation;
+      const hasLasted = (since = now) =>
+        now - Math.max(since, memory.written?.since ?? now) >= uselessMax;
       if (!workingStandbys(situation).some((host) => inSync.members.includes(host)))
         return undefined;
-      return end(
-        'failed',
-        `the disk of ${data.directory} has taken no write for ${diskHangMax / 1000} s`,
-      );
+      const time = `${uselessMax / 1000} s`;
+      if (hasLasted(diskHangsSince(situation))) {
+        return end('failed', `the disk of ${data.directory} has taken no write for ${time}`);
+      }
+      const failure = probes.client?.failure;
+      if (failure?.kind !== 'silent' || !hasLasted(failure.since)) return undefined;
+      return end('failed', `the server has answered no new client for ${time}: ${log} may say why`);
     },
   },
   {

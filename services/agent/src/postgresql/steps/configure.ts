@@ -4,6 +4,7 @@ import type { Source } from '../../core/facts/snapshot.ts';
 import { runningValue, serverValue } from '../../core/postgresql/configuration-facts.ts';
 import {
   DEFAULTS,
+  FIXED,
   quoted,
   settingIn,
   settingLines,
@@ -111,10 +112,12 @@ function followLine(instance: Instance, source: Source | undefined): string {
   return `primary_conninfo = ${quoted(`${conninfo}${SENDER_TIMEOUT}`)} # ${source.host} # epoch ${source.epoch ?? ''}`;
 }
 
-/** Whom koi's configuration tells the server to follow. The release 05514e2 has noted only the address. */
+/**
+ * Whom koi's configuration tells the server to follow. Earlier releases have noted no name, ef68232 no epoch either.
+ */
 export function sourceOf({ run, assignment }: Instance): Source | undefined {
   const [, address, name, epoch] =
-    /host=(\S+) .*'(?: # (\S+))? # epoch (\d*)$/.exec(run.read('follow.conf')) ?? [];
+    /host=(\S+) .*'(?: # (\S+))??(?: # epoch (\d*))?$/m.exec(run.read('follow.conf')) ?? [];
   if (address === undefined) return undefined;
   const host = name ?? assignment.members.find((one) => one.address === address)?.name ?? address;
   return { host, epoch: epoch ? Number(epoch) : undefined };
@@ -169,6 +172,15 @@ function changingSettings(instance: Instance): ReadonlyMap<string, string> {
   return settings;
 }
 
+/**
+ * The release ef68232 has put into the file what is on the command line now. Its server needs that until it restarts.
+ */
+function fixedLinesIn(text: string): string {
+  const names = ['hba_file', 'port', 'unix_socket_directories', ...FIXED.keys()];
+  const lines = text.split('\n').filter((line) => names.includes(line.split(' ')[0] ?? ''));
+  return lines.map((line) => `${line}\n`).join('');
+}
+
 interface Correction {
   readonly text: string;
   readonly followLine: string;
@@ -183,7 +195,12 @@ export function dueCorrection(instance: Instance, reachesMaster: boolean): Corre
   const present = run.read('postgresql.conf');
   const changing = changingSettings(instance);
   const slotMax = settingIn(present, 'max_slot_wal_keep_size') ?? walMax(places.data);
-  const text = configurationText(instance, places, slotMax, settingLines(changing));
+  const text = configurationText(
+    instance,
+    places,
+    slotMax,
+    `${fixedLinesIn(present)}${settingLines(changing)}`,
+  );
   const names = [
     'primary_conninfo',
     ...(ownSlot(instance) === undefined ? [] : ['synchronized_standby_slots']),
