@@ -177,3 +177,26 @@ test('a standby that does not follow keeps its data, unless they have diverged o
   trial.sql(a, 'select pg_reload_conf()');
   await trial.untilFollows(b);
 });
+
+test('a standby that was promoted by hand passes nothing on if it is elected', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  trial.write(a, 'confirmed');
+  trial.run(a, 'stop');
+  t.is(trial.sql(b, 'select pg_promote()'), 't');
+  trial.sql(b, 'set synchronous_commit = local; delete from deed');
+  trial.run(b, 'demote', { KOI_REASON: 'planned' });
+  trial.master = '';
+  for (const host of [a, b]) await trial.untilStatus(host, 91);
+  trial.leader.seek(false);
+  for (const host of [a, b, c, a, b, c]) trial.run(host, 'status');
+  trial.epoch += 1;
+  t.is(trial.leader.elect(b, trial.epoch), undefined);
+  trial.master = b;
+  for (const host of [a, c]) trial.run(host, 'master-changed');
+  await sleep(1_500);
+  t.is(trial.run(b, 'promote').code, 94);
+  t.is(trial.rows(c), 'confirmed');
+  trial.mustPromote(a);
+  await trial.untilFollows(b, c);
+  await trial.untilAnswers(b, "select string_agg(text, ' ') from deed", 'confirmed');
+});

@@ -1,6 +1,6 @@
 // Tests that READY is not assumed: what would stop a takeover fails a named check before, with its remedy, or is put
 // right.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -162,4 +162,66 @@ test('settings that give up a promise for some clients get a warning', async (t)
   const undo = trial.configure(b, 'postgresql.conf', 'default_transaction_read_only = on');
   await trial.untilCheck(b, 'allows-writes', 'warning');
   undo();
+});
+
+test('a query that blocks the replay of a standby does not keep it from sealing and following', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const undo = trial.configure(c, 'postgresql.conf', 'max_standby_streaming_delay = -1');
+  trial.startClient(
+    t,
+    c,
+    'psql',
+    '-Xh',
+    trial.fileOf(c, 'sockets'),
+    '-c',
+    'begin; table deed; select pg_sleep(600)',
+  );
+  await trial.untilAnswers(
+    c,
+    "select count(*) from pg_stat_activity where wait_event = 'PgSleep'",
+    '1',
+  );
+  trial.sql(a, 'truncate deed');
+  await trial.untilAnswers(
+    c,
+    "select wait_event_type from pg_stat_activity where backend_type = 'startup'",
+    'Lock',
+  );
+  trial.network.unplug(a);
+  trial.kill(a);
+  await trial.until(
+    'c has sealed',
+    () => trial.run(c, 'status', { KOI_SEAL: '1' }).said.includes('ends queries'),
+    [],
+  );
+  trial.mustPromote(b);
+  trial.network.plug(a);
+  await trial.untilFollows(c);
+  t.is(trial.sql(c, "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"), '0');
+  undo();
+});
+
+test('a removed standby.signal comes back, and does not stop a promotion', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const signalOf = (host: typeof b) => trial.fileOf(host, 'data/standby.signal');
+  for (const host of [b, c]) rmSync(signalOf(host));
+  trial.run(c, 'status');
+  t.true(existsSync(signalOf(c)));
+  trial.run(a, 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote(b);
+});
+
+test('a standby that keeps ending says why', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const rules = trial.fileOf(b, 'configuration/pg_hba.conf');
+  const before = readFileSync(rules, 'utf8');
+  trial.run(b, 'stop');
+  trial.files.write(rules, `${before}hots all all all trust\n`);
+  t.regex(await trial.untilCheck(b, 'stays-up', 'failed'), /could not load .*pg_hba\.conf/);
+  trial.files.write(rules, before);
+  await trial.until(
+    'the check is gone',
+    () => !trial.health(b).checks.some(({ name }) => name === 'stays-up'),
+    [b],
+  );
 });

@@ -115,7 +115,7 @@ export class ServerSteps {
       case 'take-over':
       case 'flush':
       case 'use-archive':
-      case 'hurry-promotion':
+      case 'unblock-replay':
         return {};
     }
   }

@@ -1,5 +1,7 @@
 // Tables of what the agent sees, what koi asks, and the move that has to follow.
 import test from 'ava';
+import type { Assignment } from './facts/agent-assignment.ts';
+import type { Snapshot } from './facts/snapshot.ts';
 import {
   AT,
   type Course,
@@ -10,9 +12,7 @@ import {
   primary,
   sealed,
   standby,
-} from './agent.fixture.ts';
-import type { Assignment } from './facts/agent-assignment.ts';
-import type { Snapshot } from './facts/snapshot.ts';
+} from './snapshots.fixture.ts';
 
 type Row = readonly [title: string, Snapshot, Assignment, move: object, Course?];
 

@@ -73,7 +73,7 @@ export class PostgresObserver {
       source: sourceOf(instance),
       repair: instance.repair.state,
       probes: this.#probes.results,
-      checks: isTended ? this.#checks() : [],
+      checks: [...instance.crashes.checks, ...(isTended ? this.#checks() : [])],
       chores: [...this.chores.keys()],
       log: instance.log,
     };
@@ -108,6 +108,7 @@ export class PostgresObserver {
       };
     }
     instance.look = look;
+    instance.crashes.noteAnswer();
     return look.isStandby
       ? await standbyOf(instance, look, postmaster.id)
       : primaryOf(instance, look, postmaster.id, this.#probes);

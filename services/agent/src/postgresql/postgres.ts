@@ -117,15 +117,18 @@ export class Postgres implements Database {
         return await makeFirst(instance, task);
       case 'promote':
         return await promoteServer(instance, step.history, task);
-      case 'hurry-promotion':
+      case 'unblock-replay':
         return await endBlockingQueries(instance, task);
       case 'chore':
         await observer.chores.get(step.name)?.(task);
         instance.details = undefined;
         return;
-      case 'tell-errors':
-        if (instance.postmaster === undefined) instance.run.remove('up');
-        return await tellErrors(instance, task);
+      case 'tell-errors': {
+        const cause = await tellErrors(instance, task);
+        if (instance.postmaster !== undefined) return;
+        instance.run.remove('up');
+        return instance.crashes.note(cause);
+      }
     }
   }
 }

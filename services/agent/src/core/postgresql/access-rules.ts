@@ -4,8 +4,12 @@ import type { Member } from '../facts/agent-assignment.ts';
 
 /** Earlier releases have written this line, which admits the role from any address. */
 const OPEN_RULE = /^host(ssl)? all,replication koi all scram-sha-256$/;
-const OWN_RULE = /^host(?:ssl)? all,replication koi (\S+) \S+ # koi: (.*)$/;
+const OWN_RULE = /^host(?:ssl)? (?:all,)?replication koi (\S+) \S+ # koi: (.*)$/;
 const LAST_RULE = 'host all,replication koi all reject # koi: all others';
+
+/** Standbys follow the next master before its promotion. They would replay what somebody has written there by hand. */
+const NO_REPLICATION = 'host replication koi all reject # koi: changed by hand';
+
 const ADDRESS = /^(\d+(\.\d+){3}|[0-9a-f]*:[0-9a-f:.]+)$/;
 
 export interface Admission {
@@ -15,6 +19,7 @@ export interface Admission {
   /** The setting peer-networks. */
   readonly networks: readonly string[];
   readonly requiresTls: boolean;
+  readonly isChangedByHand?: boolean;
 }
 
 export function hasOpenRule(text: string): boolean {
@@ -24,7 +29,7 @@ export function hasOpenRule(text: string): boolean {
 /** koi's lines for a file that has this text now. */
 export function ownRules(
   text: string,
-  { members, aliases, networks, requiresTls }: Admission,
+  { members, aliases, networks, requiresTls, isChangedByHand }: Admission,
 ): readonly string[] {
   const rule = (network: string, note: string) =>
     `${requiresTls ? 'hostssl' : 'host'} all,replication koi ${network} scram-sha-256 # koi: ${note}`;
@@ -41,6 +46,7 @@ export function ownRules(
     return address !== undefined && (stays || members.length === 0) ? [rule(network, note)] : [];
   });
   return [
+    ...(isChangedByHand ? [NO_REPLICATION] : []),
     ...[...new Set([...present, ...kept])].toSorted(),
     ...networks.map((network) => rule(network, 'peer-networks')),
     LAST_RULE,
@@ -54,7 +60,9 @@ export function withOwnRules(text: string, rules: readonly string[]): string {
 }
 
 export function networksIn(rules: readonly string[]): readonly string[] {
-  return rules.filter((line) => line !== LAST_RULE).map((line) => OWN_RULE.exec(line)?.[1] ?? '');
+  return rules
+    .filter((line) => line !== LAST_RULE && line !== NO_REPLICATION)
+    .map((line) => OWN_RULE.exec(line)?.[1] ?? '');
 }
 
 /** The first rule for postgres on the socket, with its line, if that demands a password. */

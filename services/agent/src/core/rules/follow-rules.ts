@@ -1,5 +1,6 @@
 // Makes a standby follow a new master, unless it has changes that the master lacks. It could not replay the master's
 // log then, but would still report that everything is on its disk, and so confirm commits.
+import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../facts/agent-assignment.ts';
 import {
   isChangedByHand,
@@ -12,6 +13,9 @@ import type { Position } from '../facts/position.ts';
 import type { Standby } from '../facts/snapshot.ts';
 import type { Step } from '../facts/step.ts';
 import { once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
+
+/** A replay that is not blocked reacts sooner. */
+const unblockAfter: Duration = 200;
 
 /** The master for which it is not decided yet whether this server may follow it. That happens once in each epoch. */
 export function undecidedMaster({ assignment, source }: Situation): Master | undefined {
@@ -51,6 +55,16 @@ export const STOP_CONDEMNED: Rule = {
   },
 };
 
+/** Waits for the replay to do something that a takeover needs. A query on this standby may hold it up for ever. */
+export function waitForReplay(situation: Situation<Standby>, limit: Duration): Move | undefined {
+  const { server, elapsed } = situation;
+  const mayBeBlocked = elapsed >= unblockAfter && server.replayed < server.position.offset;
+  return (
+    (mayBeBlocked ? once(situation, { kind: 'unblock-replay' }) : undefined) ??
+    waitUpTo(situation, limit)
+  );
+}
+
 function whileUndecided(move: (situation: Situation<Standby>, master: Master) => Move | undefined) {
   return (situation: Situation<Standby>) => {
     const master = undecidedMaster(situation);
@@ -77,7 +91,7 @@ export const FOLLOW_RULES: readonly Rule<Standby>[] = [
     move: whileUndecided((situation) => {
       if (situation.source !== undefined)
         return once(situation, { kind: 'follow', source: undefined });
-      return situation.server.isSealed ? undefined : waitUpTo(situation, 1_000);
+      return situation.server.isSealed ? undefined : waitForReplay(situation, 1_000);
     }),
   },
   {
@@ -96,7 +110,8 @@ export const FOLLOW_RULES: readonly Rule<Standby>[] = [
     name: 'compare-with-the-master',
     move: whileUndecided((situation, master) => {
       const { server } = situation;
-      if (!server.hasReplayedAll) return server.isPaused ? undefined : waitUpTo(situation, 1_000);
+      if (!server.hasReplayedAll)
+        return server.isPaused ? undefined : waitForReplay(situation, 1_000);
       const last = { history: server.position.history, offset: server.replayed };
       const step = compareStep(situation, last, server.position.offset);
       const finding = outcomeOf(situation, step)?.finding;

@@ -130,9 +130,9 @@ export const PROMOTE_RULES: readonly Rule[] = [
         server.kind === 'stopped' ? undefined : waitUpTo(situation, assignment.timeLimit * 0.8);
       if (wait === undefined)
         return end('failed', `the server has not been promoted in time: ${log} says why`);
-      const hurried = memory.outcomes.filter(({ step }) => step.kind === 'hurry-promotion').length;
+      const hurried = memory.outcomes.filter(({ step }) => step.kind === 'unblock-replay').length;
       const isDue = server.kind === 'standby' && situation.elapsed > 500 * (hurried + 1);
-      return isDue ? { kind: 'step', step: { kind: 'hurry-promotion' } } : wait;
+      return isDue ? { kind: 'step', step: { kind: 'unblock-replay' } } : wait;
     },
   },
   {

@@ -10,9 +10,15 @@ import {
 import type { Move, Reports } from '../facts/move.ts';
 import { type Position, positionText } from '../facts/position.ts';
 import type { Standby } from '../facts/snapshot.ts';
-import { end, once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
+import { end, once, type Rule, stopStep } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
-import { compareStep, condemn, FOLLOW_RULES, undecidedMaster } from './follow-rules.ts';
+import {
+  compareStep,
+  condemn,
+  FOLLOW_RULES,
+  undecidedMaster,
+  waitForReplay,
+} from './follow-rules.ts';
 import { diskHangsSince, REST } from './readiness.ts';
 import { isFollowing, LAG_MAX } from './replication-progress.ts';
 
@@ -91,6 +97,9 @@ function mendLost(situation: Situation<Standby>, master: Master): Move | undefin
       `this server has changes that ${master.name} does not have`,
     );
   }
+  const isNewSource = finding === 'follows' && memory.following?.followedAt === undefined;
+  if (isNewSource && server.replayed < server.position.offset)
+    return once(situation, { kind: 'unblock-replay' });
   // Without a receiver, it may still replay the log that it has.
   const stillFor = now - (memory.following?.progressedAt ?? now);
   if (finding !== 'removed' || server.isPaused || stillFor < reconnectMax) return undefined;
@@ -124,7 +133,7 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     name: 'seal',
     move: (situation) => {
       return situation.assignment.isSealing && !situation.server.isSealed
-        ? waitUpTo(situation, 1_000)
+        ? waitForReplay(situation, 1_000)
         : undefined;
     },
   },
@@ -147,7 +156,7 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       const toldAt = memory.following?.toldAt;
       const isNew = toldAt !== undefined && now - toldAt < connectMax;
       return isNew && source !== undefined && server.receiver === undefined
-        ? waitUpTo(situation, connectMax)
+        ? waitForReplay(situation, connectMax)
         : undefined;
     },
   },

@@ -8,6 +8,7 @@ import { BackgroundJob } from '../../io/background-job.ts';
 import type { Agent } from '../../io/database.ts';
 import { mayAccess, textOf, writtenAt } from '../../io/owned-files.ts';
 import { within } from '../../io/waiting.ts';
+import { Crashes } from './crashes.ts';
 import { type LocalAddress, LocalSession, openLocal } from './local-session.ts';
 import { openPeer } from './peer-connection.ts';
 import type { Settings } from './postgres-settings.ts';
@@ -28,6 +29,7 @@ export class Instance {
   readonly local: LocalSession;
   readonly repair: BackgroundJob;
   readonly archiving: BackgroundJob;
+  readonly crashes = new Crashes();
   assignment: Assignment;
   settings: Settings;
   places: Places;

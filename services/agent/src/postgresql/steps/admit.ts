@@ -10,6 +10,7 @@ import {
 } from '../../core/postgresql/access-rules.ts';
 import { membersIn } from '../../io/call-environment.ts';
 import type { Task } from '../../io/database.ts';
+import { readMark } from '../../io/mark-file.ts';
 import { neighboursOf } from '../../io/neighbours.ts';
 import { mayAccess, replaceDurably, textOf, writeSynced } from '../../io/owned-files.ts';
 import type { Instance } from '../server/instance.ts';
@@ -39,6 +40,7 @@ export async function dueRewrite(
     aliases: [...settings.electors, ...(await neighboursOf(assignment.members)), ...connected],
     networks: settings.peerNetworks,
     requiresTls: settings.tls !== 'prefer',
+    isChangedByHand: readMark(places.data, false).role === 'by-hand',
   });
   const after = withOwnRules(before, rules);
   return after === before ? undefined : { before, after, rules };

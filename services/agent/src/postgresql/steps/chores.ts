@@ -83,6 +83,16 @@ export const CHORES: readonly Chore[] = [
     },
   },
   {
+    // Without this file, the server would be a second primary after its next start by anybody but koi.
+    name: 'stays-a-standby',
+    due: (instance) => {
+      const file = instance.inData('standby.signal');
+      const isDue =
+        instance.look?.isStandby && !instance.assignment.isPromoted && !existsSync(file);
+      return isDue && (() => writeSynced(file, ''));
+    },
+  },
+  {
     // The first primary had no slots as a standby.
     name: 'lists-slots',
     due: (instance) => {

@@ -95,6 +95,8 @@ export async function promoteServer(
     if (timeline !== undefined && look !== undefined)
       await skipTimelines(instance, look.timeline, timeline, task);
     await listStandingSlots(instance);
+    // The promotion ends the server if somebody has removed this file.
+    await writeFile(instance.inData('standby.signal'), '');
   } catch (error) {
     task.signal.throwIfAborted();
     throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
@@ -120,13 +122,14 @@ const END_BLOCKING_QUERIES =
   numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity
   where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
     and exists (select from pg_stat_activity where backend_type = 'startup'
-      and (wait_event_type = 'Lock' or wait_event ~ '^RecoveryConflict'))`);
+      and (wait_event_type in ('Lock', 'BufferPin') or wait_event ~ '^RecoveryConflict'))`);
 
 /**
- * The server ignores a promotion while its replay waits for a query. max_standby_streaming_delay may let it wait for
+ * The server ignores a promotion and a reload while its replay waits for a query. max_standby_streaming_delay may let
+ * it wait for
  * ever.
  */
 export async function endBlockingQueries(instance: Instance, task: Task): Promise<void> {
   if ((await instance.local.ask(END_BLOCKING_QUERIES)) > 0)
-    task.say('ends queries on this standby that hold up its promotion');
+    task.say('ends queries on this standby that hold up a takeover');
 }

@@ -16,7 +16,7 @@ import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
-import { becomesTrue } from '../../io/waiting.ts';
+import { becomesTrue, pause } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { socketOf } from '../server/postgres-settings.ts';
@@ -91,13 +91,18 @@ export function argumentsOf(data: string, settings: ServerSettings): readonly st
   return ['-D', data, ...[...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])];
 }
 
-/** Says the server's last errors, except answers to clients that connected during its start or stop. */
-export async function tellErrors(instance: Instance, task: Task): Promise<void> {
+/**
+ * Says the server's last errors, except answers to clients that connected during its start or stop. Resolves with a
+ * sentence about the last.
+ */
+export async function tellErrors(instance: Instance, task: Task): Promise<string> {
   const { out } = await runProgram('tail', ['-c', '200000', instance.log], { signal: task.signal });
   const errors = out
     .split('\n')
     .filter((line) => /FATAL|PANIC|ERROR/.test(line) && !line.includes('the database system is'));
   for (const line of errors.slice(-5)) task.say(line);
+  const last = errors.at(-1)?.replace(/^.*?(FATAL|PANIC|ERROR):\s*/, '');
+  return last === undefined ? `${instance.log} says why` : `${last}. ${instance.log} says more`;
 }
 
 /** Everything that takes time before a start, so that it can happen while an old server still runs. */
@@ -180,8 +185,9 @@ export async function launch(
   });
   if (instance.postmaster !== undefined) return;
   run.remove('up');
-  await tellErrors(instance, task);
-  throw new Error(`the server does not start: ${instance.log} says why`);
+  const cause = await tellErrors(instance, task);
+  instance.crashes.note(cause);
+  throw new Error(`the server does not start: ${cause}`);
 }
 
 export async function startStandby(
@@ -189,6 +195,7 @@ export async function startStandby(
   source: Source | undefined,
   task: Task,
 ): Promise<void> {
+  await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
   await follow(instance, source, task);
   const signal = instance.inData('standby.signal');

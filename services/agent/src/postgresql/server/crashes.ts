@@ -1,0 +1,45 @@
+// The unexpected ends of a server. koi starts a standby again each time, so only their number shows that it cannot run.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Check } from '../../core/facts/snapshot.ts';
+import { now } from '../../io/waiting.ts';
+
+/** A server that has answered for so long has got over the cause. */
+const recoveredAfter: Duration = 5_000;
+
+/** The time between two starts of a server that keeps ending. */
+const backOff: Duration = 2_000;
+
+export class Crashes {
+  #count = 0;
+  #cause = '';
+  #answersSince: Instant | undefined;
+
+  /** `cause`: the server's last error. */
+  note(cause: string): void {
+    this.#count += 1;
+    this.#cause = cause;
+    this.#answersSince = undefined;
+  }
+
+  noteAnswer(): void {
+    this.#answersSince ??= now();
+    if (now() - this.#answersSince >= recoveredAfter) this.#count = 0;
+  }
+
+  /** How long the next start waits. */
+  get delay(): Duration {
+    return this.#count < 2 ? 0 : backOff;
+  }
+
+  get checks(): readonly Check[] {
+    if (this.#count < 2) return [];
+    return [
+      {
+        name: 'stays-up',
+        result: 'failed',
+        triedAt: now(),
+        text: `the server ends again and again: ${this.#cause}`,
+      },
+    ];
+  }
+}
