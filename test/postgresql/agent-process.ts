@@ -47,7 +47,7 @@ test('an agent that has died, hangs or is outdated is replaced under its running
     (agent: number) => signalProcess(agent, 'SIGKILL'),
     (agent: number) => signalProcess(agent, 'SIGSTOP'),
     // The program is newer than the process.
-    () => utimesSync(`${trial.recordOf(a)}.link/agent`, 0, 0),
+    () => utimesSync(`${trial.recordOf(a)}.link/built`, 0, 0),
   ];
   for (const fault of faults) {
     const agent = agentOf(trial, a);

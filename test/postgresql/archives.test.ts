@@ -58,3 +58,23 @@ test('a new primary takes no timeline that another server has put into the archi
   await trial.untilFollows('a', 'b');
   t.is(trial.rows('c'), '1');
 });
+
+test('a primary that is replaced before the archive is back names the gap, and archives its own WAL', async (t) => {
+  const { trial, archive, away } = await archivingTrial(t);
+  trial.files.write(away, '');
+  trial.write('a', '1');
+  trial.sql('a', 'select pg_switch_wal()');
+  trial.write('a', '2');
+  trial.kill('a');
+  trial.mustPromote('b');
+  await trial.untilFollows('c');
+  await trial.untilInStep('b', 'c');
+  trial.write('b', '3');
+  const segment = trial.sql('b', 'select pg_walfile_name(pg_switch_wal())');
+  trial.run('b', 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote('c');
+  await trial.until('b names the gap', () => trial.said('b').includes('has a gap now'), ['b']);
+  rmSync(away);
+  await trial.until('b archives', () => existsSync(join(archive, segment)), ['b']);
+  t.regex(trial.said('b'), /cannot archive .* for the old primary/);
+});

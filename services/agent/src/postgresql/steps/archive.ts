@@ -123,7 +123,10 @@ export async function archiveInherited(
   const command = names.length === 0 ? undefined : await archiveCommand(instance);
   if (command !== undefined) {
     // The server archives its history file first. Until it has, the archive may be out of reach.
-    const isReached = () => !unarchivedFiles(instance).includes(historyName(timeline));
+    // A standby never will, and has its own WAL to archive next.
+    const isReached = () =>
+      !unarchivedFiles(instance).includes(historyName(timeline)) ||
+      existsSync(instance.inData('standby.signal'));
     await becomesTrue(isReached, {
       limit: Number.POSITIVE_INFINITY,
       signal: task.signal,
