@@ -7,9 +7,9 @@ import test, { type ExecutionContext } from 'ava';
 import { koiAdmin, writeConfig } from './koi-admin.ts';
 
 const AGENTS = fileURLToPath(new URL('../../agents', import.meta.url));
-/** One directory only has the scripts that two agents share. */
+/** Two directories only have scripts that agents share. */
 const NAMES = readdirSync(AGENTS)
-  .filter((name) => name !== 'mysql-family')
+  .filter((name) => name !== 'mysql-family' && name !== 'resident')
   .toSorted();
 
 test('agents lists all agents with their purpose', async (t) => {
