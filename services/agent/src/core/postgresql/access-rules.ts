@@ -26,6 +26,10 @@ export function hasOpenRule(text: string): boolean {
   return text.split('\n').some((line) => OPEN_RULE.test(line));
 }
 
+export function refusesStandbys(text: string): boolean {
+  return text.split('\n').includes(NO_REPLICATION);
+}
+
 /** koi's lines for a file that has this text now. */
 export function ownRules(
   text: string,

@@ -3,14 +3,17 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { refusesStandbys } from '../../core/postgresql/access-rules.ts';
 import { runningValue } from '../../core/postgresql/configuration-facts.ts';
 import { settingsBelow } from '../../core/postgresql/server-settings.ts';
 import { freeTimeline, historyName, SKIPPED_HISTORY } from '../../core/postgresql/wal-names.ts';
 import { Declined, type Task } from '../../io/database.ts';
+import { textOf } from '../../io/owned-files.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { numberFrom } from '../server/server-questions.ts';
+import { admitPeers } from './admit.ts';
 import { archivedTimelines } from './archive.ts';
 import { listStandingSlots } from './slots.ts';
 import { launch } from './start-server.ts';
@@ -95,6 +98,9 @@ export async function promoteServer(
     if (timeline !== undefined && look !== undefined)
       await skipTimelines(instance, look.timeline, timeline, task);
     await listStandingSlots(instance);
+    // Data that were changed by hand admit no standby until they are chosen.
+    if (refusesStandbys(textOf(instance.places.rules, 'latin1') ?? ''))
+      await admitPeers(instance, task);
     // The promotion ends the server if somebody has removed this file.
     await writeFile(instance.inData('standby.signal'), '');
   } catch (error) {
