@@ -111,18 +111,19 @@ test('a standby that needs removed WAL is copied again', async (t) => {
   trial.sql(a, "alter system set wal_keep_size = '0'");
   trial.sql(a, 'select pg_reload_conf()');
   for (const _ of [1, 2, 3]) {
-    trial.write(a, 'x');
     trial.sql(a, 'select pg_switch_wal()');
+    // The other standby confirms this, so it no longer needs the file that the checkpoint removes.
+    trial.write(a, 'x');
     trial.sql(a, 'checkpoint');
   }
+  trial.sql(a, 'alter system reset wal_keep_size');
+  trial.sql(a, 'select pg_reload_conf()');
   const before = trial.said(c).length;
   await trial.untilFollows(c);
   const said = trial.said(c).slice(before);
   t.regex(said, new RegExp(`needs WAL that ${a} has removed`));
   t.regex(said, new RegExp(`copies all data of ${a} to`));
   t.notRegex(said, /pg_rewind removes/);
-  trial.sql(a, 'alter system reset wal_keep_size');
-  trial.sql(a, 'select pg_reload_conf()');
   await trial.untilInStep(a, b, c);
   t.is(trial.rows(c), 'x x x');
 });

@@ -1,7 +1,7 @@
 // Tests settings that administrators, other tools and restored backups leave in a server's configuration: they break
 // no guarantee, and no standby counts as ready that could not take over.
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from './namespaced-test.ts';
@@ -129,4 +129,20 @@ test('a working primary stays primary although koi gets no answer', async (t) =>
   holder.kill();
   await trial.untilInStep(a, b, c);
   trial.write(a, '1');
+});
+
+test('a standby that starts does not ask the archive, however long ago koi has configured it', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const file = (name: string) => join(trial.recordOf(b), name);
+  for (const name of ['settings', 'up']) utimesSync(file(name), 0, 0);
+  trial.kill(b);
+  const rules = trial.fileOf(b, 'configuration/pg_hba.conf');
+  const before = readFileSync(rules, 'utf8');
+  // So it does not answer koi, as before its data are consistent.
+  writeFileSync(rules, `local all postgres reject\n${before}`);
+  trial.run(b, 'start');
+  await trial.untilStatus(b, 93);
+  t.false(existsSync(file('missing')));
+  writeFileSync(rules, before);
+  trial.run(b, 'stop');
 });

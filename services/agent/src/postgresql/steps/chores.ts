@@ -147,7 +147,7 @@ export const CHORES: readonly Chore[] = [
     name: 'uses-the-archive',
     due: ({ look, run, assignment }) => {
       const isStuck =
-        look === undefined && Date.now() - writtenAt(run.pathOf('settings')) > startMax;
+        look === undefined && Date.now() - writtenAt(run.pathOf('up')) > startMax;
       return (
         isStuck &&
         !assignment.isPromoted &&

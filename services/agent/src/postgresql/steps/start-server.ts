@@ -172,6 +172,8 @@ export async function launch(
     stdio: ['ignore', output, output],
   });
   closeSync(output);
+  // Its age is that of the server.
+  run.remove('up');
   run.write('up');
   let hasEnded = false;
   const onEnd = () => {
