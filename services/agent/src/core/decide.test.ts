@@ -314,6 +314,13 @@ const STANDBY: readonly Row[] = [
 ];
 
 const PROMOTION: readonly Row[] = [
+  [
+    'follows the seal of a restored backup that is the only member',
+    sealed(OWN_TIMELINE, { ...BY_HAND, fork: { history: 2, offset: 9n } }),
+    { ...SEALING, ...inSync('b') },
+    ends('standby', { position: '2.9' }),
+    { outcomes: [{}] },
+  ],
   ['marks the data first', sealed(), PROMOTE, step({ mark: { state: 'good', role: 'primary' } })],
   [
     'numbers the history by the epoch',

@@ -177,7 +177,8 @@ export class Resident implements Agent {
       this.#forRoot.shift();
     }
     const end = await this.#converge(assignment, call);
-    if (end.say !== undefined) call.say(end.say);
+    // The stub logs why a host declines.
+    if (end.say !== undefined && end.ending !== 'declined') call.say(end.say);
     call.send(reportLines(end.reports ?? {}, now()));
     if (end.ending === 'declined') call.send([['declined', end.say ?? '']]);
     this.#told = action === 'status' ? toldBy(end) : '';

@@ -63,6 +63,8 @@ export class PostgresObserver {
     // The server follows, so the last copy has helped, and the primary has all that it needs.
     if (server.kind === 'standby' && server.receiver !== undefined && data.mark.role === 'standby')
       run.remove('copies', 'missing');
+    // While it asks the archive, a standby does not know where its WAL ends.
+    if (server.kind === 'standby' && instance.assignment.isSealing) run.remove('missing');
     const readsOwnFile =
       instance.look === undefined || instance.look.file === run.pathOf('postgresql.conf');
     return {

@@ -42,8 +42,10 @@ function lostMaster({ assignment, memory, now }: Situation): Master | undefined 
 
 /** How far the data are koi's. Of data that were changed by hand, that is known only if they left koi's history. */
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
-  const { server, data, kept } = situation;
+  const { server, data, kept, inSync, assignment } = situation;
   if (!isChangedByHand(situation)) return server.position;
+  // After an accepted loss koi waits for this host alone. Without one, D9 notices that it has less than before.
+  if (inSync.members.every((host) => host === assignment.host)) return data.fork ?? server.position;
   return data.fork?.history === kept?.history ? data.fork : undefined;
 }
 

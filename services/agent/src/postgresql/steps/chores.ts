@@ -146,8 +146,7 @@ export const CHORES: readonly Chore[] = [
   {
     name: 'uses-the-archive',
     due: ({ look, run, assignment }) => {
-      const isStuck =
-        look === undefined && Date.now() - writtenAt(run.pathOf('up')) > startMax;
+      const isStuck = look === undefined && Date.now() - writtenAt(run.pathOf('up')) > startMax;
       return (
         isStuck &&
         !assignment.isPromoted &&
