@@ -124,6 +124,8 @@ test('a standby that needs removed WAL is copied again', async (t) => {
   t.regex(said, new RegExp(`needs WAL that ${a} has removed`));
   t.regex(said, new RegExp(`copies all data of ${a} to`));
   t.notRegex(said, /pg_rewind removes/);
+  // An earlier test may have left a restore_command. Then the archive gets one try.
+  t.notRegex(said, /from the archive.*from the archive/s);
   await trial.untilInStep(a, b, c);
   t.is(trial.rows(c), 'x x x');
 });

@@ -1,7 +1,7 @@
 // Takes one snapshot of this host's PostgreSQL: from its server if that answers, and from its files.
 import { type FSWatcher, watch } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Check, Server, Snapshot } from '../core/facts/snapshot.ts';
 import { postgresChecks } from '../core/postgresql/postgres-checks.ts';
@@ -25,6 +25,8 @@ import { hasOnlyRemains } from './steps/stop-server.ts';
 /** The server reads all its configuration files for the details, so it is asked less often. */
 const detailsAgeMax: Duration = 4_500;
 
+const receiverMin: Duration = 2_000;
+
 /** A status waits so long for the first result of a probe, instead of reporting that there is none. */
 const firstProbeMax: Duration = 500;
 
@@ -36,6 +38,10 @@ export class PostgresObserver {
   readonly #probes: PostgresProbes;
   #watcher: { readonly server: number; readonly watch: FSWatcher } | undefined;
   #detailsLoadedAt = '';
+  #receiver: { readonly id: number | undefined; readonly since: Instant } = {
+    id: undefined,
+    since: 0,
+  };
   /** How far each standby had replayed at the last look. */
   #replayed = new Map<string, bigint>();
   /** The work of the chores that the last snapshot has named. */
@@ -60,9 +66,8 @@ export class PostgresObserver {
     if (isTended) await this.#probe(server);
     const reachesMaster = this.#probes.peer(instance.assignment.master?.name) !== undefined;
     this.chores = isTended ? await dueChores(instance, reachesMaster) : new Map();
-    // The server follows, so the last copy has helped, and the primary has all that it needs.
-    if (server.kind === 'standby' && server.receiver !== undefined && data.mark.role === 'standby')
-      run.remove('copies', 'missing');
+    // The last copy has helped then, and the primary has all that the server needs.
+    if (this.#hasLastingReceiver(server)) run.remove('copies', 'missing');
     // While it asks the archive, a standby does not know where its WAL ends.
     if (server.kind === 'standby' && instance.assignment.isSealing) run.remove('missing');
     const readsOwnFile =
@@ -79,6 +84,13 @@ export class PostgresObserver {
       chores: [...this.chores.keys()],
       log: instance.log,
     };
+  }
+
+  /** A receiver that the primary turns away is there for a moment, too. */
+  #hasLastingReceiver(server: Server): boolean {
+    const id = server.kind === 'standby' ? server.receiver : undefined;
+    if (id !== this.#receiver.id) this.#receiver = { id, since: now() };
+    return id !== undefined && now() - this.#receiver.since >= receiverMin;
   }
 
   async #serverOf(
