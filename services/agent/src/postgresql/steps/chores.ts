@@ -47,7 +47,7 @@ function followedMaster(instance: Instance): string | undefined {
     : undefined;
 }
 
-export const CHORES: readonly Chore[] = [
+const CHORES: readonly Chore[] = [
   {
     name: 'admits-peers',
     due: async (instance) => (await dueRewrite(instance)) && ((task) => admitPeers(instance, task)),
