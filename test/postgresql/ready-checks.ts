@@ -1,6 +1,6 @@
 // Tests that READY is not assumed: what would stop a takeover fails a named check before, with its remedy, or is put
 // right.
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -67,6 +67,28 @@ test('a mistake in the configuration is named with its line, also before a reloa
     trial.health(a).checks.filter(({ name, result }) => /^conf/.test(name) && result !== 'passed'),
     [],
   );
+  undo();
+});
+
+test('a renewed key that the server would refuse at its next start is named', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const [certificate, key] = [trial.fileOf(b, 'renewed.crt'), trial.fileOf(b, 'renewed.key')];
+  trial.files.write(certificate, '');
+  const lines = `ssl = on\nssl_cert_file = '${certificate}'\nssl_key_file = '${key}'`;
+  const undo = trial.configure(b, 'postgresql.conf', lines);
+  const warning = () =>
+    trial.health(b).checks.find(({ name }) => name === 'configuration-starts')?.text ?? '';
+  await trial.untilCheck(b, 'configuration-starts', 'warning');
+  t.regex(
+    warning(),
+    /^postgres cannot read .*renewed\.key, its ssl_key_file\. The server will not start/,
+  );
+  trial.files.write(key, '', 0o644);
+  trial.run(b, 'status');
+  t.regex(warning(), /^the key .* is open to others: chmod 600 /);
+  chmodSync(key, 0o600);
+  trial.run(b, 'status');
+  t.is(warning(), '');
   undo();
 });
 

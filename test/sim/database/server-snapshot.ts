@@ -86,6 +86,7 @@ export function checksOf(server: SimServer, commits: CommitPolicy, now: number):
   const rest = {
     rules: 'its rules',
     log: 'its log',
+    tlsFault: undefined,
     passfileFault: undefined,
     failoverSlots: undefined,
   };

@@ -115,6 +115,8 @@ export class ServerSteps {
       case 'take-over':
       case 'flush':
       case 'use-archive':
+      case 'leave-archive':
+      case 'forget-copies':
       case 'unblock-replay':
         return {};
     }

@@ -131,6 +131,7 @@ export class SimDatabase {
       isConfigured,
       source: server.configuration.wanted.source,
       repair,
+      hasUnprovedCopy: false,
       probes: { disk: { triedAt: now }, client: { triedAt: now }, logins: this.#logins },
       checks: checksOf(server, this.#settings.commits, now),
       chores: choresOf(server),

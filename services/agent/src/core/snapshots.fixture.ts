@@ -69,6 +69,7 @@ function snapshotOf(server: Primary | Standby, data: Partial<Data>): Snapshot {
     isConfigured: true,
     source: server.kind === 'standby' ? { host: 'a', epoch: 7 } : undefined,
     repair: undefined,
+    hasUnprovedCopy: false,
     probes: {
       disk: probe,
       client: probe,

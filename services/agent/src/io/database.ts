@@ -20,6 +20,8 @@ export interface Agent {
   /** Makes the agent look at the server at once, since something has happened. */
   wake(): void;
   askStatus(): void;
+  /** Writes to koi's log outside of a call. */
+  log(text: string): void;
 }
 
 /** A step has failed before it has changed anything that matters. */

@@ -69,7 +69,7 @@ export class Resident implements Agent {
   background(signal: AbortSignal): Task {
     return {
       signal,
-      say: (text) => this.#process.log(text),
+      say: (text) => this.log(text),
       asRoot: (name, ...words) => {
         const { promise, resolve } = Promise.withResolvers<boolean>();
         this.#forRoot.push(async (call) =>
@@ -83,6 +83,10 @@ export class Resident implements Agent {
 
   askStatus(): void {
     this.#link.askStatus();
+  }
+
+  log(text: string): void {
+    this.#process.log(text);
   }
 
   wake(): void {

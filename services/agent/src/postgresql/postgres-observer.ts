@@ -1,7 +1,7 @@
 // Takes one snapshot of this host's PostgreSQL: from its server if that answers, and from its files.
 import { type FSWatcher, watch } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Duration } from '@koi/lib/base/time';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Check, Server, Snapshot } from '../core/facts/snapshot.ts';
 import { postgresChecks } from '../core/postgresql/postgres-checks.ts';
@@ -16,6 +16,7 @@ import type { Instance } from './server/instance.ts';
 import { readPassfile } from './server/passfile.ts';
 import type { Postmaster } from './server/postmaster.ts';
 import { FILES, LOOK, type Look, STATE } from './server/server-questions.ts';
+import { tlsFaultOf } from './server/tls-files.ts';
 import { primaryOf, standbyOf } from './server-view.ts';
 import { dueChores, type Work } from './steps/chores.ts';
 import { sourceOf } from './steps/configure.ts';
@@ -25,10 +26,9 @@ import { hasOnlyRemains } from './steps/stop-server.ts';
 /** The server reads all its configuration files for the details, so it is asked less often. */
 const detailsAgeMax: Duration = 4_500;
 
-const receiverMin: Duration = 2_000;
-
 /** A status waits so long for the first result of a probe, instead of reporting that there is none. */
 const firstProbeMax: Duration = 500;
+const firstProbeMaxInSeal: Duration = 50;
 
 /** A server that is ready drops connections for a moment when it has lost a process, or a conflict with its replay. */
 const ATTEMPTS = 2;
@@ -36,12 +36,8 @@ const ATTEMPTS = 2;
 export class PostgresObserver {
   readonly #instance: Instance;
   readonly #probes: PostgresProbes;
-  #watcher: { readonly server: number; readonly watch: FSWatcher } | undefined;
+  #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
   #detailsLoadedAt = '';
-  #receiver: { readonly id: number | undefined; readonly since: Instant } = {
-    id: undefined,
-    since: 0,
-  };
   /** How far each standby had replayed at the last look. */
   #replayed = new Map<string, bigint>();
   /** The work of the chores that the last snapshot has named. */
@@ -66,10 +62,6 @@ export class PostgresObserver {
     if (isTended) await this.#probe(server);
     const reachesMaster = this.#probes.peer(instance.assignment.master?.name) !== undefined;
     this.chores = isTended ? await dueChores(instance, reachesMaster) : new Map();
-    // The last copy has helped then, and the primary has all that the server needs.
-    if (this.#hasLastingReceiver(server)) run.remove('copies', 'missing');
-    // While it asks the archive, a standby does not know where its WAL ends.
-    if (server.kind === 'standby' && instance.assignment.isSealing) run.remove('missing');
     const readsOwnFile =
       instance.look === undefined || instance.look.file === run.pathOf('postgresql.conf');
     return {
@@ -79,18 +71,12 @@ export class PostgresObserver {
       isConfigured: run.has('postgresql.conf'),
       source: sourceOf(instance),
       repair: instance.repair.state,
+      hasUnprovedCopy: run.has('copies'),
       probes: this.#probes.results,
       checks: [...instance.crashes.checks, ...(isTended ? this.#checks() : [])],
       chores: [...this.chores.keys()],
       log: instance.log,
     };
-  }
-
-  /** A receiver that the primary turns away is there for a moment, too. */
-  #hasLastingReceiver(server: Server): boolean {
-    const id = server.kind === 'standby' ? server.receiver : undefined;
-    if (id !== this.#receiver.id) this.#receiver = { id, since: now() };
-    return id !== undefined && now() - this.#receiver.since >= receiverMin;
   }
 
   async #serverOf(
@@ -183,15 +169,20 @@ export class PostgresObserver {
   /** ALTER SYSTEM can take away what commits wait for. The agent then looks before the reload that usually follows. */
   #watchSettings(postmaster: Postmaster | undefined): void {
     if (this.#watcher?.server === postmaster?.id) return;
-    this.#watcher?.watch.close();
+    this.#watcher?.watch?.close();
     this.#watcher = undefined;
     if (postmaster === undefined) return;
     const { agent, data } = this.#instance;
+    const complain = (error: unknown) => {
+      const remedy = 'If the kernel has no watch left, raise fs.inotify.max_user_instances';
+      agent.log(`notices ALTER SYSTEM only within a second: ${messageOf(error)}. ${remedy}`);
+    };
     try {
       const watcher = watch(data, (_, name) => name === 'postgresql.auto.conf' && agent.wake());
-      this.#watcher = { server: postmaster.id, watch: watcher.on('error', () => watcher.close()) };
-    } catch {
-      // The kernel has no watch left. The look of each second remains.
+      this.#watcher = { server: postmaster.id, watch: watcher.on('error', complain) };
+    } catch (error) {
+      this.#watcher = { server: postmaster.id };
+      complain(error);
     }
   }
 
@@ -216,9 +207,10 @@ export class PostgresObserver {
       ...(lacksSlots ? [assignment.master?.name ?? ''] : []),
     ];
     const probing = this.#probes.refresh([...peers], urgent);
-    if (assignment.isSealing) return;
     // A probe without a result is reported as such.
-    await within(firstProbeMax, probing).catch(() => {});
+    await within(assignment.isSealing ? firstProbeMaxInSeal : firstProbeMax, probing).catch(
+      () => {},
+    );
   }
 
   #checks(): readonly Check[] {
@@ -237,6 +229,7 @@ export class PostgresObserver {
       isStandby: look.isStandby,
       rules: places.rules,
       log: instance.log,
+      tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readPassfile(settings.passfile).fault,
       failoverSlots: copiesSlots
         ? { wanted: master?.isStandby === false ? master.failoverSlots : undefined, usable }

@@ -106,13 +106,17 @@ export class Postgres implements Database {
         return await fetchFrom(instance, step.host, step.position, task);
       case 'use-archive':
         return instance.run.write('missing');
+      case 'leave-archive':
+        return instance.run.remove('missing');
+      case 'forget-copies':
+        return instance.run.remove('copies');
       case 'set-confirmers':
         return await setConfirmers(instance, step.confirmers, step.patience, task);
       case 'begin-repair':
         return instance.repair.begin('waits for the master', (job) => repairData(instance, job));
       case 'end-jobs':
         await Promise.all([instance.repair.end(), instance.archiving.end()]);
-        return step.forgets ? instance.run.remove('copies') : undefined;
+        return;
       case 'make-first':
         return await makeFirst(instance, task);
       case 'promote':

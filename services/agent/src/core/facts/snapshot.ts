@@ -161,6 +161,8 @@ export interface Snapshot {
   /** Whom koi's configuration tells it to follow. */
   readonly source: Source | undefined;
   readonly repair: Repair | undefined;
+  /** Whether koi has copied the data, and has not seen their server follow since. */
+  readonly hasUnprovedCopy: boolean;
   readonly probes: Probes;
   /** The checks that only this database has. */
   readonly checks: readonly Check[];

@@ -21,8 +21,10 @@ export type Step =
   | { readonly kind: 'follow'; readonly source: Source | undefined }
   /** Follows a standby that has `position`. Fails if that one has left the history of this position. */
   | { readonly kind: 'fetch'; readonly host: string; readonly position: Position }
-  /** Lets a standby take from the archive what the master has removed. */
-  | { readonly kind: 'use-archive' }
+  /** Lets a standby take from the archive what the master has removed, or ends that. */
+  | { readonly kind: 'use-archive' | 'leave-archive' }
+  /** The last copy has helped, so the count of those that did not starts anew. */
+  | { readonly kind: 'forget-copies' }
   /** Succeeds only when it has proved that commits wait for these hosts. */
   | {
       readonly kind: 'set-confirmers';
@@ -41,8 +43,8 @@ export type Step =
     }
   /** Starts a rewind or a copy, which continues after the call. */
   | { readonly kind: 'begin-repair' }
-  /** Ends that, and all other work in the background. `forgets`: the count of copies that did not help starts anew. */
-  | { readonly kind: 'end-jobs'; readonly forgets: boolean }
+  /** Ends that, and all other work in the background. */
+  | { readonly kind: 'end-jobs' }
   /** Makes this host's own data the first primary. */
   | { readonly kind: 'make-first' }
   /** Begins the promotion, to this history or a later one. It checks the lease immediately before. */

@@ -37,6 +37,10 @@ export function runningValue({ settings }: Configuration, name: string): string 
   return settings.find((one) => one.name === name)?.setting;
 }
 
+export function isOn(value: string | undefined): boolean {
+  return /^(on|true|yes|1)$/i.test(value ?? '');
+}
+
 /** The value in the files, even if the command line overrides it. */
 export function fileValue({ lines }: Configuration, name: string): string | undefined {
   return lines.findLast((line) => line.name === name)?.setting ?? undefined;

@@ -2,7 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { Check } from '../facts/snapshot.ts';
-import { type Configuration, firstMistake, serverValue } from './configuration-facts.ts';
+import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
 export interface CheckedFacts {
@@ -12,6 +12,8 @@ export interface CheckedFacts {
   /** The paths of pg_hba.conf and of the server's log. */
   readonly rules: string;
   readonly log: string;
+  /** Why the server could not use its certificate or key at its next start. */
+  readonly tlsFault: string | undefined;
   /** Why the passfile is of no use. */
   readonly passfileFault: string | undefined;
   /** The logical slots that have to follow the primary, if this is a standby that copies them. */
@@ -54,10 +56,11 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     name: 'configuration-starts',
     severity: 'warning',
     applies: ({ configuration }) => configuration.loads,
-    failure: ({ configuration, rules }) => {
+    failure: ({ configuration, rules, tlsFault }) => {
       const mistake =
         mistakeIn(configuration) ??
-        (configuration.ruleError && `${rules}:${configuration.ruleError}`);
+        (configuration.ruleError && `${rules}:${configuration.ruleError}`) ??
+        tlsFault;
       return mistake
         ? `${mistake}. The server will not start again until you correct that`
         : undefined;
@@ -89,12 +92,7 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     name: 'allows-writes',
     severity: 'warning',
     failure: ({ configuration }) => {
-      if (
-        !/^(on|true|yes|1)$/i.test(
-          serverValue(configuration, 'default_transaction_read_only') ?? '',
-        )
-      )
-        return undefined;
+      if (!isOn(serverValue(configuration, 'default_transaction_read_only'))) return undefined;
       return 'with default_transaction_read_only = on, clients cannot write here, also after a takeover: remove that';
     },
   },

@@ -42,9 +42,9 @@ export function hasCaughtUp({ server, memory, inSync }: Situation<Primary>): boo
   return there.length >= Math.floor(inSync.next.length / 2);
 }
 
-export function isFollowing({ memory, now }: Situation): boolean {
+export function isFollowing({ memory, now }: Situation, least = receiverMin): boolean {
   const { following } = memory;
-  return following?.receiver !== undefined && now - following.receiverSince >= receiverMin;
+  return following?.receiver !== undefined && now - following.receiverSince >= least;
 }
 
 /** The memory after one more look. */

@@ -28,6 +28,9 @@ const connectMax: Duration = 700;
 /** A standby connects again within this time if nothing is wrong. */
 const reconnectMax: Duration = 3_000;
 
+/** A master that lacks the log for a standby has ended the connection by then. */
+const provedAfter: Duration = 2_000;
+
 /** An archive that has sent nothing for so long does not have the log either. */
 const archiveMax: Duration = 30_000;
 
@@ -130,6 +133,23 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       const why = `the server has stopped replaying, since it needs ${lackingSetting}: koi restarts it`;
       return once(situation, stopStep(situation), why);
     },
+  },
+  {
+    // While it asks the archive, a standby does not know where its log ends.
+    name: 'leave-the-archive',
+    move: (situation) => {
+      const isDue = situation.assignment.isSealing || isFollowing(situation, provedAfter);
+      return isDue && situation.server.archive === 'used'
+        ? once(situation, { kind: 'leave-archive' })
+        : undefined;
+    },
+  },
+  {
+    name: 'count-the-copy-as-good',
+    move: (situation) =>
+      situation.hasUnprovedCopy && isFollowing(situation, provedAfter)
+        ? once(situation, { kind: 'forget-copies' })
+        : undefined,
   },
   {
     name: 'seal',

@@ -38,11 +38,14 @@ export const DEMOTE_RULES: readonly Rule[] = [
 ];
 
 export const STOP_RULES: readonly Rule[] = [
+  { name: 'end-the-jobs', move: (situation) => once(situation, { kind: 'end-jobs' }) },
   {
     // After a stop by an administrator, koi tries to copy the data again.
-    name: 'end-the-jobs',
-    move: (situation) =>
-      once(situation, { kind: 'end-jobs', forgets: situation.assignment.reason !== 'failure' }),
+    name: 'allow-more-copies',
+    move: (situation) => {
+      const isDue = situation.hasUnprovedCopy && situation.assignment.reason !== 'failure';
+      return isDue ? once(situation, { kind: 'forget-copies' }) : undefined;
+    },
   },
   {
     // A server that is not koi's yet continues.

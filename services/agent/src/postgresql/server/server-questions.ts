@@ -89,6 +89,10 @@ const WATCHED = [
   'archive_command',
   'restore_command',
   'wal_segment_size',
+  'ssl',
+  'ssl_cert_file',
+  'ssl_key_file',
+  'ssl_ca_file',
 ];
 
 const WATCHED_LIST = WATCHED.map((name) => `'${name}'`).join(', ');

@@ -1,6 +1,7 @@
 // Promotes a standby.
 import { existsSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { refusesStandbys } from '../../core/postgresql/access-rules.ts';
@@ -9,7 +10,7 @@ import { settingsBelow } from '../../core/postgresql/server-settings.ts';
 import { freeTimeline, historyName, SKIPPED_HISTORY } from '../../core/postgresql/wal-names.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
-import { becomesTrue, pause } from '../../io/waiting.ts';
+import { becomesTrue } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { numberFrom } from '../server/server-questions.ts';
@@ -75,15 +76,14 @@ async function skipTimelines(
  * Before its next checkpoint, pg_rewind cannot use a new primary as its source, and a crash would replay everything.
  */
 async function checkpointSoon(instance: Instance): Promise<void> {
-  const task = instance.agent.background(new AbortController().signal);
   const server = instance.postmaster?.id;
-  await pause(checkpointAfter, task.signal);
+  await delay(checkpointAfter);
   try {
     await instance.withServer(checkpointMax, (session) => session.run('checkpoint'));
   } catch (error) {
     const { id, status } = instance.postmaster ?? {};
     if (id === server && status === 'ready')
-      task.say(`the first checkpoint of the new primary has failed: ${messageOf(error)}`);
+      instance.agent.log(`the first checkpoint of the new primary has failed: ${messageOf(error)}`);
   }
 }
 
@@ -132,8 +132,7 @@ const END_BLOCKING_QUERIES =
 
 /**
  * The server ignores a promotion and a reload while its replay waits for a query. max_standby_streaming_delay may let
- * it wait for
- * ever.
+ * it wait for ever.
  */
 export async function endBlockingQueries(instance: Instance, task: Task): Promise<void> {
   if ((await instance.local.ask(END_BLOCKING_QUERIES)) > 0)

@@ -1,0 +1,37 @@
+// The files of a server's TLS. After a renewal that has spoilt them it goes on with the old ones, until it restarts.
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import {
+  type Configuration,
+  fileValue,
+  isOn,
+  runningValue,
+} from '../../core/postgresql/configuration-facts.ts';
+import { mayAccess } from '../../io/owned-files.ts';
+
+/** The bits of a key's mode that PostgreSQL refuses. Root's key may be readable for its group. */
+const TOO_OPEN = { own: 0o077, root: 0o037 };
+
+/** Why the server would not start with these files; undefined if nothing is known against them. */
+export function tlsFaultOf(configuration: Configuration, data: string): string | undefined {
+  const valueFor = (name: string) =>
+    fileValue(configuration, name) ?? runningValue(configuration, name);
+  if (!isOn(valueFor('ssl'))) return undefined;
+  for (const name of ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file']) {
+    const value = valueFor(name);
+    if (!value) continue;
+    const file = resolve(data, value);
+    if (!mayAccess(file, 'read')) return `postgres cannot read ${file}, its ${name}`;
+    const fault = name === 'ssl_key_file' ? keyFault(file) : undefined;
+    if (fault !== undefined) return fault;
+  }
+  return undefined;
+}
+
+function keyFault(file: string): string | undefined {
+  const { uid, mode } = statSync(file);
+  if (uid !== 0 && uid !== process.getuid?.())
+    return `the key ${file} belongs neither to postgres nor to root`;
+  if ((mode & (uid === 0 ? TOO_OPEN.root : TOO_OPEN.own)) === 0) return undefined;
+  return `the key ${file} is open to others: chmod ${uid === 0 ? 640 : 600} ${file}`;
+}
