@@ -137,7 +137,7 @@ test('a server that has lost its data is not promoted unless an administrator ac
   trial.files.wipe('a');
   trial.seek();
   t.is(trial.run('a', 'start').code, 0);
-  t.regex(trial.promote('a').said, /^trial waits for a: /);
+  t.regex(trial.promote('a').said, /only on a, where the data are gone\. .* --accept-loss/);
   const lost = { KOI_DATA_NEEDED: '0', KOI_DATA_HOST: 'a' };
   t.is(trial.run('a', 'promote').code, 94);
   t.is(trial.run('a', 'promote', {}, lost).code, 0);
