@@ -46,3 +46,19 @@ test('the master hands over to a host without a failed check, whatever its prior
   await run.result;
   t.deepEqual(fake.commands, ['promote c']);
 });
+
+test('nothing is stopped if a service says that it would not start again', async (t) => {
+  const checks = [
+    { name: 'configuration-starts', result: CheckResult.WARNING, text: 'db.conf:5: no such unit' },
+  ];
+  const runners = [
+    { name: 'a', state: RunnerState.MASTER, services: [{ name: 'db', checks }] },
+    { name: 'b', state: RunnerState.STANDBY },
+  ];
+  const cluster = { revision: 12n, leader: 'a', master: 'a', runners };
+  const fake = await startFake(t, { cluster: { cluster, elector: 'a' } });
+  const { exit, err } = await startKoiAdmin(['restart', '--elector', fake.address]).result;
+  t.is(exit, 1);
+  t.regex(err, /db on a would not start again: db\.conf:5: no such unit$/m);
+  t.deepEqual(fake.commands, []);
+});

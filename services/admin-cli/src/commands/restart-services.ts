@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import { groupOption } from '@koi/lib/base/group-name';
 import {
   promoting,
@@ -24,6 +25,9 @@ const LEADER_MAX = 5_000;
 
 /** How long the report of a restarted service may take, in milliseconds. */
 const REPORTED_AFTER = 3_000;
+
+/** The check by which a service says that it would not start again. */
+const STARTS_AGAIN = 'configuration-starts';
 
 export const run: Run<{ group?: string }> = async (session, names, { group = '' }) => {
   const left = hostsFor(session, await look(session), names, group);
@@ -118,12 +122,22 @@ function hostsFor(session: CommandRun, cluster: Cluster, names: readonly string[
     printNotice(session, `leaves out ${idle.join(', ')}: no services run there`);
   const groups = groupsOf(cluster, group);
   for (const { name, view } of groups) {
+    for (const host of hosts) refuseIfItStaysDown(view, host);
     if (runnerOf(view, view.master)?.state !== RunnerState.MASTER)
       throw refused(`${groupPrefix(name)}nobody is master now`, '`koi-admin why` shows the reason');
     if (hosts.includes(view.master)) nextMaster(name, view);
   }
   const roles = (host: string) => groups.filter(({ view }) => view.master === host).length;
   return hosts.toSorted((one, other) => roles(one) - roles(other));
+}
+
+function refuseIfItStaysDown(view: Cluster, host: string): void {
+  for (const { name, checks } of runnerOf(view, host)?.services ?? []) {
+    const check = checks.find((one) => one.name === STARTS_AGAIN);
+    if (check === undefined || check.result === CheckResult.PASSED) continue;
+    const remedy = `\`koi-admin stop ${host}\` and \`koi-admin start ${host}\` restart it all the same`;
+    throw refused(`${name} on ${host} would not start again: ${check.text}`, remedy);
+  }
 }
 
 /** Who takes over from the master of a group: if possible, a host without a failed check that is restarted already. */
