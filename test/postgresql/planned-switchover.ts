@@ -1,7 +1,7 @@
 // Tests planned switchovers: the old primary reports where its data end, and standbys follow the next one before its
 // promotion.
 import { spawn } from 'node:child_process';
-import { opendirSync } from 'node:fs';
+import { opendirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
@@ -105,6 +105,8 @@ function listEmptyFilesFirst(trial: PostgresTrial, host: Host): void {
     `${prefix}000000FF000000${number.toString(16).toUpperCase()}`;
   for (let number = 16; number < 256 && !firstFile(folder).includes('FF000000'); number += 1) {
     trial.files.write(join(folder, empty(number)), '', 0o600);
+    // The server reuses it later, and does not look at its size.
+    truncateSync(join(folder, empty(number)), 16 * 1024 * 1024);
   }
 }
 

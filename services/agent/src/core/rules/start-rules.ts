@@ -40,7 +40,7 @@ export const START_RULES: readonly Rule[] = [
     name: 'let-the-next-primary-go-first',
     move: (situation) => {
       if (!hasHandedOver(situation) || situation.elapsed >= courtesy) return undefined;
-      return { kind: 'wait', duration: courtesy - situation.elapsed };
+      return { kind: 'wait', duration: Math.ceil(courtesy - situation.elapsed) };
     },
   },
   {
