@@ -31,17 +31,18 @@ function repair(situation: Situation): Move {
 
 export const START_RULES: readonly Rule[] = [
   STEP_FAILED,
-  { name: 'inspect-the-host', move: (situation) => once(situation, { kind: 'inspect-host' }) },
   {
-    name: 'started',
-    move: (situation) => (situation.repair ?? lastOutcome(situation, 'start-server')) && end('ok'),
-  },
-  {
+    // It comes first, since even a look at the host starts programs.
     name: 'let-the-next-primary-go-first',
     move: (situation) => {
       if (!hasHandedOver(situation) || situation.elapsed >= courtesy) return undefined;
       return { kind: 'wait', duration: Math.ceil(courtesy - situation.elapsed) };
     },
+  },
+  { name: 'inspect-the-host', move: (situation) => once(situation, { kind: 'inspect-host' }) },
+  {
+    name: 'started',
+    move: (situation) => (situation.repair ?? lastOutcome(situation, 'start-server')) && end('ok'),
   },
   {
     name: 'prepare-the-first-data',
