@@ -89,6 +89,10 @@ const service = fc.record({
   data: fc.constantFrom(undefined, '0', '3.16777216'),
   replication: fc.option(replication, { nil: undefined }),
   pendingRestart: fc.constantFrom(undefined, 'max_connections'),
+  onProbation: fc.constantFrom(true, undefined),
+  disabled: fc.constantFrom(true, undefined),
+  removed: fc.constantFrom(true, undefined),
+  digests: fc.constantFrom('agent=0a1b port=2c3d', '', undefined),
   checks: fc.option(fc.array(check, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
 
@@ -127,6 +131,8 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   unanswered: duration,
   leaseLeft: fc.option(duration, { nil: undefined }),
   scriptTimes: fc.option(scriptTimes, { nil: undefined }),
+  differs: fc.option(fc.array(name, { minLength: 1, maxLength: 2 }), { nil: undefined }),
+  reportTime: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   readings: fc.option(fc.array(readings, { minLength: 1, maxLength: 2 }), { nil: undefined }),
 });
 
@@ -149,6 +155,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
       members: fc.array(fc.record({ name, address })),
       values,
       inSync: fc.array(anyInSyncSet, { maxLength: 2 }),
+      proven: fc.array(name, { maxLength: 2 }),
     }),
     { nil: undefined },
   ),

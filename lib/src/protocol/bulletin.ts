@@ -22,6 +22,8 @@ export interface Bulletin {
   readonly members: readonly Member[];
   readonly values: readonly KeptValue[];
   readonly inSync: readonly InSyncSet[];
+  /** The services that work on the master, and are on probation on the receiving host. */
+  readonly proven: readonly string[];
 }
 
 /** The maximum length of a value, in bytes of UTF-8. */
@@ -35,9 +37,10 @@ export function bulletinOf(
   members: readonly Member[],
   values: readonly KeptValue[],
   inSync: readonly InSyncSet[],
+  proven: readonly string[] = [],
 ): Bulletin {
-  const number = fingerprint(JSON.stringify([members, values, inSync]));
-  return { number, members, values, inSync };
+  const number = fingerprint(JSON.stringify([members, values, inSync, ...proven]));
+  return { number, members, values, inSync, proven };
 }
 
 /** FNV-1a with 32 bits. It only has to distinguish a bulletin from the next one. */

@@ -22,7 +22,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/admin/v1/admin_service.proto.
  */
 export const file_koi_admin_v1_admin_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJItACCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjMKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiNQoTU3RhcnRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjIKEVN0b3BSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI0ChJTdG9wUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI1ChRSZWNvdmVyUnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiKQoVUmVjb3ZlclJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIjkKGENvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiLQoZQ29uZmlybVJ1bm5lckRvd25SZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCIkChJSZWNvbmZpZ3VyZVJlcXVlc3QSDgoGcnVubmVyGAEgASgJIicKE1JlY29uZmlndXJlUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQqewoFRmF1bHQSFQoRRkFVTFRfVU5TUEVDSUZJRUQQABITCg9GQVVMVF9IT1NUX0RJRVMQARIWChJGQVVMVF9FTEVDVE9SX0RJRVMQAhIVChFGQVVMVF9SVU5ORVJfRElFUxADEhcKE0ZBVUxUX1NFUlZJQ0VfRkFJTFMQBDKnCwoMQWRtaW5TZXJ2aWNlElQKCkdldENsdXN0ZXISHy5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlc3BvbnNlIgOQAgESXAoMV2F0Y2hDbHVzdGVyEiEua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVzcG9uc2UiA5ACATABEksKB0dldE5vZGUSHC5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlcXVlc3QaHS5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlc3BvbnNlIgOQAgESVAoKTGlzdEV2ZW50cxIfLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVzcG9uc2UiA5ACARJZCgtXYXRjaEV2ZW50cxIgLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1JlcXVlc3QaIS5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXNwb25zZSIDkAIBMAESWgoMTGlzdEZhaWx1cmVzEiEua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1JlcXVlc3QaIi5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVzcG9uc2UiA5ACARJLCgdFeHBsYWluEhwua29pLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBEl0KDVByb21vdGVSdW5uZXISIi5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlc3BvbnNlIgOQAgISWgoMRGVtb3RlTWFzdGVyEiEua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVzcG9uc2UiA5ACAhJXCgtFbGVjdE1hc3RlchIgLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXNwb25zZSIDkAICEmAKDlNldE1haW50ZW5hbmNlEiMua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVxdWVzdBokLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlc3BvbnNlIgOQAgISVwoLU3RhcnRSdW5uZXISIC5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVzcG9uc2UiA5ACAhJUCgpTdG9wUnVubmVyEh8ua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIuICCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjMKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiNQoTU3RhcnRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjIKEVN0b3BSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI0ChJTdG9wUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI3ChVSZXN0YXJ0UnVubmVyc1JlcXVlc3QSDwoHcnVubmVycxgBIAMoCRINCgVncm91cBgCIAEoCSI4ChZSZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiFgoUQ2FuY2VsUmVzdGFydFJlcXVlc3QiNwoVQ2FuY2VsUmVzdGFydFJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiJQoTRm9yZ2V0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkiNgoURm9yZ2V0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI1ChRSZWNvdmVyUnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiKQoVUmVjb3ZlclJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIjkKGENvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiLQoZQ29uZmlybVJ1bm5lckRvd25SZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCIkChJSZWNvbmZpZ3VyZVJlcXVlc3QSDgoGcnVubmVyGAEgASgJIicKE1JlY29uZmlndXJlUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQqewoFRmF1bHQSFQoRRkFVTFRfVU5TUEVDSUZJRUQQABITCg9GQVVMVF9IT1NUX0RJRVMQARIWChJGQVVMVF9FTEVDVE9SX0RJRVMQAhIVChFGQVVMVF9SVU5ORVJfRElFUxADEhcKE0ZBVUxUX1NFUlZJQ0VfRkFJTFMQBDK/DQoMQWRtaW5TZXJ2aWNlElQKCkdldENsdXN0ZXISHy5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlc3BvbnNlIgOQAgESXAoMV2F0Y2hDbHVzdGVyEiEua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVzcG9uc2UiA5ACATABEksKB0dldE5vZGUSHC5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlcXVlc3QaHS5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlc3BvbnNlIgOQAgESVAoKTGlzdEV2ZW50cxIfLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVzcG9uc2UiA5ACARJZCgtXYXRjaEV2ZW50cxIgLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1JlcXVlc3QaIS5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXNwb25zZSIDkAIBMAESWgoMTGlzdEZhaWx1cmVzEiEua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1JlcXVlc3QaIi5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVzcG9uc2UiA5ACARJLCgdFeHBsYWluEhwua29pLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBEl0KDVByb21vdGVSdW5uZXISIi5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlc3BvbnNlIgOQAgISWgoMRGVtb3RlTWFzdGVyEiEua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVzcG9uc2UiA5ACAhJXCgtFbGVjdE1hc3RlchIgLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXNwb25zZSIDkAICEmAKDlNldE1haW50ZW5hbmNlEiMua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVxdWVzdBokLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlc3BvbnNlIgOQAgISVwoLU3RhcnRSdW5uZXISIC5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVzcG9uc2UiA5ACAhJUCgpTdG9wUnVubmVyEh8ua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXNwb25zZSIDkAICElsKDlJlc3RhcnRSdW5uZXJzEiMua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVxdWVzdBokLmtvaS5hZG1pbi52MS5SZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEl0KDUNhbmNlbFJlc3RhcnQSIi5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlcXVlc3QaIy5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlc3BvbnNlIgOQAgISWgoMRm9yZ2V0UnVubmVyEiEua29pLmFkbWluLnYxLkZvcmdldFJ1bm5lclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVzcG9uc2UiA5ACAhJYCg1SZWNvdmVyUnVubmVyEiIua29pLmFkbWluLnYxLlJlY292ZXJSdW5uZXJSZXF1ZXN0GiMua29pLmFkbWluLnYxLlJlY292ZXJSdW5uZXJSZXNwb25zZRJpChFDb25maXJtUnVubmVyRG93bhImLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlcXVlc3QaJy5rb2kuYWRtaW4udjEuQ29uZmlybVJ1bm5lckRvd25SZXNwb25zZSIDkAICElIKC1JlY29uZmlndXJlEiAua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVxdWVzdBohLmtvaS5hZG1pbi52MS5SZWNvbmZpZ3VyZVJlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * Requests the state of the cluster.
@@ -563,6 +563,13 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
    * @generated from field: repeated koi.cluster.v1.ReplicatedService replicated = 11;
    */
   replicated: ReplicatedService[];
+
+  /**
+   * Problems of these services that an administrator should solve, as in Cluster.warnings. Only if the present is explained.
+   *
+   * @generated from field: repeated string warnings = 12;
+   */
+  warnings: string[];
 };
 
 /**
@@ -904,6 +911,154 @@ export const StopRunnerResponseSchema: GenMessage<StopRunnerResponse> = /*@__PUR
   messageDesc(file_koi_admin_v1_admin_service, 27);
 
 /**
+ * Requests a rolling restart.
+ *
+ * @generated from message koi.admin.v1.RestartRunnersRequest
+ */
+export type RestartRunnersRequest = Message<"koi.admin.v1.RestartRunnersRequest"> & {
+  /**
+   * The runners' names. Empty: all whose services run.
+   *
+   * @generated from field: repeated string runners = 1;
+   */
+  runners: string[];
+
+  /**
+   * The group of services. Empty: all services of the hosts.
+   *
+   * @generated from field: string group = 2;
+   */
+  group: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.RestartRunnersRequest.
+ * Use `create(RestartRunnersRequestSchema)` to create a new message.
+ */
+export const RestartRunnersRequestSchema: GenMessage<RestartRunnersRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 28);
+
+/**
+ * Confirms that the command is committed.
+ *
+ * @generated from message koi.admin.v1.RestartRunnersResponse
+ */
+export type RestartRunnersResponse = Message<"koi.admin.v1.RestartRunnersResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether the command was in force already, so that nothing changed.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message koi.admin.v1.RestartRunnersResponse.
+ * Use `create(RestartRunnersResponseSchema)` to create a new message.
+ */
+export const RestartRunnersResponseSchema: GenMessage<RestartRunnersResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 29);
+
+/**
+ * Requests the end of a rolling restart.
+ *
+ * @generated from message koi.admin.v1.CancelRestartRequest
+ */
+export type CancelRestartRequest = Message<"koi.admin.v1.CancelRestartRequest"> & {
+};
+
+/**
+ * Describes the message koi.admin.v1.CancelRestartRequest.
+ * Use `create(CancelRestartRequestSchema)` to create a new message.
+ */
+export const CancelRestartRequestSchema: GenMessage<CancelRestartRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 30);
+
+/**
+ * Confirms that the command is committed.
+ *
+ * @generated from message koi.admin.v1.CancelRestartResponse
+ */
+export type CancelRestartResponse = Message<"koi.admin.v1.CancelRestartResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether the command was in force already, so that nothing changed.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message koi.admin.v1.CancelRestartResponse.
+ * Use `create(CancelRestartResponseSchema)` to create a new message.
+ */
+export const CancelRestartResponseSchema: GenMessage<CancelRestartResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 31);
+
+/**
+ * Requests that a runner is forgotten.
+ *
+ * @generated from message koi.admin.v1.ForgetRunnerRequest
+ */
+export type ForgetRunnerRequest = Message<"koi.admin.v1.ForgetRunnerRequest"> & {
+  /**
+   * The runner's name. Required.
+   *
+   * @generated from field: string runner = 1;
+   */
+  runner: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.ForgetRunnerRequest.
+ * Use `create(ForgetRunnerRequestSchema)` to create a new message.
+ */
+export const ForgetRunnerRequestSchema: GenMessage<ForgetRunnerRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 32);
+
+/**
+ * Confirms that the command is committed.
+ *
+ * @generated from message koi.admin.v1.ForgetRunnerResponse
+ */
+export type ForgetRunnerResponse = Message<"koi.admin.v1.ForgetRunnerResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether the command was in force already, so that nothing changed.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message koi.admin.v1.ForgetRunnerResponse.
+ * Use `create(ForgetRunnerResponseSchema)` to create a new message.
+ */
+export const ForgetRunnerResponseSchema: GenMessage<ForgetRunnerResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 33);
+
+/**
  * Requests that failures are forgotten.
  *
  * @generated from message koi.admin.v1.RecoverRunnerRequest
@@ -929,7 +1084,7 @@ export type RecoverRunnerRequest = Message<"koi.admin.v1.RecoverRunnerRequest"> 
  * Use `create(RecoverRunnerRequestSchema)` to create a new message.
  */
 export const RecoverRunnerRequestSchema: GenMessage<RecoverRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 28);
+  messageDesc(file_koi_admin_v1_admin_service, 34);
 
 /**
  * Confirms that the command is committed.
@@ -950,7 +1105,7 @@ export type RecoverRunnerResponse = Message<"koi.admin.v1.RecoverRunnerResponse"
  * Use `create(RecoverRunnerResponseSchema)` to create a new message.
  */
 export const RecoverRunnerResponseSchema: GenMessage<RecoverRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 29);
+  messageDesc(file_koi_admin_v1_admin_service, 35);
 
 /**
  * Confirms that a runner is down.
@@ -979,7 +1134,7 @@ export type ConfirmRunnerDownRequest = Message<"koi.admin.v1.ConfirmRunnerDownRe
  * Use `create(ConfirmRunnerDownRequestSchema)` to create a new message.
  */
 export const ConfirmRunnerDownRequestSchema: GenMessage<ConfirmRunnerDownRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 30);
+  messageDesc(file_koi_admin_v1_admin_service, 36);
 
 /**
  * Confirms that the command is committed.
@@ -1000,7 +1155,7 @@ export type ConfirmRunnerDownResponse = Message<"koi.admin.v1.ConfirmRunnerDownR
  * Use `create(ConfirmRunnerDownResponseSchema)` to create a new message.
  */
 export const ConfirmRunnerDownResponseSchema: GenMessage<ConfirmRunnerDownResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 31);
+  messageDesc(file_koi_admin_v1_admin_service, 37);
 
 /**
  * Requests that the configuration file is read again.
@@ -1021,7 +1176,7 @@ export type ReconfigureRequest = Message<"koi.admin.v1.ReconfigureRequest"> & {
  * Use `create(ReconfigureRequestSchema)` to create a new message.
  */
 export const ReconfigureRequestSchema: GenMessage<ReconfigureRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 32);
+  messageDesc(file_koi_admin_v1_admin_service, 38);
 
 /**
  * Confirms that the command is committed.
@@ -1042,7 +1197,7 @@ export type ReconfigureResponse = Message<"koi.admin.v1.ReconfigureResponse"> & 
  * Use `create(ReconfigureResponseSchema)` to create a new message.
  */
 export const ReconfigureResponseSchema: GenMessage<ReconfigureResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 33);
+  messageDesc(file_koi_admin_v1_admin_service, 39);
 
 /**
  * The kind of a single failure.
@@ -1108,7 +1263,7 @@ export const FaultSchema: GenEnum<Fault> = /*@__PURE__*/
  *   heard, or too many writes wait for them), LEADER_UNREACHABLE (the asked elector cannot reach the leader; nothing was
  *   changed).
  * - NOT_FOUND: RUNNER_UNKNOWN, GROUP_UNKNOWN, NODE_UNKNOWN, EPOCH_UNKNOWN.
- * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, MAINTENANCE.
+ * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, MAINTENANCE.
  * - INVALID_ARGUMENT: REQUEST_INVALID.
  * - RESOURCE_EXHAUSTED: OVERLOADED (a bound is reached, and the message names it).
  * - ABORTED: OUTCOME_UNKNOWN (the leader lost its leadership, or contact, before the write was known to be safe; the write
@@ -1256,6 +1411,39 @@ export const AdminService: GenService<{
     methodKind: "unary";
     input: typeof StopRunnerRequestSchema;
     output: typeof StopRunnerResponseSchema;
+  },
+  /**
+   * Begins a rolling restart: the services of one host after the other, and the master's last, after another host has taken
+   * over. It continues without the caller, and Cluster.restart shows how far it is. If the same restart runs already, nothing
+   * changes. Not idempotent: after its end, the next call begins another one.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.RestartRunners
+   */
+  restartRunners: {
+    methodKind: "unary";
+    input: typeof RestartRunnersRequestSchema;
+    output: typeof RestartRunnersResponseSchema;
+  },
+  /**
+   * Ends a rolling restart early. A host that it has stopped is started again.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.CancelRestart
+   */
+  cancelRestart: {
+    methodKind: "unary";
+    input: typeof CancelRestartRequestSchema;
+    output: typeof CancelRestartResponseSchema;
+  },
+  /**
+   * Removes a runner that is gone from the list, which otherwise happens after `timing.forgetAfter`. RUNNER_IN_USE: it is heard,
+   * or is master.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.ForgetRunner
+   */
+  forgetRunner: {
+    methodKind: "unary";
+    input: typeof ForgetRunnerRequestSchema;
+    output: typeof ForgetRunnerResponseSchema;
   },
   /**
    * Makes one runner or all of them forget failures and start their services again. Not idempotent: each call counts.

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/cluster.proto.
  */
 export const file_koi_cluster_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIrEDCgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZSJ+ChFSZXBsaWNhdGVkU2VydmljZRIPCgdzZXJ2aWNlGAEgASgJEg8KB2luX3N5bmMYAiADKAkSKQoFc2luY2UYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRleHQYBCABKAkSDgoGbnVtYmVyGAUgASgEIoYCCgVHcm91cBIMCgRuYW1lGAEgASgJEg4KBm1hc3RlchgCIAEoCRINCgVlcG9jaBgDIAEoBBIOCgZtYW51YWwYBCABKAgSDgoGdGFyZ2V0GAUgASgJEicKB3J1bm5lcnMYBiADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgHIAEoCRIuCgt3YWl0aW5nX2ZvchgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGAkgAygJEjUKCnJlcGxpY2F0ZWQYCiADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZSqWAQoLRWxlY3RvclJvbGUSHAoYRUxFQ1RPUl9ST0xFX1VOU1BFQ0lGSUVEEAASGQoVRUxFQ1RPUl9ST0xFX0ZPTExPV0VSEAESGgoWRUxFQ1RPUl9ST0xFX0NBTkRJREFURRACEhkKFUVMRUNUT1JfUk9MRV9DTEFJTUFOVBADEhcKE0VMRUNUT1JfUk9MRV9MRUFERVIQBGIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItsDCgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIoCgdyZXN0YXJ0GBIgASgLMhcua29pLmNsdXN0ZXIudjEuUmVzdGFydCKhAQoHUmVzdGFydBIOCgZudW1iZXIYASABKAQSDQoFZ3JvdXAYAiABKAkSKQoEc3RlcBgDIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJlc3RhcnRTdGVwEgwKBGxlZnQYBCADKAkSDAoEZG9uZRgFIAMoCRIPCgdmYWlsdXJlGAYgASgJEg4KBnN5bmNlZBgHIAMoCRIPCgdyZXZpZXdzGAggASgIIn4KEVJlcGxpY2F0ZWRTZXJ2aWNlEg8KB3NlcnZpY2UYASABKAkSDwoHaW5fc3luYxgCIAMoCRIpCgVzaW5jZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEdGV4dBgEIAEoCRIOCgZudW1iZXIYBSABKAQihgIKBUdyb3VwEgwKBG5hbWUYASABKAkSDgoGbWFzdGVyGAIgASgJEg0KBWVwb2NoGAMgASgEEg4KBm1hbnVhbBgEIAEoCBIOCgZ0YXJnZXQYBSABKAkSJwoHcnVubmVycxgGIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAcgASgJEi4KC3dhaXRpbmdfZm9yGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYCSADKAkSNQoKcmVwbGljYXRlZBgKIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlKpYBCgtFbGVjdG9yUm9sZRIcChhFTEVDVE9SX1JPTEVfVU5TUEVDSUZJRUQQABIZChVFTEVDVE9SX1JPTEVfRk9MTE9XRVIQARIaChZFTEVDVE9SX1JPTEVfQ0FORElEQVRFEAISGQoVRUxFQ1RPUl9ST0xFX0NMQUlNQU5UEAMSFwoTRUxFQ1RPUl9ST0xFX0xFQURFUhAEKr8BCgtSZXN0YXJ0U3RlcBIcChhSRVNUQVJUX1NURVBfVU5TUEVDSUZJRUQQABIWChJSRVNUQVJUX1NURVBfQkVHSU4QARIbChdSRVNUQVJUX1NURVBfU1dJVENIT1ZFUhACEhUKEVJFU1RBUlRfU1RFUF9TVE9QEAMSFgoSUkVTVEFSVF9TVEVQX1NUQVJUEAQSFwoTUkVTVEFSVF9TVEVQX1JFVklFVxAFEhUKEVJFU1RBUlRfU1RFUF9PVkVSEAZiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
 
 /**
  * An elector as the answering elector sees it.
@@ -213,7 +213,7 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
 
   /**
    * Problems that an administrator should solve before they cause a fault, one sentence each: certificates that expire within
-   * 30 days.
+   * 30 days, hosts whose services differ, clocks that are off.
    *
    * @generated from field: repeated string warnings = 15;
    */
@@ -232,6 +232,13 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
    * @generated from field: repeated koi.cluster.v1.ReplicatedService replicated = 17;
    */
   replicated: ReplicatedService[];
+
+  /**
+   * The rolling restart that runs, or the last one. Absent: there has been none.
+   *
+   * @generated from field: koi.cluster.v1.Restart restart = 18;
+   */
+  restart?: Restart | undefined;
 };
 
 /**
@@ -240,6 +247,76 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
  */
 export const ClusterSchema: GenMessage<Cluster> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_cluster, 1);
+
+/**
+ * A restart of the services of one host after the other. The leader carries it out, and the next leader continues it.
+ *
+ * @generated from message koi.cluster.v1.Restart
+ */
+export type Restart = Message<"koi.cluster.v1.Restart"> & {
+  /**
+   * It rises by one with each rolling restart.
+   *
+   * @generated from field: uint64 number = 1;
+   */
+  number: bigint;
+
+  /**
+   * The group of services. Empty: all services.
+   *
+   * @generated from field: string group = 2;
+   */
+  group: string;
+
+  /**
+   * What it does at the moment, to the first host in `left`.
+   *
+   * @generated from field: koi.cluster.v1.RestartStep step = 3;
+   */
+  step: RestartStep;
+
+  /**
+   * The hosts that are not restarted yet, in their order.
+   *
+   * @generated from field: repeated string left = 4;
+   */
+  left: string[];
+
+  /**
+   * The hosts that are restarted and ready.
+   *
+   * @generated from field: repeated string done = 5;
+   */
+  done: string[];
+
+  /**
+   * Why it has ended early, as a sentence. Empty: it has not.
+   *
+   * @generated from field: string failure = 6;
+   */
+  failure: string;
+
+  /**
+   * The services in which the present host was in sync before it was stopped.
+   *
+   * @generated from field: repeated string synced = 7;
+   */
+  synced: string[];
+
+  /**
+   * Whether the step RESTART_STEP_REVIEW is still to come.
+   *
+   * @generated from field: bool reviews = 8;
+   */
+  reviews: boolean;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Restart.
+ * Use `create(RestartSchema)` to create a new message.
+ */
+export const RestartSchema: GenMessage<Restart> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_cluster, 2);
 
 /**
  * A service that replicates its data, and the hosts that together have every confirmed commit.
@@ -288,7 +365,7 @@ export type ReplicatedService = Message<"koi.cluster.v1.ReplicatedService"> & {
  * Use `create(ReplicatedServiceSchema)` to create a new message.
  */
 export const ReplicatedServiceSchema: GenMessage<ReplicatedService> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 2);
+  messageDesc(file_koi_cluster_v1_cluster, 3);
 
 /**
  * One group of services: each field as in Cluster.
@@ -372,7 +449,7 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
  * Use `create(GroupSchema)` to create a new message.
  */
 export const GroupSchema: GenMessage<Group> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 3);
+  messageDesc(file_koi_cluster_v1_cluster, 4);
 
 /**
  * The present role of an elector.
@@ -428,4 +505,73 @@ export type ElectorRole = (typeof ElectorRole)[keyof typeof ElectorRole] | Unkno
  */
 export const ElectorRoleSchema: GenEnum<ElectorRole> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_cluster, 0);
+
+/**
+ * What a rolling restart does at the moment.
+ *
+ * @generated from enum koi.cluster.v1.RestartStep
+ */
+export const RestartStep = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: RESTART_STEP_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * It waits until the next host may go down.
+   *
+   * @generated from enum value: RESTART_STEP_BEGIN = 1;
+   */
+  BEGIN: 1,
+
+  /**
+   * It waits until another host is master instead of the next one.
+   *
+   * @generated from enum value: RESTART_STEP_SWITCHOVER = 2;
+   */
+  SWITCHOVER: 2,
+
+  /**
+   * It waits until the services of the next host are down.
+   *
+   * @generated from enum value: RESTART_STEP_STOP = 3;
+   */
+  STOP: 3,
+
+  /**
+   * It waits until that host is ready again, with all data.
+   *
+   * @generated from enum value: RESTART_STEP_START = 4;
+   */
+  START: 4,
+
+  /**
+   * It looks whether standbys need a second restart, as for settings that they can lower only after their primary.
+   *
+   * @generated from enum value: RESTART_STEP_REVIEW = 5;
+   */
+  REVIEW: 5,
+
+  /**
+   * It has ended: in success, unless there is a failure.
+   *
+   * @generated from enum value: RESTART_STEP_OVER = 6;
+   */
+  OVER: 6,
+} as const;
+
+/**
+ * What a rolling restart does at the moment.
+ *
+ * @generated from enum koi.cluster.v1.RestartStep
+ */
+export type RestartStep = (typeof RestartStep)[keyof typeof RestartStep] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.RestartStep.
+ */
+export const RestartStepSchema: GenEnum<RestartStep> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_cluster, 1);
 
