@@ -28,8 +28,8 @@ koi_is_promoted() {
   [ "${KOI_IS_PROMOTED:-0}" = 1 ]
 }
 
-# In `promote`: whether the lease for this promotion still holds. Ask just before the step that makes the service
-# writable. True if no koi-runner has set KOI_LEASE.
+# In `promote`, and in the master's `status`: whether the lease for this promotion still holds. Ask just before a step
+# that only the master may take. True if no koi-runner has set KOI_LEASE.
 koi_has_lease() {
   [ -n "${KOI_LEASE:-}" ] || return 0
   read -r koi_leased koi_over koi_maintenance <"$KOI_LEASE/lease" || return 1

@@ -5,6 +5,9 @@ description: |
   unsolicited neighbour advertisements, which are repeated a few times in the next four seconds. Clients of the old
   master have to connect again.
 
+  If you change the list, the master adds and removes these addresses, and leaves the others alone. If it cannot have
+  one of the new ones, it changes nothing, and its check `addresses` fails.
+
   An address must not be a host's own: koi neither adds nor removes such an address, and reports it. When koi removes
   one of its addresses, the others of the interface stay, whether `promote_secondaries` is set or not.
 

@@ -125,6 +125,23 @@ export function configSchema(folder: string) {
         ),
         {},
       ),
+      /** The services, and their settings as SERVICE.SETTING, in which this host differs from others on purpose. */
+      differs: v.nullish(
+        v.pipe(
+          v.array(
+            v.pipe(
+              v.string(),
+              v.regex(
+                /^[^./]+(\.[a-z0-9-]+)?$/,
+                'must be a service like web, or a setting like web.port',
+              ),
+            ),
+            value.wanted('a list like [web, address.interface]'),
+          ),
+          v.maxLength(256, 'must have at most 256 entries'),
+        ),
+        [],
+      ),
       servicesDirectory: v.optional(path, '/etc/koi/services'),
       /** By default the services directory. */
       workingDirectory: v.optional(path),
@@ -208,6 +225,7 @@ export const RELOADED: Readonly<Record<Daemon, readonly string[]>> = {
     'runner.mode',
     'runner.priority',
     'runner.groups',
+    'runner.differs',
     'timing.status',
     ...COMMON_ACTIONS.map((action) => `services.${action}Timeout`),
     'recovery.attempts',

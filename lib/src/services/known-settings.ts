@@ -71,9 +71,10 @@ async function printsWith(print: string, { agent }: ServiceSettings): Promise<st
 }
 
 /** The settings in the record of an earlier process, for a service without objections. */
-function validIn({ place, objection, status = {}, timeouts = {} }: FolderEntry) {
+function validIn({ place, objection, status = {}, timeouts = {}, digests = '' }: FolderEntry) {
   if (place.kind !== 'directory' || objection !== undefined) return [];
-  const { agent = '', variables = {} } = place.settings ?? {};
-  const valid: Valid = { settings: { agent, variables, status, timeouts }, prints: '' };
+  const { agent = '', variables = {}, restart = {}, isIdleStandby = false } = place.settings ?? {};
+  const settings = { agent, variables, restart, isIdleStandby, digests, status, timeouts };
+  const valid: Valid = { settings, prints: '' };
   return [[place.directory, valid] as const];
 }

@@ -3,6 +3,30 @@
 import type { Action, ExtraAction, StatusRule } from '../base/service-action.ts';
 import type { Duration } from '../base/time.ts';
 
+/** The part of a koi-service.yaml that concerns the scripts. */
+export interface ScriptSettings {
+  /** The agent's directory; empty: there is no agent. */
+  readonly agent: string;
+  /** The actions for which the agent's scripts are used, since the service has none of its own. */
+  readonly shared: readonly Action[];
+  /** The environment variables for all scripts. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** The settings that a running service keeps until its restart: their variables, by their names. Absent: none. */
+  readonly restart?: Readonly<Record<string, string>> | undefined;
+  /** Whether nothing runs on a standby, so that these need no restart there. */
+  readonly isIdleStandby?: boolean | undefined;
+}
+
+/** The place of a service's scripts: a directory with a file for each, or one program for all. */
+export type ServicePlace =
+  | {
+      readonly kind: 'directory';
+      readonly directory: string;
+      /** Absent: there is no koi-service.yaml. */
+      readonly settings?: ScriptSettings | undefined;
+    }
+  | { readonly kind: 'executable'; readonly file: string };
+
 /** An entry of the services directory. */
 export interface ServiceDefinition {
   readonly name: string;
@@ -28,4 +52,9 @@ export interface ServiceDefinition {
    * koi-service.yaml is wrong and the previous settings are in force. Absent: it may be promoted.
    */
   readonly noWayDown?: string | undefined;
+  /** Something in its directory that looks like a mistake, but keeps it from nothing. Absent: there is none. */
+  readonly remark?: string | undefined;
+  /** Words `NAME=DIGEST` by which hosts compare their settings. Absent: it has no agent. */
+  readonly digests?: string | undefined;
+  readonly place?: ServicePlace;
 }

@@ -57,9 +57,9 @@ export function objectionTo(entry: string): string {
 export async function readEntry(
   entry: string,
   reading: FolderReading,
+  path = join(reading.directory, entry),
 ): Promise<FolderEntry | undefined> {
   if (groupOfFolder(entry) !== undefined) return undefined;
-  const path = join(reading.directory, entry);
   let objection = objectionTo(entry);
   try {
     if (objection === '') {
@@ -114,12 +114,17 @@ async function readDirectory(
   const own = new Set(await readdir(path));
   const disabled = own.has('disabled') && (await printOf(join(path, 'disabled'))) !== ABSENT;
   const inForce = await reading.settings.of(path);
-  const { agent: folder = '', variables = {} } = inForce?.settings ?? {};
+  const { agent: folder = '', variables = {}, restart, isIdleStandby } = inForce?.settings ?? {};
   const agent = await agentIn(folder, reading);
   const shared = ACTIONS.filter(
     (action) => !own.has(action) && agent.files.includes(join(folder, action)),
   );
-  const settings = inForce && { agent: folder, shared, variables };
+  const settings = inForce && {
+    agent: folder,
+    shared,
+    variables,
+    ...(restart && { restart, isIdleStandby }),
+  };
   const place = { kind: 'directory', directory: path, ...(settings && { settings }) } as const;
   const actions = actionsOf(place);
   const isListed = (action: Action) => own.has(action) || shared.includes(action);
@@ -132,6 +137,8 @@ async function readDirectory(
   const files = inForce === undefined ? [] : [join(path, SERVICE_FILE), ...agent.files];
   const unsafe = await objectionToScripts([path, ...scripts, ...files], reading);
   if (inForce && unsafe.objection === undefined) await reading.settings.keep(path, inForce);
+  const remark = inForce === undefined ? misnamedFile(path, own) : undefined;
+  if (remark !== undefined) reading.problems.push(remark);
   return {
     disabled,
     fingerprint: [...prints, inForce?.print, agent.print].join(' ').trimEnd(),
@@ -139,18 +146,32 @@ async function readDirectory(
     place,
     ...(inForce && { extra: EXTRA_ACTIONS.filter((action) => there.has(action)) }),
     ...(inForce && settingsInForce(inForce)),
+    ...(remark && { remark }),
     ...unsafe,
   };
+}
+
+/** Names a file that was probably meant as the koi-service.yaml, which the directory lacks. */
+function misnamedFile(path: string, names: ReadonlySet<string>): string | undefined {
+  const isMeant = (name: string) =>
+    /^koi.?serv[a-z]*(\.|$)|\.ya?ml$/i.test(name) && !/\.(sh|sw.)$/.test(name);
+  const hasScripts = ACTIONS.some((action) => names.has(action));
+  // A service with scripts may have files in YAML of its own.
+  const name = [...names].find((one) => isMeant(one) && (!hasScripts || /^koi/i.test(one)));
+  return (
+    name && `${join(path, escapeControlCharacters(name))} is not read: rename it to ${SERVICE_FILE}`
+  );
 }
 
 /** The settings in force from its koi-service.yaml, and the mistakes in it. */
 function settingsInForce({ settings, mistake }: SettingsInForce): Partial<ServiceDefinition> {
   const wrong = `because its ${SERVICE_FILE} is wrong`;
   if (settings === undefined) return { objection: `its scripts are not run, ${wrong}: ${mistake}` };
-  const { status, timeouts } = settings;
-  if (mistake === '') return { status, timeouts };
+  const { status, timeouts, digests } = settings;
+  const inForce = { status, timeouts, ...(digests && { digests }) };
+  if (mistake === '') return inForce;
   const noWayDown = `it is not promoted, ${wrong}, and the previous settings stay in force: ${mistake}`;
-  return { status, timeouts, noWayDown };
+  return { ...inForce, noWayDown };
 }
 
 /** All files of an agent, since its scripts may read them, and a fingerprint that changes with them. */

@@ -1,27 +1,7 @@
 // Finds the scripts of a service: its own, and those of the agent that its koi-service.yaml names.
 import { join } from 'node:path';
 import { ACTIONS, type Action, COMMON_ACTIONS } from '../base/service-action.ts';
-import type { ServiceDefinition } from './service-description.ts';
-
-/** The part of a koi-service.yaml that concerns the scripts. */
-export interface PlaceSettings {
-  /** The agent's directory; empty: there is no agent. */
-  readonly agent: string;
-  /** The actions for which the agent's scripts are used, since the service has none of its own. */
-  readonly shared: readonly Action[];
-  /** The environment variables for all scripts. */
-  readonly variables: Readonly<Record<string, string>>;
-}
-
-/** The place of a service's scripts: a directory with a file for each, or one program for all. */
-export type ServicePlace =
-  | {
-      readonly kind: 'directory';
-      readonly directory: string;
-      /** Absent: there is no koi-service.yaml. */
-      readonly settings?: PlaceSettings | undefined;
-    }
-  | { readonly kind: 'executable'; readonly file: string };
+import type { ServiceDefinition, ServicePlace } from './service-description.ts';
 
 export interface FolderEntry extends ServiceDefinition {
   readonly place: ServicePlace;

@@ -71,8 +71,7 @@ export function createFolderReader(
       return { kind: 'folder-failed', reason: messageOf(error) };
     }
     const problems: string[] = [];
-    const shared = { seen: new Map(), agents: new Map(), interpreters: new Map() };
-    const reading: FolderReading = { directory, settings, problems, absent: new Set(), ...shared };
+    const reading = newReading(directory, settings, problems);
     const entries = await Promise.all(names.map((name) => readEntry(name, reading)));
     const found = withoutDuplicates(
       entries.filter((entry) => entry !== undefined),
@@ -100,16 +99,38 @@ export function createFolderReader(
   }
 }
 
+function newReading(directory: string, settings: KnownSettings, problems: string[]): FolderReading {
+  const shared = { seen: new Map(), agents: new Map(), interpreters: new Map() };
+  return { directory, settings, problems, absent: new Set(), ...shared };
+}
+
+/** Reads a service that is in no services directory. Its name ends at a dot, so 20-web.new is web. */
+export async function readLoneService(
+  path: string,
+  problems: string[],
+): Promise<FolderEntry | undefined> {
+  const reading = newReading(dirname(path), new KnownSettings(findAgentsFolder(), []), problems);
+  const entry = await readEntry(basename(path).replace(/\..*/, ''), reading, path);
+  return entry && (await withScriptFlaws(entry, reading));
+}
+
 /** The services in the other directories of this host: each group has one. Maps their names to the directories. */
 export async function servicesElsewhere(directory: string): Promise<ReadonlyMap<string, string>> {
   const isGroup = groupOfFolder(basename(directory)) !== undefined;
-  const whole = isGroup ? dirname(directory) : directory;
+  return await servicesIn(isGroup ? dirname(directory) : directory, directory);
+}
+
+/** The same for a whole services directory with its groups, except those in one directory. */
+export async function servicesIn(
+  whole: string,
+  except?: string,
+): Promise<ReadonlyMap<string, string>> {
   // A directory that cannot be read has no services.
   const namesIn = (folder: string) => readdir(folder).catch((): string[] => []);
   const groups = (await namesIn(whole)).filter((entry) => groupOfFolder(entry) !== undefined);
   const found = new Map<string, string>();
   for (const folder of [whole, ...groups.map((group) => join(whole, group))]) {
-    if (folder === directory) continue;
+    if (folder === except) continue;
     for (const entry of await namesIn(folder)) {
       if (objectionTo(entry) === '') found.set(parseName(entry).name, folder);
     }

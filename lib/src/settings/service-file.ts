@@ -1,5 +1,6 @@
 // Reads the koi-service.yaml of a service: the agent whose scripts it uses, that agent's settings, the rules for its
 // status, and timeouts.
+import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import * as v from 'valibot';
 import { ACTIONS, type Action, type StatusRule } from '../base/service-action.ts';
@@ -25,6 +26,12 @@ export interface ServiceSettings {
   readonly agent: string;
   /** Environment variables of the scripts, by name: `KOI_SET_…`. */
   readonly variables: Readonly<Record<string, string>>;
+  /** The settings that a running service keeps until its restart: their variables, by their names. */
+  readonly restart?: Readonly<Record<string, string>>;
+  /** Whether nothing runs on a standby, so that these need no restart there. */
+  readonly isIdleStandby?: boolean;
+  /** Words `NAME=DIGEST` by which hosts compare their settings. */
+  readonly digests?: string;
   readonly status: StatusRule;
   /** The timeouts of scripts. For the other scripts, those of koi.yaml are used. */
   readonly timeouts: Readonly<Partial<Record<Action, Duration>>>;
@@ -93,9 +100,29 @@ export async function parseServiceFile(written: string, file: string, agents: st
   return {
     agent: agent?.folder ?? '',
     variables,
+    ...(agent && traitsOf(agent, variables)),
     status,
     timeouts: Object.fromEntries(timeouts.filter(([, time]) => time !== undefined)),
   };
+}
+
+function traitsOf(agent: Agent, variables: ServiceSettings['variables']) {
+  const textOf = (name: string) => variables[variableOf({ name })] ?? '';
+  const idle = agent['idle-standby'];
+  const given = agent.settings.filter(({ name, unset }) => textOf(name) !== unset);
+  const digests = given.map(({ name }) => `${name}=${digestOf(textOf(name))}`);
+  const kept = agent.settings.filter(({ restart }) => restart);
+  return {
+    restart: Object.fromEntries(kept.map((one) => [one.name, variableOf(one)])),
+    isIdleStandby:
+      idle !== undefined && Object.entries(idle).every(([name, text]) => textOf(name) === text),
+    digests: [`agent=${digestOf(agent.name)}`, ...digests].join(' '),
+  };
+}
+
+/** So short that it reveals no password in a command line. The order of a list's entries does count. */
+function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 4);
 }
 
 /** The agent that a file names. Its settings are unknown without it, so a wrong name is refused at once. */

@@ -75,13 +75,17 @@ export class InputRouter {
     const { supervision, reporting, declining, ownLease, subscriber } = this.#parts;
     const { run, end, reported = {} } = input;
     const { name = '', running } = supervision.whose(run) ?? {};
-    const failure = supervision.onEnded(run, input, this.#parts.maintenance, now);
+    const circumstances = {
+      maintenance: this.#parts.maintenance,
+      hasRunInCluster: subscriber.values.has(name),
+    };
+    const failure = supervision.onEnded(run, input, circumstances, now);
     if (failure !== undefined) this.#parts.fail([failure], now);
     if (running === undefined) return;
     if (end.kind === 'exited') {
       reporting.scriptClock.note(name, running.action, now - running.since);
     }
-    if (hasDeclined(running.action, end, reported)) {
+    if (failure === undefined && hasDeclined(running.action, end, reported)) {
       declining.note(`${name}: ${reported.declined}`, ownLease.record.epoch, now);
     }
     if (reported.value === undefined) return;
@@ -98,7 +102,8 @@ export class InputRouter {
     reporting.answered(assignment.number, elector, now);
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
-    const { data, replicas, services } = supervision;
+    const { data, replicas, services, newServices } = supervision;
+    newServices.hearProven(subscriber.bulletin?.proven ?? []);
     if (!deepEqual(members, subscriber.members)) {
       for (const { status } of services) status.endRest(now);
     }
@@ -107,6 +112,7 @@ export class InputRouter {
     if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();
     if (recovery.hear(assignment.recovery)) {
       say('info', 'told to forget failures');
+      newServices.retryAll();
       if (!supervision.failed) recovery.settle();
     }
     const before = this.#reconfigure;
@@ -114,6 +120,7 @@ export class InputRouter {
     if (before === undefined || assignment.reconfigure <= before) return;
     say('info', 'told to read the configuration again');
     this.#parts.emit({ kind: 'reconfigure' });
+    this.#parts.roundAt = now;
   }
 
   #onStop(now: Instant): void {

@@ -90,10 +90,13 @@ export class RunnerParts {
     this.recovery.note(now + this.reporting.wallOffset, problem);
   }
 
-  /** Lets this runner fail because these services have failed. */
+  /** Lets this runner fail because these services have failed, unless they are on probation. */
   fail(failures: readonly ServiceFailure[], now: Instant): void {
     for (const failure of failures) {
-      this.say('warn', this.recovery.fail(now, now + this.reporting.wallOffset, failure));
+      const contained = this.supervision.newServices.contain(failure, now);
+      if (contained === undefined)
+        this.say('warn', this.recovery.fail(now, now + this.reporting.wallOffset, failure));
+      else if (!contained.isRepeated) this.noteProblem(failure, now);
     }
   }
 }

@@ -52,7 +52,14 @@ function changeableOf(config: Config, name: string | undefined): ChangeableOptio
   const { timing, recovery, runner } = config;
   const own = name === undefined ? undefined : runner.groups[name];
   const { mode = runner.mode, priority = runner.priority } = own ?? {};
-  return { mode, priority, statusInterval: timing.status, recovery, ...scriptTimeouts(config) };
+  return {
+    mode,
+    priority,
+    differs: runner.differs,
+    statusInterval: timing.status,
+    recovery,
+    ...scriptTimeouts(config),
+  };
 }
 
 /** Takes over the running services of the group. `start` then starts its work. */
@@ -123,6 +130,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     const contents = await folder.read();
     if (contents.kind === 'folder') scripts.place(contents.services);
     feed(contents);
+    if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
     options.onFolder?.();
   };
   const ended = Promise.withResolvers<{ readonly detached: boolean }>();

@@ -2,7 +2,7 @@
 // if there are none, with 1 if there are, and with 130 if it was interrupted.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { escapeControlCharacters, escapeInJson } from '@koi/lib/base/escape-control-characters';
 import { groupOfFolder } from '@koi/lib/base/group-name';
@@ -10,13 +10,17 @@ import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { loadSafeConfig } from '@koi/lib/config/config-safety';
 import { tolerateClosedOutput } from '@koi/lib/daemon/signals';
-import { parseName } from '@koi/lib/services/service-entry';
+import { objectionTo, parseName } from '@koi/lib/services/service-entry';
 import type { FolderEntry } from '@koi/lib/services/service-place';
-import { createFolderReader, servicesElsewhere } from '@koi/lib/services/services-folder';
+import {
+  createFolderReader,
+  readLoneService,
+  servicesElsewhere,
+} from '@koi/lib/services/services-folder';
 import { placesOf } from '../io/service-places.ts';
 import { dryRun } from './dry-run.ts';
 import { runTrial } from './trial.ts';
-import { askPermission, TrialRefusal } from './trial-permission.ts';
+import { askForNewService, askPermission, TrialRefusal } from './trial-permission.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -39,15 +43,15 @@ export async function tryService(args: readonly string[]): Promise<never> {
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   try {
     const config = await loadSafeConfig(values.config, { daemon: 'runner' });
-    const group = values.group ?? (await groupWith(config, service));
-    const entry = await findService(placesOf(config, group).servicesDirectory, service);
+    const { entry, group, isLive } = await locate(config, service, values.group);
     const setting = { config, entry, group, directory, onInterrupt };
     if (values['dry-run']) {
       const code = await dryRun(setting);
       process.exit(code === null ? 130 : Math.min(code, 1));
     }
     refuseUntriable(entry);
-    const permission = await askPermission(config, entry.name, values['only-here'], group);
+    const ask = isLive ? askPermission : askForNewService;
+    const permission = await ask(config, entry.name, values['only-here'], group);
     let isInterrupted = false;
     onInterrupt(() => {
       isInterrupted = true;
@@ -69,6 +73,28 @@ function onInterrupt(interrupt: () => void): void {
   for (const signal of SIGNALS) process.on(signal, interrupt);
   // koi-admin keeps this input open while it runs.
   process.stdin.once('end', interrupt).resume();
+}
+
+/** `service`: a name in the services directory, or the path of a service that may be elsewhere. */
+async function locate(config: Config, service: string, named: string | undefined) {
+  const path = resolve(service);
+  const name = service.includes('/') ? basename(path) : service;
+  const group = named ?? (await groupWith(config, name));
+  const { servicesDirectory } = placesOf(config, group);
+  const isLive =
+    !service.includes('/') || (dirname(path) === servicesDirectory && objectionTo(name) === '');
+  const entry = isLive ? await findService(servicesDirectory, name) : await readNewService(path);
+  if (entry.objection !== undefined) throw new TrialRefusal(`${entry.name}: ${entry.objection}`);
+  return { entry, group, isLive };
+}
+
+async function readNewService(path: string): Promise<FolderEntry> {
+  const problems: string[] = [];
+  const entry = await readLoneService(path, problems);
+  if (entry !== undefined && entry.remark === undefined) return entry;
+  throw new TrialRefusal(
+    [`${path} is no service`, ...problems].map(escapeControlCharacters).join('\n'),
+  );
 }
 
 /** The group that contains a service, if any. */
@@ -97,7 +123,6 @@ async function findService(servicesDirectory: string, name: string): Promise<Fol
     const text = `there is no service "${name}" in ${servicesDirectory}: ${known}`;
     throw new TrialRefusal([text, ...hints].map(escapeControlCharacters).join('\n'));
   }
-  if (entry.objection !== undefined) throw new TrialRefusal(`${entry.name}: ${entry.objection}`);
   return entry;
 }
 

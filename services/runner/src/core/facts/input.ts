@@ -47,6 +47,8 @@ export interface ScriptReport {
   readonly health?: Health | undefined;
   /** For how long the service needs no status, because it asks for one when something changes. */
   readonly rest?: Duration | undefined;
+  /** The last lines that it has printed. */
+  readonly output?: string | undefined;
 }
 
 /** How the deadman has taken a service down. */

@@ -9,6 +9,8 @@ export interface RunnerOptions {
   readonly session: string;
   readonly mode: RunnerMode;
   readonly priority: number;
+  /** The services and settings in which this host differs from others on purpose. Absent: none. */
+  readonly differs?: readonly string[] | undefined;
   readonly heartbeat: Duration;
   readonly demoteGrace: Duration;
   /** The number of this host's processors. More of them let more scripts start at once. Absent: 2. */
@@ -51,5 +53,5 @@ export function isTimeoutSet(
 
 export type ChangeableOptions = Pick<
   RunnerOptions,
-  'mode' | 'priority' | 'statusInterval' | 'timeouts' | 'setTimeouts' | 'recovery'
+  'mode' | 'priority' | 'differs' | 'statusInterval' | 'timeouts' | 'setTimeouts' | 'recovery'
 >;

@@ -2,7 +2,7 @@
 // builds the record; io/record-store.ts stores it under /run, with times since boot.
 import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Assignment, FailureReport, ServiceState } from '@koi/lib/protocol/report';
-import type { Action, ServiceDefinition } from './service-definition.ts';
+import type { Action, ScriptSettings, ServiceDefinition } from './service-definition.ts';
 
 /** A record that may be changed, for the class that owns it. */
 export type Writable<Record> = { -readonly [Key in keyof Record]: Record[Key] };
@@ -50,6 +50,12 @@ export interface RunRecord {
   readonly since: Instant;
 }
 
+export interface ProbationRecord {
+  readonly hasStoodBy: boolean;
+  readonly isNeeded: boolean;
+  readonly failure: string;
+}
+
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
   readonly state: ServiceState;
@@ -67,6 +73,10 @@ export interface ServiceRecord {
   readonly doubt?: InDoubtStep | undefined;
   /** The last master that its scripts were told about. Absent: none. */
   readonly knownMaster?: string | undefined;
+  /** Absent: it is not on probation. */
+  readonly probation?: ProbationRecord | undefined;
+  /** The settings that its scripts get until its restart. Absent: those of its definition. */
+  readonly held?: ScriptSettings | undefined;
 }
 
 export interface RecoveryRecord {

@@ -5,7 +5,7 @@ import type { OwnLease } from '../lease/own-lease.ts';
 import type { Supervision } from '../service/supervision.ts';
 
 /** The entry for a lost lease in the runner's list of failures. */
-export type MarginReport = Required<Omit<FailureReport, 'at'>>;
+export type MarginReport = Required<Omit<FailureReport, 'at' | 'output'>>;
 
 export class Margins {
   /** When the deadman had finished; never, if it has done nothing. */

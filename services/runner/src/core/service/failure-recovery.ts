@@ -14,6 +14,9 @@ import { LOST_RECORD, type RecoveryRecord, type Writable } from '../facts/record
 
 export const FAILURES_REMEMBERED = 10;
 
+/** Each report has all failures, so only the last ones keep their output. */
+const OUTPUTS_REMEMBERED = 3;
+
 export type ServiceFailure = Omit<FailureReport, 'at'>;
 
 export class Recovery {
@@ -72,7 +75,9 @@ export class Recovery {
 
   /** Adds an event to the list that administrators see. It does not keep this runner from anything. */
   note(at: WallTime, event: ServiceFailure): void {
-    this.#kept.failures = [...this.#kept.failures, { at, ...event }].slice(-FAILURES_REMEMBERED);
+    const all = [...this.#kept.failures, { at, ...event }].slice(-FAILURES_REMEMBERED);
+    const older = all.slice(0, -OUTPUTS_REMEMBERED).map(({ output: _, ...failure }) => failure);
+    this.#kept.failures = [...older, ...all.slice(-OUTPUTS_REMEMBERED)];
   }
 
   /** Forgets the failure here; the services forget theirs separately. Returns a sentence for the log. */

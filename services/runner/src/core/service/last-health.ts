@@ -89,6 +89,6 @@ function named(checks: readonly Check[], name: string): Check | undefined {
   return checks.find((check) => check.name === name);
 }
 
-function worstFirst(a: Check, b: Check): number {
+export function worstFirst(a: Check, b: Check): number {
   return CHECK_RESULTS.indexOf(a.result) - CHECK_RESULTS.indexOf(b.result);
 }

@@ -32,7 +32,7 @@ export interface Orders {
   readonly inSync: readonly InSyncSet[];
   readonly environment: Omit<
     ScriptEnvironment,
-    'promoted' | 'reason' | 'value' | 'kept' | 'seal' | 'inSync'
+    'promoted' | 'reason' | 'value' | 'kept' | 'seal' | 'inSync' | 'held'
   >;
 }
 

@@ -11,7 +11,9 @@ export function mayAct(action: Action, service: Service, all: readonly Service[]
   return all.every((other) => {
     const rank = other.definition.priority;
     if (rank === undefined || rank === priority) return true;
-    return rank < priority ? !isBelowAndNotUp(action, other) : !isAboveAndNotDown(action, other);
+    if (rank > priority) return !isAboveAndNotDown(action, other);
+    // What has worked without a new service does not wait for it.
+    return (service.counts && !other.counts) || !isBelowAndNotUp(action, other);
   });
 }
 

@@ -156,6 +156,7 @@ export class ScriptScheduler {
         time,
         ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
         promoted: service.promoted,
+        ...(service.held && { held: service.held }),
         reason,
         ...this.#replicas.begins(service, action, orders),
         ...(orders.values.get(service.name) ?? NOTHING_KEPT),

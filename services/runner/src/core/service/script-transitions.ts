@@ -16,6 +16,7 @@ export function beginScript(
   now: Instant,
 ): void {
   const { action } = step;
+  service.dropOldSettings();
   service.running = { run, action, since: now, processId: 0, cutting: false };
   service.state = step.during;
   if (action === 'status') service.status.due = false;
@@ -34,18 +35,24 @@ export function beginScript(
   if (service.state === 'failing') service.remaining = service.remaining.slice(1);
 }
 
-/** Takes in the end of the running script. In maintenance, start, promote and status cannot fail (M8). */
+/**
+ * Takes in the end of the running script. In maintenance, start, promote and status cannot fail (M8). `mayDecline`: a
+ * promote script that declines gives the role to another host. Otherwise the service fails.
+ */
 export function endScript(
   service: Service,
   end: ScriptEnd,
   maintenance: boolean,
   reported: ScriptReport = {},
+  mayDecline = true,
 ): ScriptResult {
   const action = service.running?.action ?? 'status';
   const { state: before, promotable: wasPromotable, proven: wasProven } = service;
   let outcome = outcomeOf(action, end, reported);
   service.running = undefined;
-  const text = describeEnd(action, end);
+  const isRefusal = outcome === 'declined' && !mayDecline;
+  const text = isRefusal ? `promote has declined: ${reported.declined}` : describeEnd(action, end);
+  if (isRefusal) outcome = 'failed';
   const telling = !PROVES_NOTHING.has(action) && outcome !== 'cut-short' && outcome !== 'unknown';
   service.proven ||= !maintenance && telling;
   if (maintenance && outcome === 'failed') {

@@ -88,7 +88,7 @@ test('a change of the members ends the rest of a service, also one that a runnin
   const trial = Trial.standby(changed({ status: { every: 1_000 } }));
   const tell = (number: number, ...names: readonly string[]) => {
     const members = names.map((name) => ({ name, address: '192.0.2.1' }));
-    trial.assign({ bulletin: { number, members, values: [], inSync: [] } });
+    trial.assign({ bulletin: { number, members, values: [], inSync: [], proven: [] } });
   };
   trial.pass(1_000);
   rest(trial, 91, 60_000);
@@ -329,7 +329,7 @@ test("a value of the master's service is sent until the leader's bulletin contai
   t.like(early.environment, { value: 'a b', kept: false }, 'a majority may not have it');
   trial.feed({ kind: 'script-ended', run: early.run, end });
   const members = [{ name: 'a', address: '192.0.2.1' }];
-  trial.promote(1, 1_600, { bulletin: { number: 5, members, values, inSync: [] } });
+  trial.promote(1, 1_600, { bulletin: { number: 5, members, values, inSync: [], proven: [] } });
   trial.pass(200);
   t.deepEqual(trial.report?.values, []);
   t.is(trial.report?.bulletin, 5);

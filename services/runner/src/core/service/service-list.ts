@@ -1,11 +1,19 @@
 // Keeps the list of this runner's services up to date with the services directory. A new service is asked for its
 // status first, and a removed one is taken down first.
 
+import { COMMON_ACTIONS } from '@koi/lib/base/service-action';
+import type { Instant } from '@koi/lib/base/time';
 import type { Say } from '../facts/effect.ts';
 import type { ServiceRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { byStartOrder } from './priority-order.ts';
+import { Probation } from './probation.ts';
 import { Service } from './service.ts';
+
+/** Whether a service has no scripts yet. */
+export function isEmpty({ missing = [] }: ServiceDefinition): boolean {
+  return COMMON_ACTIONS.every((action) => missing.includes(action));
+}
 
 export class ServiceList {
   /** The services, in the order in which they start. */
@@ -13,10 +21,13 @@ export class ServiceList {
   /** Whether the services directory was read. Before that, nobody knows which services exist. */
   known = false;
   readonly #say: Say;
+  /** Whether an earlier process has run services since the host's boot. */
+  readonly #hasRecord: boolean;
 
   /** `found`: the services of the previous process, until the services directory is read (M6). */
   constructor(say: Say, found: readonly ServiceRecord[] = []) {
     this.#say = say;
+    this.#hasRecord = found.length > 0;
     this.all = found.map((record) => new Service(record.definition, record)).sort(byStartOrder);
   }
 
@@ -25,17 +36,20 @@ export class ServiceList {
   }
 
   /** Takes in the present contents of the services directory. Returns new problems, as sentences. */
-  update(definitions: readonly ServiceDefinition[]): readonly string[] {
+  update(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
+    const wasKnown = this.known;
     this.known = true;
     const joined: Service[] = [];
     const before = new Map(this.all.map(({ name, complaint }) => [name, complaint]));
     for (const definition of definitions) {
       const service = this.find(definition.name);
       if (service === undefined) {
-        joined.push(new Service(definition));
+        const added = new Service(definition);
+        if (wasKnown || this.#hasRecord) added.probation = new Probation();
+        joined.push(added);
         this.#say('info', `${definition.name} has joined: it is in the services directory`);
       } else {
-        this.#change(service, definition);
+        this.#change(service, definition, now);
       }
     }
     const present = new Set(definitions.map(({ name }) => name));
@@ -77,9 +91,13 @@ export class ServiceList {
     return fresh;
   }
 
-  #change(service: Service, definition: ServiceDefinition): void {
+  #change(service: Service, definition: ServiceDefinition, now: Instant): void {
     const before = service.definition;
-    service.definition = definition;
+    const waited = service.pendingSettings.join(', ');
+    service.redefine(definition);
+    const waits = service.pendingSettings.join(', ');
+    if (waits !== '' && waits !== waited)
+      this.#say('warn', `${service.name} needs a restart for ${waits}`);
     if (service.removed) {
       service.removed = false;
       this.#say('info', `${service.name} is back in the services directory`);
@@ -88,6 +106,11 @@ export class ServiceList {
       // Only a service with a koi-service.yaml has time limits of its own.
       const what = definition.timeouts === undefined ? 'scripts' : 'scripts or settings';
       this.#say('info', `${service.name}: its ${what} have changed`);
+      // People make the directory first, and then write its files.
+      if (isEmpty(before) && service.failure === '') service.probation = new Probation();
+      service.probation?.startAnew(now);
+      if (service.probation?.failure) service.probation.retryAt = now;
+      service.status.due = true;
     }
     if (before.priority !== definition.priority) {
       this.#say('info', `${service.name}: its priority is ${definition.priority ?? 'none'} now`);

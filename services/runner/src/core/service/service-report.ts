@@ -1,10 +1,10 @@
 // Describes a service in reports to the leader, and the results of its scripts in the log.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { ReplicationReport } from '@koi/lib/protocol/in-sync-set';
-import type { ServiceReport } from '@koi/lib/protocol/report';
-import { type Check, describeCheck } from '@koi/lib/protocol/service-health';
+import { PROBATION_CHECK, type ServiceReport } from '@koi/lib/protocol/report';
+import { CHECKS_MAX, type Check, describeCheck } from '@koi/lib/protocol/service-health';
 import type { Say } from '../facts/effect.ts';
-import type { CheckChange } from './last-health.ts';
+import { type CheckChange, worstFirst } from './last-health.ts';
 import type { ScriptResult } from './script-outcome.ts';
 import type { Service } from './service.ts';
 
@@ -17,9 +17,15 @@ export function reportOf(
   service: Service,
   waits: boolean,
   replication: ReplicationReport | undefined,
-  checks: readonly Check[],
+  reported: readonly Check[],
 ): ServiceReport {
-  const { definition, state, mayRise, running, data, pendingRestart } = service;
+  const { definition, state, mayRise, running, data, probation, removed } = service;
+  const pendingRestart = [...service.pendingSettings, service.pendingRestart]
+    .filter(Boolean)
+    .join(', ');
+  const own = ownChecks(service);
+  const checks =
+    own.length === 0 ? reported : [...own, ...reported].sort(worstFirst).slice(0, CHECKS_MAX);
   return {
     name: definition.name,
     priority: definition.priority,
@@ -32,7 +38,23 @@ export function reportOf(
     ...(replication && { replication }),
     ...(pendingRestart && { pendingRestart }),
     ...(checks.length > 0 && { checks }),
+    ...(probation && { onProbation: true }),
+    ...(definition.disabled && { disabled: true }),
+    ...(removed && { removed }),
+    digests: definition.digests ?? '',
   };
+}
+
+/** The checks that koi-runner itself makes. */
+function ownChecks({ probation, complaint, definition: { remark } }: Service): readonly Check[] {
+  const checks: Check[] = [];
+  const cause = probation && !probation.hasStoodBy ? complaint || probation.failure : '';
+  if (cause !== '') {
+    const text = `it has never worked on this host, whose other services continue: ${cause}`;
+    checks.push({ name: PROBATION_CHECK, result: 'failed', text });
+  }
+  if (remark !== undefined) checks.push({ name: 'service-files', result: 'warning', text: remark });
+  return checks;
 }
 
 export function sayResult(say: Say, service: Service, result: ScriptResult, took: string): void {

@@ -2,8 +2,10 @@
 // change that state. Priorities, leases and other services are not considered here.
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { InDoubtStep, Level, ServiceRecord } from '../facts/record.ts';
-import type { Action, ServiceDefinition } from '../facts/service-definition.ts';
+import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
+import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
 import { LastHealth } from './last-health.ts';
+import { Probation } from './probation.ts';
 import type { RunningScript } from './script-outcome.ts';
 import { StatusSchedule } from './status-schedule.ts';
 import { lowerLevel, RESTING, STEPS, type Step, UP } from './transition.ts';
@@ -49,13 +51,19 @@ export class Service {
   killing = false;
   /** M6: set while its state is unknown. */
   doubt: InDoubtStep | undefined;
+  /** Set from its arrival on a running host until it has worked. */
+  probation: Probation | undefined;
+  /** Set while settings wait for its restart: the ones that its scripts get meanwhile. */
+  #held: ScriptSettings | undefined;
 
   /** `found`: its record from the previous process (M6). */
   constructor(definition: ServiceDefinition, found?: ServiceRecord) {
     this.definition = definition;
     if (found === undefined) return;
-    const { running, ...seen } = found;
+    const { running, probation, held, ...seen } = found;
     Object.assign(this, seen);
+    this.probation = probation && new Probation(probation);
+    this.#held = held;
     if (running !== undefined) this.running = { ...running, processId: 0, cutting: false };
   }
 
@@ -77,11 +85,56 @@ export class Service {
       running: running && { run: running.run, action: running.action, since: running.since },
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
+      ...(this.probation && { probation: this.probation.record }),
+      ...(this.held && { held: this.held }),
     };
   }
 
   get name(): string {
     return this.definition.name;
+  }
+
+  /** Whether its host is ready only with it, and other services wait for it. */
+  get counts(): boolean {
+    const { probation } = this;
+    if (this.removed || probation === undefined) return !this.removed;
+    return (
+      probation.hasStoodBy ||
+      (probation.isNeeded && probation.failure === '' && this.complaint === '')
+    );
+  }
+
+  /** The settings for its scripts, if some of those in its definition wait for its restart. */
+  get held(): ScriptSettings | undefined {
+    return this.#held && this.#runsWith(this.#held) ? this.#held : undefined;
+  }
+
+  /** The names of the settings that wait for its restart. */
+  get pendingSettings(): readonly string[] {
+    const { held } = this;
+    return held === undefined ? [] : pendingSettings(held, settingsOf(this.definition));
+  }
+
+  /** Whether anything may run that was started with these settings. */
+  #runsWith(settings: ScriptSettings): boolean {
+    const wanted = settingsOf(this.definition);
+    const isIdle =
+      settings.isIdleStandby && wanted?.isIdleStandby && settings.agent === wanted.agent;
+    return isIdle ? this.promoted : this.begun;
+  }
+
+  /** Takes in its present files. */
+  redefine(definition: ServiceDefinition): void {
+    const before = this.held ?? settingsOf(this.definition);
+    const wanted = settingsOf(definition);
+    this.definition = definition;
+    const waits = before !== undefined && pendingSettings(before, wanted).length > 0;
+    this.#held = waits ? settingsInForce(before, wanted) : undefined;
+  }
+
+  /** Before a script that may make something run: if nothing does so far, the present settings count. */
+  dropOldSettings(): void {
+    this.#held = this.held;
   }
 
   get up(): boolean {
@@ -163,6 +216,9 @@ export class Service {
     const rises = step?.action === 'start' || step?.action === 'promote';
     if (rises && this.objection !== '') return undefined;
     if (step?.action === 'promote' && this.complaint !== '') return undefined;
+    // Its host may have become master without it, while it was not ready.
+    if (step?.action === 'promote' && this.probation?.isNeeded && !this.promotable)
+      return undefined;
     return rises && !this.proven ? undefined : step;
   }
 

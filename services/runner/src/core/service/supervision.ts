@@ -5,6 +5,7 @@ import type { ServiceReport } from '@koi/lib/protocol/report';
 import type { Readings } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
+import type { RunnerOptions } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { DataRound } from './data-round.ts';
@@ -12,6 +13,7 @@ import type { ServiceFailure } from './failure-recovery.ts';
 import { applyDeadmanOutcome } from './kill-transitions.ts';
 import { Kills } from './kills.ts';
 import { ENTRIES_MAX } from './last-health.ts';
+import { NewServices } from './new-services.ts';
 import type { Orders } from './permission.ts';
 import { Replicas } from './replicas.ts';
 import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
@@ -25,6 +27,7 @@ export class Supervision {
   readonly data = new DataRound();
   readonly replicas = new Replicas();
   readonly kills: Kills;
+  readonly newServices: NewServices;
   readonly #list: ServiceList;
   readonly #scheduler: ScriptScheduler;
   readonly #options: SchedulerOptions;
@@ -32,7 +35,7 @@ export class Supervision {
 
   /** `found`: the services of the previous process, with their states (M6). */
   constructor(
-    options: SchedulerOptions,
+    options: SchedulerOptions & Pick<RunnerOptions, 'recovery'>,
     emit: (effect: Effect) => void,
     found?: Pick<RunnerRecord, 'goingDown' | 'run' | 'services'>,
   ) {
@@ -40,6 +43,7 @@ export class Supervision {
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     this.#list = new ServiceList(this.#say, found?.services);
     this.kills = new Kills(this.#list, emit);
+    this.newServices = new NewServices(this.#list, options, this.#say);
     const { data, replicas } = this;
     this.#scheduler = new ScriptScheduler(
       { options, emit, list: this.#list, data, replicas },
@@ -90,7 +94,7 @@ export class Supervision {
   /** When a waiting script may start, or a status is due. */
   get deadline(): Instant {
     const statuses = this.services.map(({ status }) => status.deadline);
-    return earliest(this.#scheduler.deadline, ...statuses);
+    return earliest(this.#scheduler.deadline, this.newServices.deadline, ...statuses);
   }
 
   /** M2: whether anything is or may be promoted. */
@@ -105,18 +109,21 @@ export class Supervision {
       .map(({ name }) => name);
   }
 
-  /** Whether a service has failed or is disabled: then the runner counts as failed. */
+  /** Whether a service is disabled, or has failed after its probation: then the runner counts as failed. */
   get failed(): boolean {
-    return this.services.some(({ failure, definition }) => failure !== '' || definition.disabled);
+    return this.services.some(
+      ({ failure, probation, definition }) =>
+        (failure !== '' && probation === undefined) || definition.disabled,
+    );
   }
 
-  /** Whether all services run, apart from removed ones. */
+  /** Whether all services run, apart from new and removed ones. */
   get up(): boolean {
-    return this.services.every(({ up, removed }) => up || removed);
+    return this.services.every(({ up, counts }) => up || !counts);
   }
 
   get promotable(): boolean {
-    return this.#list.known && this.services.every(({ mayRise }) => mayRise);
+    return this.#list.known && this.services.every(({ mayRise, counts }) => mayRise || !counts);
   }
 
   /** Whether all services are down and no script runs. */
@@ -129,7 +136,7 @@ export class Supervision {
    * as sentences.
    */
   onFolder(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
-    const objections = this.#list.update(definitions);
+    const objections = this.#list.update(definitions, now);
     this.demandStatus(now);
     return objections;
   }
@@ -150,7 +157,10 @@ export class Supervision {
   onEnded(
     run: number,
     { end, reported }: { readonly end: ScriptEnd; readonly reported?: ScriptReport | undefined },
-    maintenance: boolean,
+    {
+      maintenance,
+      hasRunInCluster,
+    }: { readonly maintenance: boolean; readonly hasRunInCluster: boolean },
     now: Instant,
   ): ServiceFailure | undefined {
     const service = this.whose(run);
@@ -161,7 +171,8 @@ export class Supervision {
     if (action === 'demote') judgeDemote(this.#say, service, took, this.#options.demoteGrace);
     // If the service's directory was removed just before the script started, the service has not failed.
     if (end.kind === 'gone') this.#list.lose(service);
-    const result = endScript(service, end, maintenance, reported);
+    const mayDecline = this.newServices.mayDecline(service, hasRunInCluster);
+    const result = endScript(service, end, maintenance, reported, mayDecline);
     this.replicas.ended(name, reported?.replication);
     service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
     if (action === 'status') this.data.ended(name);
@@ -174,7 +185,16 @@ export class Supervision {
     }
     sayResult(this.#say, service, result, describeDuration(took));
     if (result.kill) this.kills.request(name, result.text);
-    return result.failed ? { service: name, action, text: result.text } : undefined;
+    const { output } = reported ?? {};
+    if (result.failed)
+      return { service: name, action, text: result.text, ...(output && { output }) };
+    this.newServices.onEnded(
+      service,
+      action,
+      end.kind === 'exited' && result.doubtful !== true,
+      now,
+    );
+    return undefined;
   }
 
   /** Takes in that the deadman has taken down a service. Returns the failure, if it had to kill it. */
@@ -210,14 +230,14 @@ export class Supervision {
 
   /** Whether there are failures, and all scripts and kills because of them have ended. */
   get forgettable(): boolean {
-    const { services } = this;
+    const services = this.services.filter(({ probation }) => probation === undefined);
     // During a kill, old processes may still run, and the service must not start again next to them.
     if (services.some(({ state, killing }) => state === 'failing' || killing)) return false;
     return services.some(({ state }) => state === 'failed');
   }
 
   forget(): void {
-    for (const service of this.services) service.forget();
+    for (const service of this.services) if (service.probation === undefined) service.forget();
   }
 
   /** Runs the kills that are due, and starts or ends scripts. True: a script has started, so others may start now. */

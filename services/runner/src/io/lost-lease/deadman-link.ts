@@ -6,8 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Input } from '../../core/facts/input.ts';
-import type { RunnerRecord } from '../../core/facts/record.ts';
-import type { ServiceDefinition } from '../../core/facts/service-definition.ts';
+import type { RunnerRecord, ServiceRecord } from '../../core/facts/record.ts';
 import { changePriority } from '../process/priority.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import type { ScriptRunner } from '../script/script.ts';
@@ -75,10 +74,15 @@ export class DeadmanLink {
     // A service that is promoted without ever having had a lease here is taken down by the core.
     const promoted = epoch > released ? services.filter((service) => service.promoted) : [];
     // Most scripts change the record, but hardly any changes this part.
-    const part = promoted.map(({ definition }) => ({ epoch, definition }));
+    const part = promoted.map(({ definition, held, removed }) => ({
+      epoch,
+      definition,
+      held,
+      removed,
+    }));
     if (deepEqual(part, this.#promoted)) return;
     this.#promoted = part;
-    this.#watched = promoted.flatMap(({ definition }) => this.#demotionPlanOf(definition, epoch));
+    this.#watched = promoted.flatMap((service) => this.#demotionPlanOf(service, epoch));
     if (this.#watched.length === 0) {
       changePriority('reset', treesOf(this.#raised));
       this.#raised = [];
@@ -87,7 +91,8 @@ export class DeadmanLink {
   }
 
   /** Empty if the service's scripts are unknown. */
-  #demotionPlanOf({ name, priority }: ServiceDefinition, epoch: number): readonly WatchedService[] {
+  #demotionPlanOf({ definition, held }: ServiceRecord, epoch: number): readonly WatchedService[] {
+    const { name, priority } = definition;
     const { demoteGrace, log, scripts } = this.#options;
     const { plans, state } = scripts;
     const environment: ScriptEnvironment = {
@@ -97,6 +102,7 @@ export class DeadmanLink {
       state: 'standby',
       epoch,
       master: undefined,
+      held,
     };
     const demote = plans.planOf(name, 'demote', environment);
     const stop = plans.planOf(name, 'stop', environment);

@@ -19,6 +19,10 @@ export const LINE_MAX = 4_096;
 /** Lines of one output that are logged in a second. */
 export const LINES_PER_SECOND = 200;
 
+/** How many lines are kept with a failure, and how much of each. */
+const LAST_LINES = 3;
+const LAST_LINE_MAX = 300;
+
 const SECOND: Duration = 1_000;
 
 /** After this many bytes within a second, an output is read more slowly, so that a flood leaves koi-runner its time. */
@@ -84,6 +88,8 @@ export class ServiceOutput {
   readonly #log: Pick<SentenceLog, 'info'>;
   /** The open FIFOs, by path. */
   readonly #sockets = new Map<string, Socket>();
+  /** The last lines, by path. */
+  readonly #last = new Map<string, readonly string[]>();
 
   constructor(directory: string, log: Pick<SentenceLog, 'info'>) {
     this.#directory = directory;
@@ -98,9 +104,21 @@ export class ServiceOutput {
     if (isThere && this.#sockets.has(path)) return path;
     if (!isThere) makeFifos([path]);
     this.#sockets.get(path)?.destroy();
-    const say = (line: string) => this.#log.info(line, { service, action });
+    const say = (line: string) => {
+      this.#log.info(line, { service, action });
+      if (line.trim() !== '')
+        this.#last.set(path, [...(this.#last.get(path) ?? []), line].slice(-LAST_LINES));
+    };
     this.#read(path, action, new ScriptOutput(say));
     return path;
+  }
+
+  /** The last lines of a script since this was last called, for the record of its failure. */
+  takeLast(service: string, action: Action): string {
+    const path = this.#pathOf(service, action);
+    const lines = this.#last.get(path) ?? [];
+    this.#last.delete(path);
+    return lines.map((line) => line.slice(0, LAST_LINE_MAX)).join('\n');
   }
 
   /** Creates the FIFOs of new services, all at once, because starting a program takes milliseconds. */

@@ -1,18 +1,16 @@
 // Prepares the scripts of services: finds the file of each, and builds its environment. The environment does not depend
 // on the one in which the daemon was started.
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import type { ElectorEntry } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { SCRIPT_PATH } from '@koi/lib/services/script-check';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
-import {
-  type FolderEntry,
-  printIn,
-  type ServicePlace,
-  scriptFile,
-} from '@koi/lib/services/service-place';
+import type { ServicePlace } from '@koi/lib/services/service-description';
+import { type FolderEntry, printIn, scriptFile } from '@koi/lib/services/service-place';
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
+import type { ScriptCopies } from './script-copies.ts';
 import type { ServiceOutput } from './script-output.ts';
 import type { ScriptReportFiles } from './script-report-files.ts';
 import type { ScriptPlan } from './script-wrapper.ts';
@@ -36,6 +34,7 @@ export interface ScriptPlanOptions {
 export interface ScriptPlaces {
   readonly output: Pick<ServiceOutput, 'fifoOf'>;
   readonly reportFiles: Pick<ScriptReportFiles, 'directoryOf'>;
+  readonly copies?: Pick<ScriptCopies, 'commandFor'>;
 }
 
 export class ScriptPlans {
@@ -86,12 +85,14 @@ export class ScriptPlans {
 
   /** How to run a script now. Undefined: the service is unknown. */
   planOf(service: string, action: Action, environment: ScriptEnvironment): ScriptPlan | undefined {
-    const place = this.#places.get(service)?.place;
-    if (place === undefined) return undefined;
+    const found = this.#places.get(service)?.place;
+    if (found === undefined) return undefined;
+    const { held } = environment;
+    const place = held && found.kind === 'directory' ? { ...found, settings: held } : found;
     const settings = place.kind === 'directory' ? place.settings : undefined;
     return {
       ...(this.objectionTo(service, action) === ''
-        ? scriptAt(place, action, this.#workingDirectory)
+        ? this.#scriptOf(service, place, action)
         : REFUSED),
       output: this.#own.output.fifoOf(service, action),
       environment: {
@@ -105,6 +106,26 @@ export class ScriptPlans {
         ...settings?.variables,
       },
     };
+  }
+
+  /** A service that was removed is taken down by its agent's scripts, or by the copies of its own. */
+  #scriptOf(service: string, place: ServicePlace, action: Action): ScriptPlace {
+    const script = scriptAt(place, action, this.#workingDirectory);
+    const isTakedown = DESCENT.has(action) || action === 'before-demote';
+    if (!isTakedown || existsSync(place.kind === 'directory' ? place.directory : place.file))
+      return script;
+    if (place.kind === 'directory' && place.settings?.shared.includes(action))
+      return { ...script, directory: '/' };
+    const copy = this.#own.copies?.commandFor(service, script.file);
+    if (copy !== undefined)
+      return {
+        ...copy,
+        kind: 'executable',
+        parameters: [...copy.parameters, ...script.parameters],
+      };
+    // It never had this script, which therefore counts as successful. Without a stop script its processes are killed.
+    const isMissing = this.#places.get(service)?.missing?.includes(action) === true;
+    return isMissing && action === 'demote' ? { ...script, directory: '/' } : script;
   }
 }
 

@@ -12,6 +12,7 @@ import { openCgroupPlace } from '../process/cgroup-place.ts';
 import { GroupTrees, type ProcessTrees } from '../process/process-tree.ts';
 import { readText, writeText } from '../process/text-file.ts';
 import { RunDirectories } from './run-directory.ts';
+import { ScriptCopies } from './script-copies.ts';
 import { ServiceOutput } from './script-output.ts';
 import { ScriptReportFiles } from './script-report-files.ts';
 import { installWrapper } from './script-wrapper.ts';
@@ -43,7 +44,8 @@ export function openScriptState(options: ScriptStateOptions) {
   const runs = new RunDirectories(path('runs'), randomUUID());
   const trees = openTrees(options, join(home, 'groups'));
   const wrappers = new WrapperPool(installWrapper(stateDirectory), trees);
-  return { output, runs, trees, wrappers, reportFiles: new ScriptReportFiles(home) };
+  const copies = new ScriptCopies(path('copies'), log);
+  return { output, runs, trees, wrappers, copies, reportFiles: new ScriptReportFiles(home) };
 }
 
 /** Removes the files of an earlier boot, because none of their processes still runs. */
@@ -51,7 +53,7 @@ function removeEarlierBoot(stateDirectory: string): void {
   const file = join(stateDirectory, 'boot');
   const boot = readBootId();
   if (readText(file).trim() === boot) return;
-  for (const name of ['cgroup', 'deadman', 'fifos', 'groups', 'output', 'runs', 'tell']) {
+  for (const name of ['cgroup', 'copies', 'deadman', 'fifos', 'groups', 'output', 'runs', 'tell']) {
     rmSync(join(stateDirectory, name), { recursive: true, force: true });
   }
   writeText(file, `${boot}\n`);

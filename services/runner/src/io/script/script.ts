@@ -1,6 +1,7 @@
 // Runs the scripts of services as real processes. Each has its own process group and a wrapper that survives
 // this process. No call waits: the core gets each result as an input.
 import { rmSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { FolderEntry } from '@koi/lib/services/service-place';
@@ -13,6 +14,9 @@ import { recordedEnd } from './script-end.ts';
 import { type ScriptPlanOptions, ScriptPlans } from './script-plan.ts';
 import { ScriptRun } from './script-run.ts';
 import { openScriptState, type ScriptState, type ScriptStateOptions } from './script-state.ts';
+
+/** Success, and the states that a status can report. */
+const GOOD_CODES = [0, 90, 91, 92, 93];
 
 export type ScriptOrder = Omit<Extract<Effect, { kind: 'run' }>, 'kind'>;
 
@@ -76,6 +80,8 @@ export class ScriptRunner {
       if (objection !== '') throw new Error(objection);
       const place = { kind: plan.kind, directory: plan.directory, file: plan.file };
       const order = { run, service, action, timeout, deadline: uptime() + timeout, ...place };
+      // What daemons of earlier scripts have printed meanwhile is not this script's output.
+      this.state.output.takeLast(service, action);
       directory = this.state.runs.create(order, plan);
       script = this.#follow(directory, true);
       script.begin(action === 'failed' || environment.reason === 'lost-lease');
@@ -181,12 +187,18 @@ export class ScriptRunner {
     const { exit, order } = directory;
     const { run, service, action } = order;
     const how = end ?? (await recordedEnd(exit ?? '', order));
+    const mayHaveFailed =
+      how.kind !== 'cut-short' && !(how.kind === 'exited' && GOOD_CODES.includes(how.code));
+    // Its last output may be read in this turn of the event loop or in the next, which brings the end of its FIFO.
+    if (mayHaveFailed) for (const _ of [1, 2]) await nextTurn();
     if (this.#closed) return;
     // M4: the wrapper got the order of a promote script too late.
     if (exit === 'no-lease') {
       this.#options.log.warn('it did not start: its lease was already over', { service, action });
     }
-    const reported = this.state.reportFiles.take(service);
+    const output = mayHaveFailed ? this.state.output.takeLast(service, action) : '';
+    const told = this.state.reportFiles.take(service);
+    const reported = output === '' ? told : { ...told, output };
     const isDown = action === 'stop' && how.kind === 'exited' && how.code === 0;
     if (isDown) rmSync(this.state.reportFiles.cgroupsOf(service), { force: true });
     if (isKnown) this.#options.tell({ kind: 'script-ended', run, end: how, reported });

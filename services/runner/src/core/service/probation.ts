@@ -1,0 +1,67 @@
+// The probation of a service that was added to a running host. Nobody depends on it yet, so until it has worked here,
+// its failures concern only itself, and it is tried again.
+import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
+import type { ProbationRecord } from '../facts/record.ts';
+
+/** A program with a wrong setting often ends only a moment after its start. */
+export const PROVES_AFTER: Duration = 3_000;
+
+export class Probation {
+  /** Whether it has worked as a standby. Then only its first promotion is still on probation. */
+  hasStoodBy: boolean;
+  /** Whether it works on the master, so that people depend on it. */
+  isNeeded: boolean;
+  /** Its last failure, until it has worked. Empty: none. */
+  failure: string;
+  /** When it is tried again after a failure. */
+  retryAt: Instant = NEVER;
+  /** When its present state has lasted long enough. */
+  #provesAt: Instant = NEVER;
+  /** When a status has to look whether it still does. */
+  #looksAt: Instant = NEVER;
+
+  constructor({
+    hasStoodBy = false,
+    isNeeded = false,
+    failure = '',
+  }: Partial<ProbationRecord> = {}) {
+    this.hasStoodBy = hasStoodBy;
+    this.isNeeded = isNeeded;
+    this.failure = failure;
+  }
+
+  get record(): ProbationRecord {
+    return { hasStoodBy: this.hasStoodBy, isNeeded: this.isNeeded, failure: this.failure };
+  }
+
+  get deadline(): Instant {
+    return this.#looksAt;
+  }
+
+  /** Whether a status is due for the proof. It is asked for once. */
+  takeLook(now: Instant): boolean {
+    if (now < this.#looksAt) return false;
+    this.#looksAt = NEVER;
+    return true;
+  }
+
+  /** The service has been started or promoted, or has other scripts or settings. */
+  startAnew(now: Instant): void {
+    this.#provesAt = now + PROVES_AFTER;
+    this.#looksAt = this.#provesAt;
+  }
+
+  /** Takes in a good status. True: the service has worked for long enough. */
+  isProvedAt(now: Instant): boolean {
+    if (this.#provesAt === NEVER) this.startAnew(now);
+    return now >= this.#provesAt;
+  }
+
+  fail(text: string, retryAt: Instant): void {
+    this.hasStoodBy = false;
+    this.failure = text;
+    this.retryAt = retryAt;
+    this.#provesAt = NEVER;
+    this.#looksAt = NEVER;
+  }
+}

@@ -1,0 +1,109 @@
+// Keeps a copy of the scripts that services have of their own, so that a service can still be demoted and stopped when
+// somebody has removed it from the services directory.
+import { existsSync, readFileSync } from 'node:fs';
+import { copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
+import type { SentenceLog } from '@koi/lib/log/log-throttle';
+import { firstLineOf, HEAD_BYTES } from '@koi/lib/services/first-line';
+import { type FolderEntry, scriptFile } from '@koi/lib/services/service-place';
+import { fileNameOf } from '../process/text-file.ts';
+
+/** The state directory is in memory. Larger files are no scripts. */
+const FILE_BYTES_MAX = 256 * 1024;
+const FILES_MAX = 64;
+
+export class ScriptCopies {
+  readonly #directory: string;
+  readonly #log: Pick<SentenceLog, 'warn'>;
+  /** By service: which files were copied, in which version. */
+  readonly #copied = new Map<string, string>();
+  #refreshing: Promise<void> | undefined;
+
+  constructor(directory: string, log: Pick<SentenceLog, 'warn'>) {
+    this.#directory = directory;
+    this.#log = log;
+  }
+
+  /** Copies what has changed. Files that others could have changed are never copied. */
+  refresh(entries: readonly FolderEntry[]): Promise<void> {
+    const safe = entries.filter(({ objection }) => objection === undefined);
+    this.#refreshing ??= this.#refreshAll(safe).finally(() => {
+      this.#refreshing = undefined;
+    });
+    return this.#refreshing;
+  }
+
+  /**
+   * How to run the copy of a script: by its interpreter, since /run often forbids programs. Undefined: there is no
+   * copy, or it is a binary.
+   */
+  commandFor(service: string, original: string) {
+    const directory = this.#directoryOf(service);
+    const copy = join(directory, basename(original));
+    if (!existsSync(copy)) return undefined;
+    const line = firstLineOf(copy, readFileSync(copy).subarray(0, HEAD_BYTES));
+    if (line.kind !== 'script') return undefined;
+    return {
+      directory,
+      file: line.program,
+      parameters: line.argument === '' ? [copy] : [line.argument, copy],
+    };
+  }
+
+  #directoryOf(service: string): string {
+    return join(this.#directory, fileNameOf(service));
+  }
+
+  async #refreshAll(entries: readonly FolderEntry[]): Promise<void> {
+    for (const entry of entries) {
+      try {
+        await this.#refreshOne(entry);
+      } catch (error) {
+        // It is being changed or removed at this moment. The last copy stays.
+        if (hasCode(error, 'ENOENT')) continue;
+        const text = `its scripts cannot be copied, so it would be killed if it were removed: ${messageOf(error)}`;
+        this.#log.warn(text, { service: entry.name });
+      }
+    }
+  }
+
+  async #refreshOne(entry: FolderEntry): Promise<void> {
+    const files = await ownFiles(entry);
+    const version = files.map(({ path, print }) => `${path} ${print}`).join('\n');
+    if (version === (this.#copied.get(entry.name) ?? 'unknown')) return;
+    const target = this.#directoryOf(entry.name);
+    const next = `${target}.new`;
+    await rm(next, { recursive: true, force: true });
+    await mkdir(next, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    for (const { path } of files) await copyFile(path, join(next, basename(path)));
+    await rm(target, { recursive: true, force: true });
+    await rename(next, target);
+    this.#copied.set(entry.name, version);
+  }
+}
+
+/** The files next to a service's own demote or stop script, which may read them. None if it has no such script. */
+async function ownFiles({ place, missing = [] }: FolderEntry) {
+  let paths = [scriptFile(place, 'stop')];
+  if (place.kind === 'directory') {
+    const elsewhere = [...missing, ...(place.settings?.shared ?? [])];
+    if (elsewhere.includes('demote') && elsewhere.includes('stop')) return [];
+    paths = (await readdir(place.directory)).toSorted().map((name) => join(place.directory, name));
+  }
+  const files = [];
+  for (const path of paths
+    .toSorted((one, other) => rankOf(one) - rankOf(other))
+    .slice(0, FILES_MAX)) {
+    const found = await stat(path).catch(() => undefined);
+    if (found?.isFile() && found.size <= FILE_BYTES_MAX)
+      files.push({ path, print: `${found.ctimeMs} ${found.size}` });
+  }
+  return files;
+}
+
+/** Scripts come first, in a directory with too many files. */
+function rankOf(path: string): number {
+  return /\/(demote|stop|failed)$/.test(path) ? 0 : 1;
+}
