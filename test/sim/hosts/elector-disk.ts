@@ -145,6 +145,12 @@ export class ElectorDisk {
     }
   }
 
+  /** An administrator has changed the record. */
+  replace(record: ElectorRecord): void {
+    this.#durable = record;
+    if (this.#keepsBytes) this.#bytes = Buffer.from(encodeRecord(record));
+  }
+
   /** The disk was replaced by an empty one. */
   wipe(): void {
     this.#durable = EMPTY;

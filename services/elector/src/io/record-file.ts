@@ -94,7 +94,7 @@ export class RecordFile {
   }
 }
 
-async function writeRecord(directory: string, record: ElectorRecord): Promise<void> {
+export async function writeRecord(directory: string, record: ElectorRecord): Promise<void> {
   const temporary = join(directory, TEMPORARY_FILE);
   await writeFile(temporary, encodeRecord(record), { mode: FILE_MODE, flush: true });
   await rename(temporary, join(directory, RECORD_FILE));

@@ -1,7 +1,7 @@
 // The rules that decide whether a runner can be master. The first rule that has a reason against it rejects it. The
 // log, the timeline and `koi-admin` show these reasons.
 import { describeDuration } from '@koi/lib/base/time';
-import type { Report, RunnerState } from '@koi/lib/protocol/report';
+import { isEstablished, type Report, type RunnerState } from '@koi/lib/protocol/report';
 import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
@@ -82,11 +82,15 @@ function describeLateness({ delay }: RosterEntry, { unanswered }: Report): strin
 
 /** A state with its cause, as in "live: web is not promotable". */
 export function describeState(report: Report): string {
-  const failed = report.services.find((service) => service.failure !== '');
+  const services = report.services.filter(isEstablished);
+  const failed = services.find((service) => service.failure !== '');
   if (report.state === 'failed') {
+    const disabled = report.services.find((service) => service.disabled);
+    if (failed === undefined && disabled !== undefined)
+      return `failed: ${disabled.name} is disabled`;
     return failed === undefined ? 'failed' : `failed: ${failed.name}: ${failed.failure}`;
   }
-  const waiting = report.services.find((service) => !service.promotable);
+  const waiting = [...services, ...report.services].find((service) => !service.promotable);
   if (report.state === 'live') {
     if (waiting === undefined) return 'live, not standby';
     if (waiting.failure !== '') return `live: ${waiting.name}: ${waiting.failure}`;

@@ -20,8 +20,11 @@ export function heldBack(report: Report, promotionHold: Duration): string | unde
   return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
 }
 
-/** A candidate, with the number of other groups of which it is master. */
-export type Candidate = ReportedEntry & { readonly roles: number };
+/** A candidate, with the number of other groups of which it is master, and the master's services that it lacks. */
+export type Candidate = ReportedEntry & {
+  readonly roles: number;
+  readonly lacks: readonly string[];
+};
 
 interface Preference {
   readonly name: PreferenceRule;

@@ -2,6 +2,7 @@
 // any elector, and electors do not tell each other when to stop. So a host is called master only for a short time after
 // each report, and a new master only after that time is over on all electors.
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { isEstablished } from '@koi/lib/protocol/report';
 import type { Times } from '../facts/options.ts';
 import type { ReportedEntry, Roster } from './roster.ts';
 
@@ -50,7 +51,10 @@ export class PublicRoles {
     const entry = this.#roster.get(runner);
     if (!this.#roster.heard(entry, now) || entry.report.epoch !== epoch) return undefined;
     const { state, services } = entry.report;
-    const isPromoted = services.every((service) => service.state === 'promoted');
+    // A service that is added or removed must not send away the clients of the others.
+    const established = services.filter(isEstablished);
+    const awaited = established.length > 0 ? established : services;
+    const isPromoted = awaited.every((service) => service.state === 'promoted');
     return state === 'master' && isPromoted ? entry : undefined;
   }
 

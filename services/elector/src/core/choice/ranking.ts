@@ -1,13 +1,13 @@
 // Ranks the electable runners for `koi-admin why`: the order in which they would be chosen.
 import type { ChoiceRule } from '../facts/rule-names.ts';
-import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
+import { type Candidate, PREFERENCES } from './preferences.ts';
 import type { RuleInput } from './rule-input.ts';
-import { choose, electable, prefer, withoutRecentFailures } from './rules.ts';
+import { choose, drawbacksOf, electable, prefer, withoutDrawbacks } from './rules.ts';
 
 /** A runner's place in the ranking, with the rule that puts it there. */
 export interface Rank {
   readonly runner: string;
-  readonly rule: ChoiceRule | 'recently-failed';
+  readonly rule: ChoiceRule | 'recently-failed' | 'lacks-service';
   readonly reason: string;
 }
 
@@ -20,7 +20,7 @@ export function ranking(input: RuleInput): readonly Rank[] {
   let left = electable(input);
   while (true) {
     left = left.filter(({ name }) => name !== before.name);
-    const { preferred } = withoutRecentFailures(left, input.options.promotionHold);
+    const { preferred } = withoutDrawbacks(left, input.options.promotionHold);
     const next = prefer(preferred)?.chosen;
     if (next === undefined) return places;
     places.push(laterPlace(next, before, input));
@@ -33,9 +33,11 @@ function laterPlace(entry: Candidate, before: Candidate, { charter, options }: R
   if (before.name === charter.target) {
     return { runner, rule: 'target', reason: `an administrator wants ${before.name}` };
   }
-  const held = heldBack(entry.report, options.promotionHold);
-  const both = heldBack(before.report, options.promotionHold) !== undefined;
-  if (held !== undefined && !both) return { runner, rule: 'recently-failed', reason: held };
+  const shared = drawbacksOf(before, options.promotionHold).map(({ rule }) => rule);
+  const drawback = drawbacksOf(entry, options.promotionHold).find(
+    ({ rule }) => !shared.includes(rule),
+  );
+  if (drawback !== undefined) return drawback;
   const preference = PREFERENCES.find(({ compare }) => compare(before, entry) !== 0);
   const why = preference?.behind(entry.report) ?? '';
   return {

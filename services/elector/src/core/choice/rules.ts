@@ -7,6 +7,7 @@ import { rejection, unheard } from './eligibility.ts';
 import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
+import { lastMasterOf, missedServices } from './service-differences.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -27,12 +28,13 @@ export function electable(input: RuleInput): readonly Candidate[] {
   const { roster, now, charter } = input;
   const rolesOf = (name: string) =>
     (charter.otherMasters ?? []).filter((master) => master === name).length;
+  const model = lastMasterOf(input)?.report;
   return roster
     .all()
     .filter((entry): entry is ReportedEntry => rejection(entry, input) === undefined)
     .map((entry) => {
       const report = { ...entry.report, uptime: uptimeNow(entry, now) };
-      return { ...entry, report, roles: rolesOf(entry.name) };
+      return { ...entry, report, roles: rolesOf(entry.name), lacks: missedServices(report, model) };
     });
 }
 
@@ -47,23 +49,39 @@ export function choose(input: RuleInput): Choice {
   if (target !== undefined) {
     return { chosen: target, rule: 'target', reason: 'an administrator wants it', rejections };
   }
-  const { preferred, held } = withoutRecentFailures(candidates, input.options.promotionHold);
+  const { preferred, held } = withoutDrawbacks(candidates, input.options.promotionHold);
   const best = prefer(preferred);
   if (best === undefined) return { chosen: undefined, rejections };
   return { ...best, rejections: [...rejections, ...held] };
 }
 
-export function withoutRecentFailures(
+/** Why a runner is chosen only if no better one is left, the gravest reason first. */
+export function drawbacksOf({ name: runner, lacks, report }: Candidate, promotionHold: Duration) {
+  const held = heldBack(report, promotionHold);
+  return [
+    ...(lacks.length === 0
+      ? []
+      : [{ runner, rule: 'lacks-service', reason: `it lacks ${lacks.join(', ')}` } as const]),
+    ...(held === undefined ? [] : [{ runner, rule: 'recently-failed', reason: held } as const]),
+  ];
+}
+
+/** Leaves out the runners with each kind of drawback, unless all have it. */
+export function withoutDrawbacks(
   candidates: readonly Candidate[],
   promotionHold: Duration,
 ): { preferred: readonly Candidate[]; held: readonly Rejection[] } {
+  let preferred = candidates;
   const held: Rejection[] = [];
-  const preferred = candidates.filter((entry) => {
-    const reason = heldBack(entry.report, promotionHold);
-    if (reason !== undefined) held.push({ runner: entry.name, rule: 'recently-failed', reason });
-    return reason === undefined;
-  });
-  return preferred.length > 0 ? { preferred, held } : { preferred: candidates, held: [] };
+  for (const kind of ['lacks-service', 'recently-failed']) {
+    const found = preferred.flatMap((one) =>
+      drawbacksOf(one, promotionHold).filter(({ rule }) => rule === kind),
+    );
+    if (found.length === preferred.length) continue;
+    held.push(...found);
+    preferred = preferred.filter(({ name }) => !found.some(({ runner }) => runner === name));
+  }
+  return { preferred, held };
 }
 
 /** The best of these runners, with the rule that decides. Undefined if there is none. */

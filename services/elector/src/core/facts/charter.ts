@@ -74,6 +74,25 @@ export interface Role {
   readonly inSync: readonly InSyncSet[];
 }
 
+export type RestartStep = 'begin' | 'switchover' | 'stop' | 'start' | 'review' | 'over';
+
+/** A restart of the services of one host after the other. */
+export interface Restart {
+  readonly number: number;
+  /** Undefined: all services. */
+  readonly group: string | undefined;
+  /** What happens to the first host in `left`. */
+  readonly step: RestartStep;
+  readonly left: readonly string[];
+  readonly done: readonly string[];
+  /** Why it has ended early. Empty: it has not. */
+  readonly failure: string;
+  /** The services in which the present host was in sync before it was stopped. */
+  readonly synced: readonly string[];
+  /** Whether the step `review` is still to come. */
+  readonly reviews: boolean;
+}
+
 /** The state of the whole cluster. Its own role is that of the services in no group. */
 export interface Charter extends Role {
   readonly version: Version;
@@ -86,13 +105,15 @@ export interface Charter extends Role {
   readonly maintenanceChange: number;
   /** The named groups of services. Absent if there are none. */
   readonly groups?: Readonly<Record<string, Role>> | undefined;
-  /** The newest epoch of any named group. Absent if no such group has had one. */
+  /** The newest epoch of any named group, or one that lost electors may have used (P12). Absent: there is none. */
   readonly groupEpoch?: number | undefined;
   /**
    * Only in the view of one group: its name, and the masters of the other groups. The charter itself never has them.
    */
   readonly seenBy?: string;
   readonly otherMasters?: readonly string[];
+  /** The rolling restart that runs, or the last one. Absent: there has been none. */
+  readonly restart?: Restart;
   /** The last event for which a notification was sent or is not needed (`notify`). Undefined before the first one. */
   readonly notified: number | undefined;
   /** The timeline, oldest first: at most `DECISIONS_MAX` decisions and `CHANGES_MAX` changes. */

@@ -23,6 +23,8 @@ export type CommandRefusal =
   | 'RUNNER_UNKNOWN'
   | 'RUNNER_NOT_ELECTABLE'
   | 'RUNNER_HELD'
+  | 'RUNNER_IN_USE'
+  | 'RESTART_REFUSED'
   | 'MAINTENANCE'
   | 'OUTCOME_UNKNOWN';
 

@@ -21,6 +21,10 @@ export type Command =
   | { readonly kind: 'maintenance'; readonly on: boolean }
   | { readonly kind: 'start'; readonly runner: string }
   | { readonly kind: 'stop'; readonly runner: string }
+  /** Without runners: all whose services run. */
+  | { readonly kind: 'restart'; readonly runners: readonly string[] }
+  | { readonly kind: 'cancel-restart' }
+  | { readonly kind: 'forget'; readonly runner: string }
   | { readonly kind: 'recover'; readonly runner: string | undefined }
   | { readonly kind: 'confirm-down'; readonly runner: string }
   /** Read the configuration again, on one runner or on all. */

@@ -71,6 +71,7 @@ export type RejectionRule =
   | 'stopped'
   | 'not-in-sync'
   | 'not-standby'
+  | 'lacks-service'
   | 'recently-failed';
 
 /** An administrator's order. */
@@ -81,6 +82,9 @@ export type OrderRule =
   | 'maintenance'
   | 'start'
   | 'stop'
+  | 'restart'
+  | 'forget'
+  | 'continue-without'
   | 'recover'
   | 'reconfigure';
 

@@ -10,7 +10,7 @@ import type {
   ScriptTimes,
 } from '@koi/lib/protocol/report';
 import type { ServiceView } from '@koi/lib/protocol/service-view';
-import type { Charter, Decision, Rejection, Version } from './charter.ts';
+import type { Charter, Decision, Rejection, Restart, Version } from './charter.ts';
 import type { ListedElector } from './options.ts';
 import type { EventRule, WaitRule } from './rule-names.ts';
 
@@ -87,6 +87,7 @@ export interface ReplicatedService {
 
 export interface ClusterView extends CharterView {
   readonly replicated: readonly ReplicatedService[];
+  readonly restart?: Restart;
   readonly term: number;
   readonly leader: string | undefined;
   /** The highest rank comes first. */
@@ -101,6 +102,8 @@ export interface ClusterView extends CharterView {
    * there would be one.
    */
   readonly blocked: readonly string[];
+  /** What an administrator should put right on the hosts, one sentence each. Absent: nothing. */
+  readonly warnings?: readonly string[];
   /** Sorted by the runners' wall clocks, the oldest first. */
   readonly failures: readonly FailureView[];
   /** The groups of services that have their own master, sorted by name. Absent if there are none. */
@@ -171,7 +174,8 @@ export interface CandidateView {
 /**
  * The explanation of `koi-admin why`: why the cluster is in its present state, or what happened in an earlier epoch.
  */
-export interface ExplainView extends Pick<ClusterView, 'master' | 'epoch' | 'waiting' | 'blocked'> {
+export interface ExplainView
+  extends Pick<ClusterView, 'master' | 'epoch' | 'waiting' | 'blocked' | 'warnings'> {
   readonly kind: 'explained';
   /** The decision that started the epoch. Undefined if the timeline no longer has it. */
   readonly decision: Decision | undefined;

@@ -125,9 +125,13 @@ export class Voter {
     return peer?.listed !== undefined && this.#peers.agrees(peer);
   }
 
-  /** P1: whether our list differs by more than one elector from the one in our charter. */
+  /**
+   * P1: whether our list differs by more than one elector from the one in our charter. P12: a newer charter that a
+   * listed elector has shown counts at once, because electors that were given up may be a majority of their own list.
+   */
   listDiffers(): boolean {
-    const written = this.charter?.electors;
+    const shown = this.#peers.listed().map(({ told }) => told?.charter);
+    const written = newestOf([this.charter, ...shown])?.electors;
     if (written === undefined) return false;
     const own = this.#options.electors.map((elector) => elector.name);
     const added = own.filter((name) => !written.includes(name)).length;

@@ -2,6 +2,7 @@
 // that the master's services have stored.
 import type { Instant } from '@koi/lib/base/time';
 import { type Bulletin, bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulletin';
+import { isEstablished } from '@koi/lib/protocol/report';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
@@ -14,14 +15,23 @@ export class BulletinPublisher {
   }
 
   /** The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. */
-  bulletinFor({ report }: RosterEntry, { runners, values, inSync }: Charter): Bulletin | undefined {
+  bulletinFor(
+    { report }: RosterEntry,
+    { runners, values, inSync, master }: Charter,
+  ): Bulletin | undefined {
     if (report?.bulletin === undefined) return undefined;
     const { roster } = this.#dependencies;
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
     }));
-    const bulletin = bulletinOf(members, values, inSync);
+    const tried = report.services.filter(({ onProbation }) => onProbation).map(({ name }) => name);
+    const working =
+      tried.length === 0 ? [] : (roster.get(master)?.report?.services ?? []).filter(isEstablished);
+    const proven = tried.filter((name) =>
+      working.some((one) => one.name === name && one.state === 'promoted'),
+    );
+    const bulletin = bulletinOf(members, values, inSync, proven);
     return report.bulletin === bulletin.number ? undefined : bulletin;
   }
 

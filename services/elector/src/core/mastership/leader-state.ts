@@ -8,6 +8,7 @@ import type { Replication } from '../choice/replication.ts';
 import type { Peers } from '../leadership/peers.ts';
 import { type MastershipDependencies, TimelineWriter } from '../timeline/timeline-writer.ts';
 import { Mastership } from './mastership.ts';
+import { RollingRestart } from './rolling-restart.ts';
 
 export interface LeaderDependencies
   extends Omit<
@@ -25,6 +26,7 @@ export class LeaderState {
   readonly replication: Replication;
   /** The mastership for the services in no group. */
   readonly main: Mastership;
+  readonly restart = new RollingRestart(this);
   readonly #dependencies: LeaderDependencies;
   readonly #others = new Map<string, Mastership>();
 
@@ -85,6 +87,7 @@ export class LeaderState {
     this.main.decide(now);
     this.#review(now);
     for (const mastership of this.#others.values()) mastership.decide(now);
+    this.restart.decide(now);
   }
 
   #review(now: Instant): void {
@@ -103,6 +106,6 @@ export class LeaderState {
   }
 
   deadlines(): readonly Instant[] {
-    return this.all.flatMap((mastership) => mastership.deadlines());
+    return [this.restart.deadline, ...this.all.flatMap((mastership) => mastership.deadlines())];
   }
 }

@@ -1,7 +1,7 @@
 // Records in the timeline what happens to runners (their states with the causes, failures, finished promotions and
 // released epochs), to electors, and what the leader waits for. No decision depends on it.
 import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
-import type { FailureReport, Report } from '@koi/lib/protocol/report';
+import { type FailureReport, isComplete, type Report } from '@koi/lib/protocol/report';
 import { describeState } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
@@ -133,10 +133,10 @@ export class ChangeWatch {
     // The runner has no answer from a leader yet. That lasts only for a moment.
     if (state === 'disconnected') return undefined;
     if (state !== 'master') return state;
-    return services.every((service) => service.state === 'promoted') ? CHANGE.master : undefined;
+    return isComplete(services) ? CHANGE.master : undefined;
   }
 
-  #lookAtFailures(told: ToldRunner, { failures }: Report, now: Instant): void {
+  #lookAtFailures(told: ToldRunner, { failures, services }: Report, now: Instant): void {
     const { name, failures: known } = told;
     if (known === failures) return;
     told.failures = failures;
@@ -145,6 +145,8 @@ export class ChangeWatch {
         ? this.#unrecorded(name, failures, now)
         : failures.slice(failures.findLastIndex((each) => isSameFailure(each, known.at(-1))) + 1);
     for (const failure of fresh) {
+      // Its failed check is recorded. The rule `failed` would say that the host has failed.
+      if (services.some((one) => one.name === failure.service && one.onProbation)) continue;
       this.#dependencies.timeline.note(failureNote(name, failure), now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
     }

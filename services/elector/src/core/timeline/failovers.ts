@@ -84,7 +84,8 @@ export function failovers(events: readonly Decision[], master: string | undefine
     } else if (open !== undefined && COMPANIONS.includes(rule)) {
       open.events.push(event.number);
     } else if (isHolder ? LOSSES.includes(rule) : rule === CHANGE.waiting && holder === undefined) {
-      begin(event, false);
+      // A master reports that it is stopped when its host shuts down in order.
+      begin(event, rule === CHANGE.stopped);
     }
   }
 

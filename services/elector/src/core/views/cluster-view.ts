@@ -18,6 +18,7 @@ import type {
 } from '../facts/view.ts';
 import { outranks, type Peers } from '../leadership/peers.ts';
 import { blockedBy } from './failover-readiness.ts';
+import { serviceWarnings } from './host-warnings.ts';
 import type { ViewSource } from './view-source.ts';
 
 export function describeCluster(source: ViewSource): ClusterView {
@@ -45,8 +46,10 @@ export function describeCluster(source: ViewSource): ClusterView {
     runners: [...names].sort().map((name) => viewRunner(name, source)),
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     blocked: blockedBy(source, electors),
+    warnings: serviceWarnings(source),
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter),
+    ...(charter.restart && { restart: charter.restart }),
   };
 }
 
@@ -155,7 +158,10 @@ export function groupWarnings(view: ClusterView): readonly string[] {
   const isNew = groups.some(({ master, epoch }) => master === undefined && epoch === 0);
   const names = groupsAwait.join(', ');
   const awaited = `no group gets a master until these electors run a version of koi that knows groups: ${names}`;
-  return [...(isNew && names !== '' ? [awaited] : []), ...servicesInTwoPlaces(view)];
+  const own = groups.flatMap(({ name, warnings = [] }) =>
+    warnings.map((text) => `group ${name}: ${text}`),
+  );
+  return [...own, ...(isNew && names !== '' ? [awaited] : []), ...servicesInTwoPlaces(view)];
 }
 
 /** The rules take these for two services, so each may be promoted, on two hosts. */

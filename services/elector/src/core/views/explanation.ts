@@ -32,8 +32,16 @@ export function explain(
 }
 
 function explainPresent(source: ViewSource, runner: string | undefined): ExplainView {
-  const { master, epoch, decisions, waiting, blocked, replicated, runners } =
-    describeCluster(source);
+  const {
+    master,
+    epoch,
+    decisions,
+    waiting,
+    blocked,
+    replicated,
+    runners,
+    warnings = [],
+  } = describeCluster(source);
   const { decision, events } = eventsOf(decisions, epoch);
   const candidates = candidatesOf(source, decision, runners).filter(
     (each) => runner === undefined || each.runner === runner,
@@ -41,7 +49,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
   const asked = candidates.find((each) => each.runner === runner && !each.master);
   const text =
     asked === undefined ? describePresent(source, decision, waiting) : describeCandidate(asked);
-  const present = { master, epoch, waiting, blocked, replicated };
+  const present = { master, epoch, waiting, blocked, replicated, warnings };
   return { kind: 'explained', ...present, decision, events, candidates, text };
 }
 

@@ -1,9 +1,11 @@
 // Finds out whether there would be an automatic failover if the master's host died now, and otherwise why not.
 
+import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
+import { lastMasterOf, missedServices } from '../choice/service-differences.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ElectorView } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
@@ -43,13 +45,14 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
   return found;
 }
 
-/** The reasons of all other runners, if each of them cannot be master or has a failed check. */
+/** The reasons of all other runners, if each of them cannot be master, has a failed check or lacks a service. */
 function successorFindings(input: RuleInput): readonly string[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
   const reasons = others.flatMap((name) => {
-    const reason = rejectionOf(name, input)?.reason ?? checkFailureOf(name, input);
+    const reason =
+      rejectionOf(name, input)?.reason ?? checkFailureOf(name, input) ?? lackOf(name, input);
     return reason === undefined ? [] : `${name}: ${reason}`;
   });
   if (reasons.length < others.length) return [];
@@ -67,7 +70,8 @@ function successorFindings(input: RuleInput): readonly string[] {
 function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly string[] {
   const { runners, master, inSync = [] } = input.charter;
   return runners.flatMap((name) => {
-    const failure = checkFailureOf(name, input);
+    // A service that has never worked on a standby has no data that a takeover could need.
+    const failure = checkFailureOf(name, input, name === master ? undefined : PROBATION_CHECK);
     if (failure === undefined) return [];
     if (name === master) return `the master ${name}: ${failure}`;
     if (areSuccessorsNamed && rejectionOf(name, input) === undefined) return [];
@@ -76,10 +80,21 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
   });
 }
 
+function lackOf(name: string, input: RuleInput): string | undefined {
+  const report = input.roster.get(name)?.report;
+  const missed = report === undefined ? [] : missedServices(report, lastMasterOf(input)?.report);
+  return missed.length === 0 ? undefined : `it lacks ${missed.join(', ')}`;
+}
+
 /** The last checks of a runner that is not heard say nothing about the present. */
-function checkFailureOf(name: string, { roster, now }: RuleInput): string | undefined {
+function checkFailureOf(
+  name: string,
+  { roster, now }: RuleInput,
+  except?: string,
+): string | undefined {
   const entry = roster.get(name);
-  return roster.fresh(entry, now) ? describeFailedChecks(failedChecks(entry.report)) : undefined;
+  if (!roster.fresh(entry, now)) return undefined;
+  return describeFailedChecks(failedChecks(entry.report).filter((check) => check.name !== except));
 }
 
 /** An elector and a runner with the same name are on the same host, and die together. */

@@ -9,11 +9,18 @@ import {
   ListFailuresResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { koiError } from '@koi/lib/rpc/errors';
-import { countFromWire, namePresent, optionalName, wallFromWire } from '@koi/lib/rpc/wire-value';
+import {
+  boundedList,
+  countFromWire,
+  namePresent,
+  optionalName,
+  wallFromWire,
+} from '@koi/lib/rpc/wire-value';
 import type { Service } from '@koi/lib/server/caller';
 import { describeUnknown } from '../../core/choice/choice-text.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import { type Forecast, forecasts } from '../../forecast/forecast.ts';
+import { NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
 import { watchEvents } from './event-watch.ts';
 import { type AdminServiceOptions, createLeaderCalls } from './leader-call.ts';
@@ -117,6 +124,14 @@ export function createAdminService(options: AdminServiceOptions): Service<typeof
     setMaintenance: order('setMaintenance', ({ on }) => ({ kind: 'maintenance', on })),
     startRunner: order('startRunner', ({ runner }) => ({ kind: 'start', runner: named(runner) })),
     stopRunner: order('stopRunner', ({ runner }) => ({ kind: 'stop', runner: named(runner) })),
+    restartRunners: order('restartRunners', ({ runners }) => {
+      return { kind: 'restart', runners: boundedList(runners, NAMES_MAX, 'runners').map(named) };
+    }),
+    cancelRestart: order('cancelRestart', () => ({ kind: 'cancel-restart' })),
+    forgetRunner: order('forgetRunner', ({ runner }) => ({
+      kind: 'forget',
+      runner: named(runner),
+    })),
     recoverRunner: order('recoverRunner', ({ runner }) => {
       return { kind: 'recover', runner: optionalName(runner, 'runner') };
     }),

@@ -29,7 +29,7 @@ export function callAuthorOf(
   throw koiError(
     'PERMISSION_DENIED',
     `the admin API needs an administrator's certificate, and this one is for ` +
-      `${caller.identities.map(writeIdentity).join(', ')}: create one with \`koi-admin pki issue NAME --admin\``,
+      `${caller.identities.map(writeIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\``,
   );
 }
 

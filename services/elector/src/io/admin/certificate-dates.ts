@@ -40,7 +40,7 @@ export function createCertificateDates(
         .filter(([, end]) => end - now <= NOTICE)
         .sort(([, one], [, other]) => one - other)
         .map(([name, end]) => {
-          const fix = `renew it: koi-admin pki renew ${name}`;
+          const fix = `renew it: koi-setup pki renew ${name}`;
           const day = new Date(end).toISOString().slice(0, 10);
           if (end <= now) return `the certificate of ${name} has expired on ${day}: ${fix}`;
           return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${day}: ${fix}`;

@@ -74,7 +74,11 @@ export function clusterToWire(
       ...expiryOf('runner', runner.name),
     })),
     groups: view.groups?.map((group) => ({ ...group, runners: group.runners.map(withReport) })),
-    warnings: [...(certificates?.warnings() ?? []), ...groupWarnings(view)],
+    warnings: [
+      ...(certificates?.warnings() ?? []),
+      ...(view.warnings ?? []),
+      ...groupWarnings(view),
+    ],
   });
 }
 

@@ -1,5 +1,6 @@
 // Converts the charter and the elector's record from protobuf to the core's types and back.
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { RestartStep as WireRestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Event, EventKind, type EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import type {
   CharterSchema,
@@ -17,7 +18,7 @@ import {
   lostLeaseCodec,
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
-import { boundedList, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
+import { boundedList, enumCodec, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
 import {
   CHANGES_MAX,
   type Charter,
@@ -25,6 +26,7 @@ import {
   type Decision,
   type EventKind as Kind,
   type Rejection,
+  type RestartStep,
 } from '../../core/facts/charter.ts';
 import type { ElectorRecord } from '../../core/facts/effect.ts';
 import { grantReachOf } from '../../core/facts/lease-lengths.ts';
@@ -142,6 +144,17 @@ const role = {
 
 const group = w.message('group', { name: w.name, ...role });
 
+const restart = w.message('restart', {
+  number: w.count,
+  group: w.maybeName,
+  step: enumCodec<RestartStep, WireRestartStep>(WireRestartStep),
+  left: names,
+  done: names,
+  failure: w.text,
+  synced: w.listOf(w.serviceName, NAMES_MAX),
+  reviews: w.flag,
+});
+
 const whole = w.message('charter', {
   version: w.needed(versionCodec),
   revision: w.count,
@@ -160,10 +173,12 @@ export const charterCodec = {
       group.toWire({ ...own, name }),
     ),
     groupEpoch: w.count.toWire(charter.groupEpoch ?? 0),
+    ...(charter.restart && { restart: restart.toWire(charter.restart) }),
   }),
   fromWire: (wire: WireCharter): Charter => ({
     ...whole.fromWire(wire),
     ...(wire.groups.length > 0 && { groups: groupsFromWire(wire.groups) }),
+    ...(wire.restart && { restart: restart.fromWire(wire.restart) }),
     ...(wire.groupEpoch > 0n && {
       groupEpoch: w.count.fromWire(wire.groupEpoch, 'charter.group_epoch'),
     }),

@@ -1,0 +1,146 @@
+// Plans a rolling restart: which hosts in which order, who takes over from a master, and when a host is back.
+import {
+  isComplete,
+  PROBATION_CHECK,
+  type Report,
+  type ServiceState,
+} from '@koi/lib/protocol/report';
+import { commandFor } from '../facts/charter.ts';
+import { describeState, rejectionOf } from './eligibility.ts';
+import { hasFailedCheck } from './failed-checks.ts';
+import type { RuleInput } from './rule-input.ts';
+import { electable, prefer, withoutDrawbacks } from './rules.ts';
+
+/** The check by which a service says that it would not start again. */
+const STARTS_AGAIN = 'configuration-starts';
+
+const UP: readonly ServiceState[] = ['started', 'promoting', 'promoted', 'demoting'];
+
+/** The groups of services that a restart concerns. */
+export type Scope = readonly RuleInput[];
+
+export function heardReport(
+  host: string | undefined,
+  { roster, now }: RuleInput,
+): Report | undefined {
+  const entry = roster.get(host);
+  return roster.heard(entry, now) ? entry.report : undefined;
+}
+
+export function prefixOf({ charter: { seenBy = '' } }: RuleInput): string {
+  return seenBy === '' ? '' : `group ${seenBy}: `;
+}
+
+/** The hosts whose services run, those that are master of the most groups last. */
+export function restartOrder(named: readonly string[], scope: Scope): readonly string[] {
+  const runs = (host: string) =>
+    scope.some((input) =>
+      ['live', 'standby', 'master'].includes(heardReport(host, input)?.state ?? ''),
+    );
+  const all = [...new Set(scope.flatMap(({ charter }) => charter.runners))].sort();
+  const roles = (host: string) => scope.filter(({ charter }) => charter.master === host).length;
+  return (named.length > 0 ? [...new Set(named)] : all.filter(runs)).toSorted(
+    (a, b) => roles(a) - roles(b),
+  );
+}
+
+/** Why these hosts must not be restarted now. Undefined if they may be. */
+export function objectionToRestart(hosts: readonly string[], scope: Scope): string | undefined {
+  for (const input of scope) {
+    const { master } = input.charter;
+    if (master === undefined || heardReport(master, input)?.state !== 'master')
+      return `${prefixOf(input)}nobody is master now`;
+    const objection = hosts.map((host) => whyItStaysDown(host, input)).find(Boolean);
+    if (objection !== undefined) return objection;
+    if (hosts.includes(master) && successorOf(input, []) === undefined)
+      return describeLastHost(master, input);
+  }
+  return undefined;
+}
+
+function whyItStaysDown(host: string, input: RuleInput): string | undefined {
+  for (const { name, checks = [] } of heardReport(host, input)?.services ?? []) {
+    const check = checks.find((one) => one.name === STARTS_AGAIN);
+    if (check !== undefined) return `${name} on ${host} would not start again: ${check.text}`;
+  }
+  return undefined;
+}
+
+function describeLastHost(master: string, input: RuleInput): string {
+  const { charter } = input;
+  const others = charter.runners.filter((name) => name !== master);
+  const reasons = others.map(
+    (name) => `${name}: ${rejectionOf(name, input)?.reason ?? 'it lacks a service'}`,
+  );
+  const [stop, start] = ['stop', 'start'].map((order) => commandFor(charter, `${order} ${master}`));
+  const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
+  return `${prefixOf(input)}no other host could take over from ${master}${why}: ${stop} and ${start} restart it without one`;
+}
+
+/** Who takes over from the master: if possible, a host without a failed check that is restarted already. */
+export function successorOf(input: RuleInput, done: readonly string[]): string | undefined {
+  const others = electable(input).filter(
+    ({ name, lacks }) => name !== input.charter.master && lacks.length === 0,
+  );
+  let best = withoutDrawbacks(others, input.options.promotionHold).preferred;
+  for (const isBetter of [
+    ({ report }: (typeof best)[number]) => !hasFailedCheck(report),
+    ({ name }: (typeof best)[number]) => done.includes(name),
+  ]) {
+    if (best.some(isBetter)) best = best.filter(isBetter);
+  }
+  // A planned switchover loses nothing, so the amount of data at this moment says nothing.
+  const highest = Math.max(...best.map(({ report }) => report.priority));
+  return prefer(best.filter(({ report }) => report.priority === highest))?.chosen.name;
+}
+
+/** Whether the master has promoted its services, and no other one is wanted. */
+export function isSettled(input: RuleInput): boolean {
+  const { master, target } = input.charter;
+  const report = heardReport(master, input);
+  return target === undefined && report?.state === 'master' && isComplete(report.services);
+}
+
+export function isDown(host: string, input: RuleInput): boolean {
+  const report = heardReport(host, input);
+  return (
+    report?.state === 'stopped' &&
+    report.services.every(({ state }) => state === 'stopped' || state === 'failed')
+  );
+}
+
+export function isReady(host: string, input: RuleInput): boolean {
+  const report = heardReport(host, input);
+  if (report?.state !== 'standby' && report?.state !== 'master') return false;
+  return report.services.every(
+    ({ state, checks }) =>
+      UP.includes(state) || checks?.some(({ name }) => name === PROBATION_CHECK),
+  );
+}
+
+/** Why a host has failed. Undefined if it has not. */
+export function failureOf(host: string, input: RuleInput): string | undefined {
+  const report = heardReport(host, input);
+  return report?.state === 'failed' ? `${host} has ${describeState(report)}` : undefined;
+}
+
+/** The replicating services whose data this host has, and whose master already relies on it. */
+export function syncedAt(host: string, scope: Scope): readonly string[] {
+  return scope.flatMap((input) => {
+    const services = heardReport(input.charter.master, input)?.services ?? [];
+    return input.charter.inSync
+      .filter(({ members }) => members.includes(host))
+      .filter(
+        ({ service, number }) =>
+          services.find(({ name }) => name === service)?.replication?.inForce === number,
+      )
+      .map(({ service }) => service);
+  });
+}
+
+/** Whether a host that is no master waits for a restart. */
+export function waitsAsStandby(host: string, scope: Scope): boolean {
+  const waits = (input: RuleInput) =>
+    heardReport(host, input)?.services.some(({ pendingRestart }) => pendingRestart);
+  return scope.some(waits) && scope.every(({ charter }) => charter.master !== host);
+}

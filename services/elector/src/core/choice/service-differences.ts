@@ -1,0 +1,69 @@
+// Compares the services of a host with those of the master, by their names and the digests of their settings.
+import {
+  isEstablished,
+  PROBATION_CHECK,
+  type Report,
+  type ServiceReport,
+} from '@koi/lib/protocol/report';
+import { CHOICE_RULES } from '../facts/rule-names.ts';
+import type { RuleInput } from './rule-input.ts';
+
+/** The name and the last report of the master, or else of the last one. Undefined if that is not known. */
+export function lastMasterOf({ charter, roster }: RuleInput) {
+  const name =
+    charter.master ?? charter.decisions.findLast(({ rule }) => CHOICE_RULES.has(rule))?.subject;
+  const report = roster.get(name)?.report;
+  return name === undefined || report === undefined ? undefined : { name, report };
+}
+
+function isMeant(what: string, ...reports: readonly Report[]): boolean {
+  return reports.some(({ differs }) => differs?.includes(what));
+}
+
+function serviceIn({ services }: Report, name: string): ServiceReport | undefined {
+  return services.find((service) => service.name === name && service.removed !== true);
+}
+
+/** The services of `model` that a host lacks, unless one of the two says that it differs in them. */
+export function lackedServices(host: Report, model: Report): readonly string[] {
+  return model.services
+    .filter(({ name, removed }) => removed !== true && serviceIn(host, name) === undefined)
+    .filter(({ name }) => !isMeant(name, host, model))
+    .map(({ name }) => name);
+}
+
+/** The services that people would miss if a host took over from `model`: it lacks them, or they have never worked there. */
+export function missedServices(host: Report, model: Report | undefined): readonly string[] {
+  if (model === undefined) return [];
+  const working = host.services.filter(
+    ({ checks }) => !checks?.some(({ name }) => name === PROBATION_CHECK),
+  );
+  return lackedServices(
+    { ...host, services: working },
+    { ...model, services: model.services.filter(isEstablished) },
+  );
+}
+
+/** The settings, as SERVICE.SETTING, in which two hosts differ without saying so. */
+export function differingSettings(host: Report, model: Report): readonly string[] {
+  return model.services.flatMap((service) => {
+    const own = serviceIn(host, service.name);
+    if (own === undefined || isMeant(service.name, host, model)) return [];
+    return differingNames(own, service)
+      .map((name) => `${service.name}.${name}`)
+      .filter((name) => !isMeant(name, host, model));
+  });
+}
+
+function differingNames(one: ServiceReport, other: ServiceReport): readonly string[] {
+  const order = one.priority === other.priority ? [] : ['priority'];
+  if (one.digests === undefined || other.digests === undefined || one.digests === other.digests)
+    return order;
+  const [these, those] = [one.digests.split(' '), other.digests.split(' ')];
+  const words = [...these, ...those].filter(
+    (word) => word !== '' && these.includes(word) !== those.includes(word),
+  );
+  const names = new Set(words.map((word) => word.replace(/=.*/, '')));
+  // Other agents have other settings.
+  return names.has('agent') ? ['agent'] : [...names, ...order];
+}

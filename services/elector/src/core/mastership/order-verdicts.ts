@@ -1,0 +1,240 @@
+// Judges an administrator's order: it is refused, is in force already, or changes the charter.
+import { unreachable } from '@koi/lib/base/assert';
+import { describeDuration, type Instant } from '@koi/lib/base/time';
+import { describeUnknown } from '../choice/choice-text.ts';
+import { rejectionOf } from '../choice/eligibility.ts';
+import { holdOf } from '../choice/preferences.ts';
+import { objectionToRestart, restartOrder } from '../choice/restart-plan.ts';
+import type { RuleInput } from '../choice/rule-input.ts';
+import { setsAfterLoss } from '../choice/sealed-data.ts';
+import { type Charter, countOf, type Restart } from '../facts/charter.ts';
+import type { CommandRefusal } from '../facts/effect.ts';
+import type { Command } from '../facts/input.ts';
+import { CHOICE_RULES, type OrderRule } from '../facts/rule-names.ts';
+import type { EventNote } from '../timeline/timeline-writer.ts';
+import { mayHold } from './assignments.ts';
+import type { RollingRestart } from './rolling-restart.ts';
+
+type RestartCommand = Extract<Command, { kind: 'restart' | 'cancel-restart' }>;
+
+export type Verdict =
+  | ({ readonly kind: 'change'; readonly change: Partial<Charter> } & EventNote)
+  /** The result of the order is in place already. */
+  | { readonly kind: 'holds' }
+  | { readonly kind: 'confirm-down'; readonly runner: string }
+  | { readonly kind: 'cancel-restart'; readonly restart: Restart }
+  | { readonly kind: 'refused'; readonly reason: CommandRefusal; readonly text: string };
+
+const HOLDS: Verdict = { kind: 'holds' };
+
+/** Checks an order against the newest charter, committed or not. */
+export function judgeCommand(command: Exclude<Command, RestartCommand>, input: RuleInput): Verdict {
+  const { charter } = input;
+  const { runners } = charter;
+  if (command.kind === 'forget') return weighForget(command.runner, input);
+  if ('runner' in command && command.runner !== undefined && !runners.includes(command.runner)) {
+    return refused('RUNNER_UNKNOWN', describeUnknown(command.runner, runners));
+  }
+  switch (command.kind) {
+    case 'promote':
+      return weighPromote(command, input);
+    case 'demote':
+      return weighDemote(charter);
+    case 'elect': {
+      if (!charter.manual) return HOLDS;
+      const text = 'an administrator ended manual mode: a master is elected again';
+      return change({ manual: false }, '', 'elect', text);
+    }
+    case 'maintenance':
+      return weighMaintenance(command.on, charter);
+    case 'start':
+    case 'stop':
+      return weighStop(command.runner, command.kind === 'stop', charter);
+    case 'recover': {
+      const recovery = counted(charter.recovery, command.runner, charter);
+      const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are forgotten`;
+      return change({ recovery }, command.runner ?? '', 'recover', text);
+    }
+    case 'confirm-down':
+      return weighConfirmDown(command.runner, input);
+    case 'reconfigure': {
+      const reconfigure = counted(charter.reconfigure, command.runner, charter);
+      const text = `an administrator told ${command.runner ?? 'all runners'} to read the configuration again`;
+      return change({ reconfigure }, command.runner ?? '', 'reconfigure', text);
+    }
+    default:
+      return unreachable(command);
+  }
+}
+
+function change(part: Partial<Charter>, subject: string, rule: OrderRule, text: string): Verdict {
+  return { kind: 'change', change: part, subject, rule, text };
+}
+
+function refused(reason: CommandRefusal, text: string): Verdict {
+  return { kind: 'refused', reason, text };
+}
+
+function inMaintenance(what: string): Verdict {
+  return refused(
+    'MAINTENANCE',
+    `the cluster is in maintenance: ${what} has to wait until it is off`,
+  );
+}
+
+function weighPromote(
+  { runner, force, acceptLoss }: Extract<Command, { kind: 'promote' }>,
+  input: RuleInput,
+): Verdict {
+  const { charter, roster } = input;
+  if (charter.maintenance) return inMaintenance(`promoting ${runner}`);
+  if (charter.master === runner) {
+    if (charter.target === undefined && !charter.manual) return HOLDS;
+    const text = `an administrator wants ${runner} to stay master`;
+    return change({ target: undefined, manual: false }, runner, 'promote', text);
+  }
+  if (charter.target === runner && !charter.manual && acceptLoss !== true) return HOLDS;
+  // D7: commits can be lost only if no master that has them is left.
+  const isLossy = acceptLoss === true && charter.master === undefined;
+  const inSync = isLossy ? setsAfterLoss(runner, input) : charter.inSync;
+  const afterLoss = { ...input, charter: { ...charter, inSync } };
+  const against = rejectionOf(runner, afterLoss);
+  if (against !== undefined) {
+    return refused('RUNNER_NOT_ELECTABLE', `${runner} cannot be master: ${against.reason}`);
+  }
+  // `force` overrides this objection only: a runner that failed recently might fail again, but nothing worse.
+  const { promotionHold } = input.options;
+  const ago = holdOf(roster.get(runner)?.report, promotionHold);
+  if (ago !== undefined && force !== true) {
+    const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
+    return refused('RUNNER_HELD', `${runner} ${held}: --force promotes it anyway`);
+  }
+  const loss = isLossy ? ', without the data that it does not have' : '';
+  const text = `an administrator wants ${runner} as master${loss}`;
+  return change({ target: runner, manual: false, inSync }, runner, 'promote', text);
+}
+
+/** This only says that nobody shall be master. The charter keeps the current one until it is released. */
+function weighDemote(charter: Charter): Verdict {
+  if (charter.maintenance) return inMaintenance('demoting the master');
+  if (charter.manual) return HOLDS;
+  const text =
+    'an administrator demoted the master: nobody is elected until an administrator orders it';
+  return change({ manual: true, target: undefined }, charter.master ?? '', 'demote', text);
+}
+
+function weighMaintenance(on: boolean, charter: Charter): Verdict {
+  if (charter.maintenance === on) return HOLDS;
+  const text = on
+    ? 'maintenance is on: no script runs, nobody is elected, demoted or counted out'
+    : 'maintenance is over';
+  const maintenanceChange = charter.maintenanceChange + 1;
+  return change({ maintenance: on, maintenanceChange }, '', 'maintenance', text);
+}
+
+function weighStop(runner: string, stops: boolean, charter: Charter): Verdict {
+  if (charter.stopped.includes(runner) === stops) return HOLDS;
+  const others = charter.stopped.filter((name) => name !== runner);
+  const stopped = stops ? [...others, runner].sort() : others;
+  const text = `an administrator ${stops ? 'stopped' : 'started'} ${runner}`;
+  return change({ stopped }, runner, stops ? 'stop' : 'start', text);
+}
+
+/** Raises the counter of one runner, or of all. */
+function counted(counters: Charter['recovery'], runner: string | undefined, charter: Charter) {
+  const names = runner === undefined ? charter.runners : [runner];
+  const more = names.map((name) => [name, countOf(counters, name) + 1] as const);
+  return { ...counters, ...Object.fromEntries(more) };
+}
+
+/** Whether the newest decision about this runner's role is that an administrator confirmed it to be down. */
+function confirmedDown(runner: string, { decisions }: Charter): boolean {
+  const last = decisions.findLast(
+    ({ kind, subject, rule }) =>
+      kind === 'decision' &&
+      subject === runner &&
+      (rule === 'confirmed-down' || CHOICE_RULES.has(rule)),
+  );
+  return last?.rule === 'confirmed-down';
+}
+
+function weighConfirmDown(runner: string, { charter, roster, now }: RuleInput): Verdict {
+  if (charter.maintenance) return inMaintenance(`confirming that ${runner} is down`);
+  if (charter.master !== runner) {
+    if (confirmedDown(runner, charter)) return HOLDS;
+    const master = charter.master ?? 'nobody';
+    return refused(
+      'RUNNER_NOT_ELECTABLE',
+      `${runner} is not master (${master} is): there is nothing to confirm`,
+    );
+  }
+  const entry = roster.get(runner);
+  // A restarted runner that knows of no lease cannot give it back, so it may be confirmed down although it is heard.
+  if (roster.heard(entry, now) && mayHold(entry, charter)) {
+    return refused(
+      'RUNNER_NOT_ELECTABLE',
+      `${runner} is heard, so it is not down: use "koi-admin promote" or "demote"`,
+    );
+  }
+  return { kind: 'confirm-down', runner };
+}
+
+function weighForget(runner: string, { charter, roster, now }: RuleInput): Verdict {
+  if (!charter.runners.includes(runner)) return HOLDS;
+  if (roster.heard(roster.get(runner), now))
+    return refused('RUNNER_IN_USE', `${runner} is heard: stop koi-runner there first`);
+  if (runner === charter.master || runner === charter.target) {
+    return refused(
+      'RUNNER_IN_USE',
+      `${runner} is master, or is wanted as master: wait until another host is`,
+    );
+  }
+  const without = (names: readonly string[]) => names.filter((name) => name !== runner);
+  const rest = { runners: without(charter.runners), stopped: without(charter.stopped) };
+  return change(rest, runner, 'forget', `an administrator removed ${runner} from the cluster`);
+}
+
+/** `group`: undefined for all services. */
+export function judgeRestart(
+  command: RestartCommand,
+  group: string | undefined,
+  restarts: RollingRestart,
+  now: Instant,
+): Verdict {
+  const { running } = restarts;
+  if (command.kind === 'cancel-restart')
+    return running === undefined ? HOLDS : { kind: 'cancel-restart', restart: running };
+  const { runners: named } = command;
+  if (running !== undefined) {
+    const isSame =
+      running.group === group &&
+      (named.length === 0 ? running.reviews : named.every((name) => running.left.includes(name)));
+    const text = `another rolling restart runs, with ${running.left.join(', ') || 'no host'} left: wait for its end, or cancel it`;
+    return isSame ? HOLDS : refused('RESTART_REFUSED', text);
+  }
+  const scope = restarts.scopeOf(group, now);
+  const known = [...new Set(scope.flatMap(({ charter }) => charter.runners))];
+  const unknown = named.find((name) => !known.includes(name));
+  if (unknown !== undefined) return refused('RUNNER_UNKNOWN', describeUnknown(unknown, known));
+  if (scope.some(({ charter }) => charter.maintenance)) return inMaintenance('a restart');
+  const left = restartOrder(named, scope);
+  const objection = objectionToRestart(left, scope);
+  if (objection !== undefined) return refused('RESTART_REFUSED', objection);
+  const number = (scope[0]?.charter.restart?.number ?? 0) + 1;
+  const restart: Restart = {
+    number,
+    group,
+    step: 'begin',
+    left,
+    done: [],
+    failure: '',
+    synced: [],
+    reviews: named.length === 0,
+  };
+  return change(
+    { restart },
+    '',
+    'restart',
+    `an administrator ordered a rolling restart of ${left.join(', ')}`,
+  );
+}

@@ -1,0 +1,171 @@
+// Carries out a rolling restart, with the same changes of the charter as `promote`, `stop` and `start`. Its state is in
+// the charter, and each step can be taken twice, so the next leader continues it.
+import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
+import * as plan from '../choice/restart-plan.ts';
+import type { Restart } from '../facts/charter.ts';
+import type { EventNote } from '../timeline/timeline-writer.ts';
+import type { Mastership } from './mastership.ts';
+
+/** How long the report of a restarted service may take to show what is still pending. */
+const REPORTED_AFTER: Duration = 3_000;
+
+export interface RestartedGroups {
+  readonly main: Mastership;
+  readonly all: readonly Mastership[];
+}
+
+export class RollingRestart {
+  readonly #groups: RestartedGroups;
+  #reviewAt: Instant = NEVER;
+
+  constructor(groups: RestartedGroups) {
+    this.#groups = groups;
+  }
+
+  get deadline(): Instant {
+    return this.#reviewAt;
+  }
+
+  /** The restart that runs, committed or not. */
+  get running(): Restart | undefined {
+    const { restart } = this.#groups.main.replication.draft;
+    return restart?.step === 'over' ? undefined : restart;
+  }
+
+  /** `group`: undefined for all. */
+  scopeOf(group: string | undefined, now: Instant): plan.Scope {
+    return this.#mastershipsOf(group).map(({ selection }) => selection.ruleInput(now));
+  }
+
+  #mastershipsOf(group: string | undefined): readonly Mastership[] {
+    return this.#groups.all.filter((one) => group === undefined || one.group === group);
+  }
+
+  /** Takes the next step if the last one is committed and done. */
+  decide(now: Instant): void {
+    const { replication } = this.#groups.main;
+    const restart = this.running;
+    if (restart === undefined || replication.committed?.restart !== restart) return;
+    if (replication.draft.maintenance || replication.full) return;
+    const whole = this.scopeOf(restart.group, now);
+    const [host] = restart.left;
+    if (host === undefined) this.#review(restart, whole, now);
+    else this.#advance(restart, host, whole, now);
+  }
+
+  /** Ends it early, and starts the host that it has stopped. The caller commits the result. */
+  end(restart: Restart, failure: string, now: Instant): Restart {
+    if (restart.step === 'stop') this.#setStopped(restart, false, now);
+    this.#reviewAt = NEVER;
+    return { ...restart, step: 'over', failure };
+  }
+
+  #advance(restart: Restart, host: string, whole: plan.Scope, now: Instant): void {
+    const own = whole.filter(({ charter }) => charter.runners.includes(host));
+    const failure =
+      own.length === 0
+        ? `${host} is not known any more`
+        : own.map((one) => plan.failureOf(host, one)).find(Boolean);
+    const isStopped = own.some(({ charter }) => charter.stopped.includes(host));
+    if (failure !== undefined) this.#fail(restart, failure, now);
+    else if (whole.some(({ charter }) => charter.manual))
+      this.#fail(restart, 'another command has demoted the master', now);
+    else if (restart.step === 'begin' || restart.step === 'switchover')
+      this.#takeDown(restart, host, whole, now);
+    else if (restart.step === 'start' && isStopped)
+      this.#fail(restart, `another command has stopped ${host}`, now);
+    else if (restart.step === 'stop') this.#startWhenDown(restart, host, own, now);
+    else this.#goOnWhenReady(restart, host, own, now);
+  }
+
+  #takeDown(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
+    if (!scope.every(plan.isSettled)) return;
+    const isMaster = scope.some(({ charter }) => charter.master === host);
+    const isBack = isMaster && restart.step === 'switchover';
+    const objection = isBack
+      ? `no other host has taken over from ${host}`
+      : plan.objectionToRestart([host], scope);
+    if (objection !== undefined) {
+      this.#fail(restart, objection, now);
+    } else if (isMaster) {
+      this.#handOver(restart, host, now);
+      this.#store({ ...restart, step: 'switchover' }, undefined, now);
+    } else {
+      // The step comes first: a host that is stopped without it would stay so.
+      this.#store({ ...restart, step: 'stop', synced: plan.syncedAt(host, scope) }, undefined, now);
+      this.#setStopped(restart, true, now);
+    }
+  }
+
+  #handOver({ group, done }: Restart, host: string, now: Instant): void {
+    for (const { replication, selection, timeline } of this.#mastershipsOf(group)) {
+      const target =
+        replication.draft.master === host
+          ? plan.successorOf(selection.ruleInput(now), done)
+          : undefined;
+      if (target === undefined) continue;
+      const text = `the rolling restart wants ${target} as master`;
+      timeline.propose({ target }, { subject: target, rule: 'promote', text }, now);
+    }
+  }
+
+  #startWhenDown(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
+    const isDown = scope.every((input) => plan.isDown(host, input));
+    this.#setStopped(restart, !isDown, now);
+    if (isDown) this.#store({ ...restart, step: 'start' }, undefined, now);
+  }
+
+  #goOnWhenReady(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
+    const synced = plan.syncedAt(host, scope);
+    if (!scope.every((input) => plan.isReady(host, input))) return;
+    if (!restart.synced.every((service) => synced.includes(service))) return;
+    const left = restart.left.slice(1);
+    const step = left.length > 0 ? 'begin' : 'review';
+    this.#store(
+      { ...restart, step, left, done: [...restart.done, host], synced: [] },
+      undefined,
+      now,
+    );
+  }
+
+  /** PostgreSQL's standbys can lower some settings only after their primary has. */
+  #review(restart: Restart, scope: plan.Scope, now: Instant): void {
+    const left = restart.reviews
+      ? restart.done.filter((host) => plan.waitsAsStandby(host, scope))
+      : [];
+    if (left.length > 0 && this.#reviewAt === NEVER) this.#reviewAt = now + REPORTED_AFTER;
+    if (left.length > 0 && now < this.#reviewAt) return;
+    this.#reviewAt = NEVER;
+    if (left.length > 0)
+      this.#store({ ...restart, step: 'begin', left, reviews: false }, undefined, now);
+    else this.#store({ ...restart, step: 'over' }, 'the rolling restart is complete', now);
+  }
+
+  #setStopped({ group, left: [host = ''] }: Restart, stops: boolean, now: Instant): void {
+    for (const { replication, timeline } of this.#mastershipsOf(group)) {
+      const { runners, stopped } = replication.draft;
+      if (!runners.includes(host) || stopped.includes(host) === stops) continue;
+      const changed = stops ? [...stopped, host].sort() : stopped.filter((name) => name !== host);
+      const rule = stops ? 'stop' : 'start';
+      timeline.propose(
+        { stopped: changed },
+        { subject: host, rule, text: `the rolling restart ${rule}s ${host}` },
+        now,
+      );
+    }
+  }
+
+  #fail(restart: Restart, failure: string, now: Instant): void {
+    this.#store(
+      this.end(restart, failure, now),
+      `the rolling restart has ended early: ${failure}`,
+      now,
+    );
+  }
+
+  #store(restart: Restart, text: string | undefined, now: Instant): void {
+    const note: EventNote | undefined =
+      text === undefined ? undefined : { subject: '', rule: 'restart', text };
+    this.#groups.main.timeline.propose({ restart }, note, now);
+  }
+}

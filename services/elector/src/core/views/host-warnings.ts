@@ -1,0 +1,79 @@
+// Finds what an administrator should put right on the hosts before a failover shows it: services that differ, are
+// disabled or have never worked, and clocks that are off.
+import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
+import { failedChecks } from '../choice/failed-checks.ts';
+import type { ReportedEntry } from '../choice/roster.ts';
+import { differingSettings, lackedServices } from '../choice/service-differences.ts';
+import type { ViewSource } from './view-source.ts';
+
+/** No decision needs the wall clock. From here on it confuses people who read logs, and soon certificates. */
+const CLOCK_ERROR_MAX: Duration = 60_000;
+
+const REMEDY =
+  '`koi-setup copy-services` makes them the same, or runner.differs in koi.yaml says that this is meant';
+
+function heardRunners({ roster, now }: ViewSource): readonly ReportedEntry[] {
+  return roster
+    .all()
+    .filter((entry) => roster.heard(entry, now))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** The warnings about the services of one group. */
+export function serviceWarnings(source: ViewSource): readonly string[] {
+  const active = heardRunners(source).filter(
+    ({ report }) => report.mode === 'active' || report.declined,
+  );
+  const master = active.find(({ name }) => name === source.charter?.master);
+  const differences = active.flatMap(({ name, report }) => {
+    const found = master === undefined ? [] : differencesOf(report, master.report);
+    return found.length === 0
+      ? []
+      : `${name} differs from the master ${master?.name}: ${found.join('; ')}. ${REMEDY}`;
+  });
+  // On the master that is a reason against READY.
+  const untried = active
+    .filter((entry) => entry !== master)
+    .flatMap(({ name, report }) =>
+      failedChecks(report)
+        .filter((check) => check.name === PROBATION_CHECK)
+        .map(
+          ({ service }) =>
+            `${service} has never worked on ${name}: \`koi-admin why ${name}\` shows the cause`,
+        ),
+    );
+  return [...differences, ...untried, ...disabledEverywhere(active)];
+}
+
+function differencesOf(host: Report, master: Report): readonly string[] {
+  // A runner that has just started may not have read its services directory yet.
+  if (host.state === 'disconnected') return [];
+  const parts = [
+    ['it lacks', lackedServices(host, master)],
+    ['the master lacks', lackedServices(master, host)],
+    ['it has other values for', differingSettings(host, master)],
+  ] as const;
+  return parts
+    .filter(([, names]) => names.length > 0)
+    .map(([words, names]) => `${words} ${names.join(', ')}`);
+}
+
+function disabledEverywhere(active: readonly ReportedEntry[]): readonly string[] {
+  const disabled = active.map(({ report }) =>
+    report.services.filter((one) => one.disabled).map(({ name }) => name),
+  );
+  if (active.length === 0 || disabled.some((names) => names.length === 0)) return [];
+  const cause = `the file "disabled" of ${[...new Set(disabled.flat())].join(', ')} keeps all services down on every host`;
+  return [`${cause}: remove it. To retire one service, remove its directory instead`];
+}
+
+export function clockWarnings(source: ViewSource): readonly string[] {
+  const { wall, now, options } = source;
+  return heardRunners(source).flatMap(({ name, heardAt, report: { reportTime } }) => {
+    const ahead = reportTime === undefined ? 0 : reportTime - (wall + heardAt - now);
+    if (Math.abs(ahead) < CLOCK_ERROR_MAX) return [];
+    const error = `${describeDuration(Math.round(Math.abs(ahead) / 1_000) * 1_000)} ${ahead > 0 ? 'ahead of' : 'behind'}`;
+    return `the clock of ${name} is ${error} that of ${options.name}: logs and certificates need the right time, so start NTP`;
+  });
+}

@@ -1,0 +1,48 @@
+// `koi-elector continue-with`: the part of `koi-setup continue-without` that changes this host's record (P12).
+import { statSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { loadConfig } from '@koi/lib/config/config-file';
+import { lockDirectory } from '@koi/lib/daemon/directory-lock';
+import { recordAmong } from '../core/leadership/lost-majority.ts';
+import { readRecord, writeRecord } from './record-file.ts';
+
+/** Runs `[--config FILE] NAME...`, and ends the process. */
+export async function continueWith(args: readonly string[]): Promise<never> {
+  try {
+    const options = {
+      config: { type: 'string', default: process.env['KOI_CONFIG'] || '/etc/koi/koi.yaml' },
+    } as const;
+    const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
+    await changeRecord(values.config, positionals);
+    process.exit(0);
+  } catch (error) {
+    process.stderr.write(`koi-elector: ${messageOf(error)}\n`);
+    process.exit(1);
+  }
+}
+
+async function changeRecord(file: string, survivors: readonly string[]): Promise<void> {
+  const { name, electors, elector } = await loadConfig(file);
+  const isListed = (one: string) => electors.some((listed) => listed.name === one);
+  if (!survivors.includes(name) || !survivors.every(isListed)) {
+    throw new Error(`name the electors of ${file} that are left, ${name} among them`);
+  }
+  // The record must stay the elector's own.
+  const { uid, gid } = statSync(elector.stateDirectory);
+  if (process.geteuid?.() === 0) {
+    process.setgid?.(gid);
+    process.setuid?.(uid);
+  }
+  const lock = await lockDirectory(elector.stateDirectory).catch((error) => {
+    throw new Error(`stop koi-elector first: ${messageOf(error)}`);
+  });
+  try {
+    const record = recordAmong(survivors, await readRecord(elector.stateDirectory), Date.now());
+    if (record === undefined)
+      throw new Error(`${name} has no charter, so it must be given up, too`);
+    await writeRecord(elector.stateDirectory, record);
+  } finally {
+    await lock.release();
+  }
+}
