@@ -3,7 +3,7 @@
 // all times are that of the commit. `--deb` makes only the Debian package. For trials of upgrades, `--version
 // VERSION` sets another version, `--quick` packs faster, `--built` uses the existing bundles, and `--to DIRECTORY`
 // writes the packages there.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   cpSync,
@@ -18,6 +18,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { completionScript } from '../lib/src/terminal/shell-scripts.ts';
 import manifest from '../package.json' with { type: 'json' };
 import { BUNDLES, ROOT } from './bundles.ts';
 import { debianChangelog } from './debian-changelog.ts';
@@ -36,6 +37,7 @@ const FILES: readonly (readonly [string, string])[] = [
   ['packaging/koi-daemon', 'payload/usr/lib/koi/'],
   ['packaging/koi-runner-stop', 'payload/usr/lib/koi/'],
   ['packaging/koi-admin-launcher', 'payload/usr/bin/koi-admin'],
+  ['packaging/koi-setup-launcher', 'payload/usr/bin/koi-setup'],
   ['packaging/koi-service.sh', 'payload/usr/share/koi/'],
   ['agents', 'payload/usr/share/koi/agents'],
   ['proto/koi', 'payload/usr/share/koi/proto/koi'],
@@ -59,11 +61,11 @@ const FILES: readonly (readonly [string, string])[] = [
   ),
 ];
 
-/** Where each shell looks for the completions of koi-admin. */
+/** Where each shell looks for the completions of a program, with NAME for its name. */
 const COMPLETIONS: readonly (readonly [string, string])[] = [
-  ['bash', 'payload/usr/share/bash-completion/completions/koi-admin'],
-  ['zsh', 'payload/usr/share/zsh/vendor-completions/_koi-admin'],
-  ['fish', 'payload/usr/share/fish/vendor_completions.d/koi-admin.fish'],
+  ['bash', 'payload/usr/share/bash-completion/completions/NAME'],
+  ['zsh', 'payload/usr/share/zsh/vendor-completions/_NAME'],
+  ['fish', 'payload/usr/share/fish/vendor_completions.d/NAME.fish'],
 ];
 
 const { values } = parseArgs({
@@ -113,11 +115,10 @@ function layOut(place: string, node: string): void {
     symlinkSync('../lib/koi/koi-daemon', join(payload, 'usr/sbin', daemon));
   }
   for (const folder of ['services', 'tls']) mkdirSync(join(payload, 'etc/koi', folder));
-  for (const [shell, file] of COMPLETIONS) {
-    const program = join(ROOT, 'services/admin-cli/dist/koi-admin.js');
-    const parameters = [program, 'completion', shell];
-    const env = { HOME: place };
-    writeText(join(place, file), execFileSync(process.execPath, parameters, { env }).toString());
+  for (const program of ['koi-admin', 'koi-setup']) {
+    for (const [shell, file] of COMPLETIONS) {
+      writeText(join(place, file.replace('NAME', program)), completionScript(shell, program));
+    }
   }
 }
 

@@ -88,7 +88,7 @@ test("a runner's certificate is not enough, and the message says what to do", as
     err,
     /^koi-admin: error: the admin API needs an administrator's certificate, and this one is for/,
   );
-  t.regex(err, /koi-admin pki issue NAME --admin/);
+  t.regex(err, /koi-setup pki issue NAME --admin/);
 });
 
 for (const [flaw, said] of [
@@ -100,7 +100,7 @@ for (const [flaw, said] of [
     const { code, err } = await run('--config', file, 'get-cluster');
     t.is(code, 1);
     t.regex(err, said);
-    t.regex(err, /^koi-admin: hint: `koi-admin pki show`/m);
+    t.regex(err, /^koi-admin: hint: `koi-setup pki show`/m);
   });
 }
 

@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
+import { writePage } from '@koi/lib/terminal/page';
 import test from 'ava';
-import type { CertifiedKey } from '../../services/admin-cli/src/pki/certificate-maker.ts';
 import { clusterPage } from '../../services/admin-cli/src/render/cluster-page.ts';
-import { writePage } from '../../services/admin-cli/src/render/page.ts';
+import type { CertifiedKey } from '../../services/setup/src/pki/certificate-maker.ts';
 import { TESTER } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import type { TestPki } from '../cluster/test-pki.ts';

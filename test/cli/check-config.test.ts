@@ -109,7 +109,7 @@ koi-admin: error: ${config} has 2 errors
   );
   const { exit, err } = await koiAdmin(['check-config', files]);
   t.is(exit, 1);
-  t.regex(err, /: tls: \/ca cannot be read: there is no such file: `koi-admin pki` makes it\n/);
+  t.regex(err, /: tls: \/ca cannot be read: there is no such file: `koi-setup pki` makes it\n/);
 });
 
 test('check-config refuses a file that other users could change, as the daemons do', async (t) => {

@@ -8,9 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { printCandidates } from '@koi/lib/terminal/candidates';
 import test, { type ExecutionContext } from 'ava';
 import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
-import { printCandidates } from '../../services/admin-cli/src/command-line/completion.ts';
+import { kindOf } from '../../services/admin-cli/src/command-line/completion.ts';
 import {
   argumentsFor,
   COMMANDS,
@@ -71,7 +72,9 @@ async function prepare(t: ExecutionContext, shell: string): Promise<Shell> {
       };
       const program = describeProgram(SILENT);
       const terminal = { ...SILENT, out };
-      await printCandidates(program, words.slice(2), terminal, async ({ options }, kind) => {
+      await printCandidates(program, words.slice(2), terminal, async ({ options }, placeholder) => {
+        const kind = kindOf(placeholder);
+        if (kind === undefined) return [];
         const { config = '', elector = '' } = options;
         asked.push([config, elector, kind].filter(Boolean).join(' '));
         return NAMES[kind];
@@ -149,17 +152,17 @@ test('bash: every part of a command line', async (t) => {
     ['koi-admin --elector = 10.0.0.2 : 4', ['42012']],
     ['koi-admin --epoch ', []],
     ['koi-admin pk', ['pki']],
-    ['koi-admin pki ', ['init', 'issue', 'bundle', 'show', 'renew']],
+    ['koi-setup pki ', ['init', 'issue', 'bundle', 'show', 'renew']],
     ['koi-admin --config x pki r', ['renew']],
-    ['koi-admin pki -', offline],
-    ['koi-admin pki show -', [...offline, '--directory']],
-    ['koi-admin pki issue --elector --r', ['--runner']],
-    ['koi-admin pki issue d --elector ', []],
-    ['koi-admin pki bundle ', ['alpha', 'beta', 'gamma']],
-    ['koi-admin pki bundle beta ', []],
-    ['koi-admin pki renew alpha ', ['alpha', 'beta', 'gamma']],
-    ['koi-admin pki init alpha ', []],
-    ['koi-admin pki init --directory ', ['compopt -o default']],
+    ['koi-setup pki -', offline],
+    ['koi-setup pki show -', [...offline, '--directory']],
+    ['koi-setup pki issue --elector --r', ['--runner']],
+    ['koi-setup pki issue d --elector ', []],
+    ['koi-setup pki bundle ', ['alpha', 'beta', 'gamma']],
+    ['koi-setup pki bundle beta ', []],
+    ['koi-setup pki renew alpha ', ['alpha', 'beta', 'gamma']],
+    ['koi-setup pki init alpha ', []],
+    ['koi-setup pki init --directory ', ['compopt -o default']],
   ];
   for (const [line, offers] of cases) {
     // bash sorts the options itself.
@@ -202,21 +205,21 @@ whereInstalled('fish')('fish: every place of a command line', async (t) => {
   t.deepEqual(await words('koi-admin promote --f'), ['--force']);
   t.deepEqual(await words('koi-admin -o j'), ['json']);
   t.true((await words('koi-admin check-config scr')).includes('script'));
-  t.deepEqual((await words('koi-admin pki ')).toSorted(), [
+  t.deepEqual((await words('koi-setup pki ')).toSorted(), [
     'bundle',
     'init',
     'issue',
     'renew',
     'show',
   ]);
-  t.deepEqual(await words('koi-admin pki issue d --elector --r'), ['--runner']);
+  t.deepEqual(await words('koi-setup pki issue d --elector --r'), ['--runner']);
   t.deepEqual(
-    (await words('koi-admin pki show --')).toSorted(),
+    (await words('koi-setup pki show --')).toSorted(),
     [...offline, '--directory'].toSorted(),
   );
   t.deepEqual(await words('koi-admin show --t'), ['--timeout']);
-  t.deepEqual(await words('koi-admin pki renew alpha '), ['alpha', 'beta', 'gamma']);
-  t.deepEqual(await words('koi-admin pki bundle alpha '), []);
+  t.deepEqual(await words('koi-setup pki renew alpha '), ['alpha', 'beta', 'gamma']);
+  t.deepEqual(await words('koi-setup pki bundle alpha '), []);
   t.deepEqual(shell.asked, ['10.0.0.1:42012 nodes', 'nodes']);
   t.deepEqual(await words('koi-admin check-config --config=scr'), ['--config=script']);
   t.deepEqual(await words(`koi-admin "${EVIL}" promote `), []);
@@ -255,12 +258,12 @@ zpty -r z seen '*go> *'; zpty -wn z $'${line}\\x18'; zpty -r z seen '*over*'; zp
   ]);
   t.deepEqual(await words('koi-admin -o '), ['json', 'text', 'wide']);
   t.deepEqual(await words('koi-admin elect -o '), ['json', 'text', 'wide']);
-  t.deepEqual(await words('koi-admin pki '), ['bundle', 'init', 'issue', 'renew', 'show']);
-  t.deepEqual(await words('koi-admin pki issue d --elector --r'), ['--runner']);
-  t.deepEqual(await words('koi-admin pki show --t'), []);
-  t.false((await words('koi-admin pki bundle alpha ')).includes('beta'));
+  t.deepEqual(await words('koi-setup pki '), ['bundle', 'init', 'issue', 'renew', 'show']);
+  t.deepEqual(await words('koi-setup pki issue d --elector --r'), ['--runner']);
+  t.deepEqual(await words('koi-setup pki show --t'), []);
+  t.false((await words('koi-setup pki bundle alpha ')).includes('beta'));
   t.deepEqual(shell.asked, ['10.0.0.1:42012 nodes']);
-  t.deepEqual(await words('koi-admin pki renew alpha '), ['alpha', 'beta', 'gamma']);
+  t.deepEqual(await words('koi-setup pki renew alpha '), ['alpha', 'beta', 'gamma']);
   t.true((await words('koi-admin check-config --config=scr')).includes('script'));
   t.deepEqual(await words(`koi-admin -o "${EVIL}" promote `), NAMES.runners);
   t.false(readdirSync(shell.folder).includes('evil'));
@@ -287,7 +290,9 @@ test('koi-admin accepts every candidate', async (t) => {
         const values: Readonly<Record<string, string>> = { '--timeout': '5s', '--elector': 'a:1' };
         const value = first === '/' ? 'x' : first?.replace(`${option}=`, '');
         const args = [...command, ...given, option];
-        const taken = [args, [...args, value ?? values[option] ?? '1']].map(commandLine);
+        const taken = [args, [...args, value ?? values[option] ?? '1']].map((words) =>
+          commandLine(words),
+        );
         t.true(
           taken.some((line) => line && nameOf(line) === nameOf(entry)),
           args.join(' '),

@@ -18,9 +18,9 @@ import {
 } from '@koi/gen/koi/local/v1/local_service_pb';
 import { isHarmless } from '@koi/lib/base/escape-control-characters';
 import { koiError } from '@koi/lib/rpc/errors';
+import type { KoiCommand } from '@koi/lib/terminal/koi-command';
+import type { Screen } from '@koi/lib/terminal/terminal';
 import anyTest, { type ExecutionContext } from 'ava';
-import type { AdminCommand } from '../../services/admin-cli/src/command-line/admin-command.ts';
-import type { Screen } from '../../services/admin-cli/src/terminal/terminal.ts';
 import { type Answers, type FakeElector, startFake } from './fake-elector.ts';
 import { type Filling, HARM, hostile } from './hostile-message.ts';
 import { argumentsFor, COMMANDS, koiAdmin, startKoiAdmin, writeConfig } from './koi-admin.ts';
@@ -64,7 +64,7 @@ function answersOf(filling: Filling): Answers {
 }
 
 /** Every command that calls a daemon, with its arguments. */
-function lineOf(command: AdminCommand): readonly string[] {
+function lineOf(command: KoiCommand): readonly string[] {
   const name = command.name();
   const words = argumentsFor(command, 'a');
   return [name, ...words, ...(name === 'confirm-down' ? ['--yes'] : [])];

@@ -3,12 +3,17 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createTcpServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { KoiCommand } from '@koi/lib/terminal/koi-command';
+import { readCommandLine } from '@koi/lib/terminal/run-program';
+import type { Screen, Terminal } from '@koi/lib/terminal/terminal';
 import type { ExecutionContext } from 'ava';
 import { CommanderError } from 'commander';
-import type { AdminCommand } from '../../services/admin-cli/src/command-line/admin-command.ts';
-import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
-import { readCommandLine, run } from '../../services/admin-cli/src/command-line/read-command.ts';
-import type { Screen, Terminal } from '../../services/admin-cli/src/terminal/terminal.ts';
+import {
+  describeProgram,
+  OF_SETUP,
+} from '../../services/admin-cli/src/command-line/all-commands.ts';
+import { run } from '../../services/admin-cli/src/command-line/read-command.ts';
+import { describeSetup, run as runSetup } from '../../services/setup/src/setup-commands.ts';
 
 /** The result of a run. */
 export interface Result {
@@ -30,6 +35,8 @@ export interface Surroundings {
   readonly screen?: Screen;
   /** The wall clock, in milliseconds since 1970. */
   readonly wall?: number;
+  /** Whether the program is koi-setup. */
+  readonly setup?: boolean;
 }
 
 /** A run that has not ended. */
@@ -62,6 +69,7 @@ export function startKoiAdmin(
     watched = false,
     screen,
     wall = 0,
+    setup = false,
   }: Surroundings = {},
 ): Running {
   const printed = { out: '', err: '' };
@@ -71,7 +79,7 @@ export function startKoiAdmin(
     printed[where] += Buffer.from(content).toString();
     for (const look of looking) look();
   };
-  const exit = run(args, {
+  const exit = (setup ? runSetup : run)(args, {
     out: print('out'),
     err: print('err'),
     env,
@@ -86,6 +94,7 @@ export function startKoiAdmin(
             print('err')(`${question}\n`);
             return typed;
           },
+    redraw: (text) => print('err')(`\r\u001b[K${text}`),
     onInterrupt: (listener) => void interrupts.add(listener),
     wall: () => wall,
   });
@@ -120,36 +129,42 @@ export const SILENT: Terminal = {
   watched: false,
   screen: undefined,
   ask: undefined,
+  redraw: () => {},
   onInterrupt: () => {},
   wall: () => 0,
 };
 
-/** All commands, in the order of the help, without the groups. */
-export const COMMANDS: readonly AdminCommand[] = describeProgram(SILENT).commands.flatMap(
-  (command) => (command.commands.length === 0 ? [command] : command.commands),
+/** The commands of koi-admin, in the order of the help, without those that it passes on. */
+export const COMMANDS: readonly KoiCommand[] = describeProgram(SILENT).commands.filter(
+  (command) => !OF_SETUP.includes(command.name()),
 );
 
+/** The commands that the help of koi-setup lists, without the groups. */
+export const SETUP_COMMANDS: readonly KoiCommand[] = describeSetup(SILENT)
+  .commands.filter((command) => command.description() !== '')
+  .flatMap((command) => (command.commands.length === 0 ? [command] : command.commands));
+
 /** The words of a command: `pki init`. */
-export function nameOf(command: AdminCommand): string {
+export function nameOf(command: KoiCommand): string {
   const group = command.parent?.parent ? `${command.parent.name()} ` : '';
   return `${group}${command.name()}`;
 }
 
 /** The names of a command with its aliases. */
-export function namesOf(command: AdminCommand): readonly string[] {
+export function namesOf(command: KoiCommand): readonly string[] {
   return [nameOf(command), ...command.aliases()];
 }
 
 /** Words for all required arguments of a command. */
-export function argumentsFor(command: AdminCommand, other: string): readonly string[] {
+export function argumentsFor(command: KoiCommand, other: string): readonly string[] {
   const needed = command.registeredArguments.filter(({ required }) => required);
   return needed.map(({ argChoices }) => argChoices?.[0] ?? other);
 }
 
 /** The command with the parsed arguments and options; undefined: the line asks for help, or is invalid. */
-export function commandLine(args: readonly string[]): AdminCommand | undefined {
+export function commandLine(args: readonly string[], setup = false): KoiCommand | undefined {
   try {
-    return readCommandLine(args, SILENT);
+    return readCommandLine((setup ? describeSetup : describeProgram)(SILENT), args);
   } catch (error) {
     if (error instanceof CommanderError) return undefined;
     throw error;

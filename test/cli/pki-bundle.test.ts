@@ -1,4 +1,4 @@
-// Tests `koi-admin pki bundle`: the files in the archive, their owners, and when the command refuses.
+// Tests `koi-setup pki bundle`: the files in the archive, their owners, and when the command refuses.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -77,7 +77,7 @@ test('a bundle is not printed on a terminal', async (t) => {
   const home = await madeHome(t);
   const { exit, out, err } = await home.pki('bundle b', { outIsTerminal: true });
   t.deepEqual([exit, out], [2, '']);
-  t.regex(err, /hint: koi-admin pki bundle b .*\| ssh root@b tar -x -C \/etc\/koi\n/);
+  t.regex(err, /hint: koi-setup pki bundle b .*\| ssh root@b tar -x -C \/etc\/koi\n/);
   t.is((await home.pki(`bundle b --to ${home.folder}/b.tar`, { outIsTerminal: true })).exit, 0);
 });
 

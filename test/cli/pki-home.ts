@@ -1,4 +1,4 @@
-// Creates a temporary directory that replaces /etc/koi in tests of `koi-admin pki`, and runs the command there.
+// Creates a temporary directory that replaces /etc/koi in tests of `koi-setup pki`, and runs the command there.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -34,15 +34,15 @@ export class PkiHome {
     return [...command.split(' '), '--directory', this.directory, '--config', this.config];
   }
 
-  /** Runs `koi-admin pki COMMAND` in this process. */
+  /** Runs `koi-setup pki COMMAND` in this process. */
   pki(command: string, surroundings: Surroundings = {}): Promise<Result> {
     const args = this.words(`pki ${command}`);
-    return koiAdmin(args, { wall: Date.now(), ...surroundings });
+    return koiAdmin(args, { wall: Date.now(), setup: true, ...surroundings });
   }
 
   /** Starts a command in a separate process. */
   start(command: string, env: Readonly<Record<string, string>> = {}): ChildProcess {
-    return spawn(process.execPath, [builtPrograms.admin, ...this.words(`pki ${command}`)], {
+    return spawn(process.execPath, [builtPrograms.setup, ...this.words(`pki ${command}`)], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env },
     });

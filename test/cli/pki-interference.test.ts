@@ -1,4 +1,4 @@
-// Tests `koi-admin pki` under bad conditions: other users who could read keys, two runs at the same time, a kill at any
+// Tests `koi-setup pki` under bad conditions: other users who could read keys, two runs at the same time, a kill at any
 // moment, and errors of the system.
 
 import { execFileSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 // A fake terminal for tests of the live view: it interprets the escape sequences that the view uses, and returns the
 // visible text.
-import type { Screen } from '../../services/admin-cli/src/terminal/terminal.ts';
+import type { Screen } from '@koi/lib/terminal/terminal';
 
 /** The beginning of an escape sequence, for a regular expression. */
 export const ESCAPE = `${String.fromCharCode(27)}\\[`;

@@ -10,4 +10,5 @@ export const builtPrograms = {
   elector: bundle('elector/dist/koi-elector.js'),
   runner: bundle('runner/dist/koi-runner.js'),
   admin: bundle('admin-cli/dist/koi-admin.js'),
+  setup: bundle('setup/dist/koi-setup.js'),
 } as const;

@@ -1,4 +1,4 @@
-// Makes certificates for tests, with the same code as `koi-admin pki`: valid ones for the nodes of a cluster,
+// Makes certificates for tests, with the same code as `koi-setup pki`: valid ones for the nodes of a cluster,
 // and one for each kind of fault.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import {
   makeKey,
   type Validity,
   validFor,
-} from '../../services/admin-cli/src/pki/certificate-maker.ts';
+} from '../../services/setup/src/pki/certificate-maker.ts';
 
 /** The fault of a certificate. Absent: none. */
 export type Flaw =

@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { durationMs, type Duration as WireDuration } from '@bufbuild/protobuf/wkt';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { writePage } from '@koi/lib/terminal/page';
 import test from 'ava';
 import { clusterPage } from '../../services/admin-cli/src/render/cluster-page.ts';
-import { writePage } from '../../services/admin-cli/src/render/page.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 /** How long a process is stopped, in milliseconds. Longer than the leader's lease. */

@@ -8,12 +8,12 @@ import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { configSchema } from '@koi/lib/config/config';
 import { DAEMON_OPTIONS } from '@koi/lib/daemon/daemon';
 import { EXIT_CONFIGURATION, EXIT_FAULT, EXIT_STOPPED } from '@koi/lib/daemon/signals';
+import { EXIT } from '@koi/lib/terminal/command-failure';
 import test from 'ava';
 import type { Option } from 'commander';
 import * as v from 'valibot';
 import { AdminCommand } from '../../services/admin-cli/src/command-line/admin-command.ts';
 import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
-import { EXIT } from '../../services/admin-cli/src/terminal/command-failure.ts';
 import { COMMANDS, commandLine, namesOf, SILENT } from '../cli/koi-admin.ts';
 import { itemsOf, type MdocPage, readPage, wordsAfter } from './mdoc-page.ts';
 

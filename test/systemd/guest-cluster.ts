@@ -57,12 +57,17 @@ export class GuestCluster {
   /** The number of services on each guest. */
   #services = 0;
 
-  private constructor(folder: GuestFolder, network: TestNetwork, layers: readonly string[]) {
+  private constructor(
+    folder: GuestFolder,
+    network: TestNetwork,
+    layers: readonly string[],
+    names: readonly string[],
+  ) {
     this.#folder = folder;
     this.network = network;
     const shared = [folder.makeFolder('shared')];
     this.#guests = new Map(
-      guestNames.map((name) => {
+      names.map((name) => {
         const [, option = ''] = network.enter(name);
         const namespace = option.slice('--net='.length);
         const visible = [ROOT];
@@ -72,20 +77,20 @@ export class GuestCluster {
   }
 
   /**
-   * Boots all three, with the package as koi.deb in root's home directory. Throws with a reason if this machine
-   * cannot do that.
+   * Boots the guests, with the package as koi.deb in root's home directory. Throws with a reason if this machine
+   * cannot do that. The network also has a place for a `client`.
    */
-  static async open(deb: string): Promise<GuestCluster> {
+  static async open(deb: string, names: readonly string[] = guestNames): Promise<GuestCluster> {
     const base = guestBase();
-    const network = await TestNetwork.open(guestNames);
+    const network = await TestNetwork.open([...names, 'client']);
     const folder = new GuestFolder();
     try {
       const common = folder.makeFolder('common');
-      makeCommonLayer(common, deb, guestNames);
-      const cluster = new GuestCluster(folder, network, [common, base]);
+      makeCommonLayer(common, deb, names);
+      const cluster = new GuestCluster(folder, network, [common, base], names);
       writeFileSync(cluster.#logFile, '');
       for (const { name, upper } of cluster.others()) {
-        writeHostNames(upper, name, guestNames, network);
+        writeHostNames(upper, name, names, network);
         cluster.#writeServices(name);
       }
       await Promise.all(cluster.others().map((guest) => guest.start()));

@@ -72,7 +72,7 @@ export class PackageMaker {
     const isBundle = (name: string) => /\.c?js$/.test(name);
     if (built !== undefined) {
       for (const name of readdirSync(programs).filter(isBundle)) rmSync(join(programs, name));
-      for (const service of ['elector', 'runner', 'admin-cli']) {
+      for (const service of ['elector', 'runner', 'admin-cli', 'setup']) {
         const dist = join(built, 'services', service, 'dist');
         for (const name of readdirSync(dist)) copyFileSync(join(dist, name), join(programs, name));
       }

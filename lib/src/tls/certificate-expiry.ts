@@ -17,7 +17,7 @@ export function describeExpiry(certificate: Dated, now: WallTime): string | unde
   const what = certificate.ca
     ? `the CA certificate (${subject})`
     : `this host's certificate (${subject})`;
-  const fix = certificate.ca ? 'koi-admin pki renew --ca' : 'koi-admin pki renew';
+  const fix = certificate.ca ? 'koi-setup pki renew --ca' : 'koi-setup pki renew';
   if (now < from) {
     return `${what} is not valid before ${describeMoment(from)}: is this host's clock wrong? Peers refuse it`;
   }

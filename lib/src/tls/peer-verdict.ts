@@ -31,7 +31,7 @@ export function judgePeer(
 ): ProvenPeer | string {
   const { raw } = socket.getPeerCertificate();
   if (raw === undefined) {
-    return `it shows no certificate: give it one of cluster "${cluster}" (koi-admin pki)`;
+    return `it shows no certificate: give it one of cluster "${cluster}" (koi-setup pki)`;
   }
   const certificate = new X509Certificate(raw);
   if (!socket.authorized) return describeCode(String(socket.authorizationError), certificate);
@@ -61,10 +61,10 @@ function describeCode(code: string, certificate: X509Certificate): string {
   const { validToDate, validFromDate } = certificate;
   // TLS has the same code for an expired CA.
   if (code === 'CERT_HAS_EXPIRED' && validToDate.getTime() > Date.now()) {
-    return `the CA of its certificate, ${issuer}, has expired: make another one (koi-admin pki renew --ca)`;
+    return `the CA of its certificate, ${issuer}, has expired: make another one (koi-setup pki renew --ca)`;
   }
   if (code === 'CERT_HAS_EXPIRED') {
-    const remedy = 'renew it (koi-admin pki renew), or correct a clock that is wrong';
+    const remedy = 'renew it (koi-setup pki renew), or correct a clock that is wrong';
     return `its certificate expired on ${describeMoment(validToDate)}: ${remedy}`;
   }
   if (code === 'CERT_NOT_YET_VALID') {

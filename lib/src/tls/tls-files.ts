@@ -117,7 +117,7 @@ function certificatesIn(pem: Buffer, file: string): readonly X509Certificate[] {
 }
 
 const UNREADABLE: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file: `koi-admin pki` makes it',
+  ENOENT: 'there is no such file: `koi-setup pki` makes it',
   EACCES: "this user may not read it: it has to belong to the daemon's user",
 };
 

@@ -1,11 +1,12 @@
 // The changes that commands request: the call, and the state of the cluster in which the change is complete.
-import type { Cluster, ReplicatedService } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { groupOption } from '@koi/lib/base/group-name';
+import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { refused } from '@koi/lib/terminal/command-failure';
 import type { Answer, Question, Request } from '../electors/ask-elector.ts';
-import { groupsOf, waitingOf } from '../render/cluster-page.ts';
-import { refused } from '../terminal/command-failure.ts';
+import { waitingOf } from '../render/cluster-page.ts';
 
 /** An API call that changes the cluster, with its request. */
 type ChangeCall = {
@@ -22,6 +23,10 @@ export type Change = ChangeCall & {
    * before the request. A change without a goal is complete as soon as it is committed.
    */
   readonly goal?: (now: Cluster, before: Cluster) => string | undefined;
+  /** A line to print whenever it changes, for a change with several stages. */
+  readonly stageOf?: (now: Cluster) => string | undefined;
+  /** Whether it may take any time, as long as no --timeout is given. */
+  readonly isOpenEnded?: boolean;
   readonly danger?: Danger | undefined;
 };
 
@@ -89,20 +94,6 @@ export function starting(runner: string): Change {
   return { call: 'startRunner', request: { runner }, title: `starting ${runner}`, goal };
 }
 
-const { STANDBY } = RunnerState;
-
-/** Complete when the runner can be master again, with all data. `before`: the cluster before it was stopped. */
-export function startingUntilReady(runner: string, before: Cluster): Change {
-  const goal = (now: Cluster) => {
-    const isReady =
-      isStarted(now, runner) &&
-      groupsOf(now).every(({ view }) => (runnerOf(view, runner)?.state ?? STANDBY) >= STANDBY) &&
-      syncedAt(before, runner).every((service) => syncedAt(now, runner).includes(service));
-    return isReady ? `${runner} is ready` : undefined;
-  };
-  return { ...starting(runner), goal };
-}
-
 /** Complete when the runner's services are down and, if it was master, another runner has taken over. */
 export function stopping(runner: string): Change {
   const goal = (now: Cluster, before: Cluster) => {
@@ -135,6 +126,10 @@ export function recovering(runner: string): Change {
   return { call: 'recoverRunner', request: { runner }, title, goal };
 }
 
+export function forgetting(runner: string): Change {
+  return { call: 'forgetRunner', request: { runner }, title: `forgetting ${runner}` };
+}
+
 /** Complete when another runner is master, or if none can be. */
 export function confirmingDown(runner: string): Change {
   const advice = `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`;
@@ -158,22 +153,11 @@ function settledMaster(now: Cluster): string | undefined {
   const master = runnerOf(now, now.master);
   const settled =
     master?.state === RunnerState.MASTER &&
-    master.services.every(({ state }) => state === ServiceState.PROMOTED);
+    master.services.every((one) => one.state === ServiceState.PROMOTED || isLeftOut(one));
   return settled ? `${master.name} is master (epoch ${now.epoch})` : undefined;
 }
 
-/** The replicating services whose data this host has, and whose master already relies on it. */
-function syncedAt(cluster: Cluster, host: string): readonly string[] {
-  return groupsOf(cluster).flatMap(({ view }) => {
-    const services = runnerOf(view, view.master)?.services ?? [];
-    const isInForce = (set: ReplicatedService) =>
-      services.find(({ name }) => name === set.service)?.replication?.inForce === set.number;
-    const sets = view.replicated.filter(({ inSync }) => inSync.includes(host));
-    return sets.filter(isInForce).map(({ service }) => service);
-  });
-}
-
-export function runnerOf({ runners }: Cluster, name: string): Runner | undefined {
+function runnerOf({ runners }: Cluster, name: string): Runner | undefined {
   return runners.find((runner) => runner.name === name);
 }
 
@@ -195,7 +179,15 @@ function isStarted(cluster: Cluster, name: string): boolean {
 }
 
 function runs({ state, services }: Runner): boolean {
-  return state >= RunnerState.LIVE && services.every((service) => UP.has(service.state));
+  return (
+    state >= RunnerState.LIVE &&
+    services.every((service) => UP.has(service.state) || isLeftOut(service))
+  );
+}
+
+/** Whether its host works without this service: it was removed, or has never worked there. */
+function isLeftOut({ removed, checks }: Service): boolean {
+  return removed || checks.some(({ name }) => name === PROBATION_CHECK);
 }
 
 function isDown({ state, services }: Runner): boolean {
@@ -204,7 +196,7 @@ function isDown({ state, services }: Runner): boolean {
 }
 
 /** The runners that could be elected instead of another one. */
-export function successorsOf({ runners, maintenance, manual }: Cluster, name: string) {
+function successorsOf({ runners, maintenance, manual }: Cluster, name: string) {
   if (maintenance || manual) return [];
   return runners.filter((runner) => runner.name !== name && runner.rejected === '');
 }

@@ -1,16 +1,18 @@
 // Asks the cluster for a change, prints the revision that contains it, and can wait until it is complete.
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
+import { EXIT, Failure, refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
+import { type LiveLine, liveLine } from '@koi/lib/terminal/live-line';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { askCluster, askElector } from '../electors/ask-elector.ts';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { clusterOf, groupPrefix } from '../render/cluster-page.ts';
 import { writeAge } from '../render/format.ts';
-import { print, printPage } from '../render/print.ts';
-import { EXIT, Failure, misused, refused } from '../terminal/command-failure.ts';
-import type { CommandRun } from '../terminal/terminal.ts';
+import { print } from '../render/print.ts';
+import { TIMEOUT_MAX } from '../terminal/option-values.ts';
 import { activityOf, type Change, type Danger } from './change-goal.ts';
 
 /** How long to wait for a change, unless --timeout is given. Scripts can take minutes. */
@@ -65,11 +67,12 @@ export async function requestChange(
   if (goal === undefined || seen === undefined) return;
 
   fate = `${revision} continues without this command: follow it with \`koi-admin watch\``;
-  const { timeout = FOLLOW_MAX } = options;
+  const { timeout = change.isOpenEnded ? TIMEOUT_MAX : FOLLOW_MAX } = options;
   const bounded = AbortSignal.any([signal, AbortSignal.timeout(timeout)]);
   const before = clusterOf(seen, group);
   const live = liveLine(session);
   let end: Cluster | undefined;
+  let stage: string | undefined;
   try {
     for await (const { cluster } of watchReconnecting(session, clusterStream, bounded, live.show)) {
       // This elector does not have the change yet, so it cannot show its progress.
@@ -81,6 +84,9 @@ export async function requestChange(
         end = now;
         break;
       }
+      const reached = change.stageOf?.(now);
+      if (reached !== undefined && reached !== stage) live.finish(reached);
+      stage = reached;
       live.show(activityOf(now));
     }
     signal.throwIfAborted();
@@ -100,12 +106,9 @@ export async function requestChange(
 /** Asks the user to type the name of the runner. */
 async function confirm(session: CommandRun, danger: Danger, group: string): Promise<void> {
   const { runner, needs, advice, showsData = false } = danger;
-  const { ask } = session.terminal;
-  if (ask === undefined) throw misused(`without a terminal, ${needs} needs --yes`, advice);
-  const data = showsData ? await dataPositions(session, group) : [];
-  const lines = [advice, ...data, `Type ${runner} to confirm: `].map(escapeControlCharacters);
-  if ((await ask(lines.join('\n'))).trim() === runner) return;
-  throw refused('not confirmed: nothing was changed');
+  const data =
+    showsData && session.terminal.ask !== undefined ? await dataPositions(session, group) : [];
+  await confirmByTyping(session, { word: runner, needs, risks: [advice, ...data] });
 }
 
 async function dataPositions(session: CommandRun, group: string): Promise<readonly string[]> {
@@ -130,37 +133,4 @@ async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended
     if (gap !== undefined) return live.finish(`there was no master for ${writeAge(gap)}`);
     live.show('waiting for the record of how long there was no master');
   }
-}
-
-const COLUMNS_DEFAULT = 80;
-
-type LiveLine = ReturnType<typeof liveLine>;
-
-/** Progress on standard error: one line that is redrawn on a terminal, otherwise a line for each step. */
-function liveLine(session: CommandRun) {
-  const { terminal, options } = session;
-  const { watched, screen } = terminal;
-  let shown = '';
-  return {
-    show(text: string): void {
-      const clean = escapeControlCharacters(text);
-      if (clean === shown) return;
-      shown = clean;
-      const columns = (screen?.size().columns ?? COLUMNS_DEFAULT) - 1;
-      const fitting = clean.length > columns ? `${clean.slice(0, columns - 1)}…` : clean;
-      terminal.err(watched ? `\r\u001b[K${fitting}` : `${clean}\n`);
-    },
-
-    /** Erases the line on a terminal. */
-    clear(): void {
-      if (shown !== '' && watched) terminal.err('\r\u001b[K');
-      shown = '';
-    },
-
-    /** Prints a result in place of the line. JSON output has only the response of the API. */
-    finish(result: string): void {
-      this.clear();
-      if (options.output !== 'json') printPage(session, [result]);
-    },
-  };
 }

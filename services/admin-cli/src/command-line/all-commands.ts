@@ -1,12 +1,11 @@
 // Describes all commands, in the order of the help. Parser and help come from the commander library, and completion.ts
 // reads the same description.
-import { VERSION } from '@koi/lib/base/version';
+import { GENERAL_OPTIONS } from '@koi/lib/terminal/koi-command';
+import type { Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, Option } from 'commander';
 import * as change from '../changes/change-goal.ts';
-import { describeFailure, misused } from '../terminal/command-failure.ts';
 import { readNumber } from '../terminal/option-values.ts';
-import type { Terminal } from '../terminal/terminal.ts';
-import { AdminCommand, ELECTOR_OPTIONS, GENERAL_OPTIONS } from './admin-command.ts';
+import { AdminCommand, ELECTOR_OPTIONS } from './admin-command.ts';
 
 /** The kinds of names that `completion --names` prints. */
 const KINDS = ['runners', 'nodes', 'electors'];
@@ -20,23 +19,12 @@ const ONE_GROUP = ['--group <group>', 'a group of services (default: all service
 export function describeProgram(terminal: Terminal): AdminCommand {
   const program = new AdminCommand('koi-admin')
     .description('Shows and controls a koi cluster. Works on every host that reaches an elector.')
-    .version(VERSION)
+    .printsTo(terminal)
     .addOptions([...GENERAL_OPTIONS, ...ELECTOR_OPTIONS])
-    .addHelpText('after', `\n${EPILOGUE}`)
-    // All commands inherit the following settings.
-    .enablePositionalOptions()
-    .exitOverride()
-    .configureOutput({
-      writeOut: (text) => terminal.out(text),
-      writeErr: (text) => terminal.err(text),
-      outputError: (text, write) => write(describeUsage(text)),
-      getOutHasColors: () => terminal.colour,
-      getErrHasColors: () => false,
-    });
+    .addHelpText('after', `\n${EPILOGUE}`);
   addQueries(program);
   addChanges(program);
-  addInit(program);
-  addPki(program);
+  addSetup(program);
   program
     .command('completion')
     .description("print a shell's completion script")
@@ -52,27 +40,16 @@ export function describeProgram(terminal: Terminal): AdminCommand {
 }
 
 const EPILOGUE = `Examples:
-  $ koi-admin pki init a b c
   $ koi-admin get-cluster
   $ koi-admin why
   $ koi-admin --elector 10.0.0.1:42012 promote b
 
 Without --elector, koi-admin asks this host's own elector, then the configured
-electors in their order. Each has a second to connect.
+electors in their order. Each has a second to connect. koi-setup adds and
+removes hosts, copies services and makes certificates.
 
 Exit codes: 0 done, 1 refused or failed, 2 wrong command line, 3 no elector
 answers or nobody leads, 130 interrupted (a requested change continues).`;
-
-/** Rewords commander's error message. Its suggestion becomes a hint. */
-function describeUsage(text: string): string {
-  const [complaint = '', suggestion = ''] = text
-    .trim()
-    .replace(/^error: /, '')
-    .replace(/^option '.*?(--[\w-]+) .*?' argument '(.*)' is invalid\. /s, '$1 $2: ')
-    .split('\n');
-  const hint = suggestion.replace(/^\((.*)\)$/, '$1') || '`koi-admin --help` lists the commands';
-  return describeFailure(misused(complaint, hint));
-}
 
 /** The commands that only show something. */
 function addQueries(program: AdminCommand): void {
@@ -126,7 +103,8 @@ function addQueries(program: AdminCommand): void {
     .command('check-config')
     .description('check a configuration file, and show the resulting failover time')
     .argument('[file]', 'the file (default: the current configuration)')
-    .examples('check-config', 'check-config ./koi.yaml')
+    .option('--services <directory>', 'check these services, which are not live yet')
+    .examples('check-config', 'check-config ./koi.yaml', 'check-config --services ./services')
     .asks(() => import('../commands/check-config.ts'));
   program
     .command('agents')
@@ -141,14 +119,15 @@ function addQueries(program: AdminCommand): void {
     )
     .option(
       '--only-here',
-      'promote it even if koi-runner is stopped: no other host has this service',
+      'promote it even if koi-runner does not have it: no other host has this service',
     )
     .option('--dry-run', 'only print what koi would do on this host')
     .option('--group <group>', 'the service is in this group')
     .details(`
 koi-runner must be in maintenance or stopped on this host. The test interrupts
-the service, and restores its state at the end. --dry-run works at any time.`)
-    .examples('try web', 'try web --only-here', 'try database --dry-run')
+the service, and restores its state at the end. --dry-run works at any time.
+So does the path of a service that is not in the services directory yet.`)
+    .examples('try web', 'try ./20-web --only-here', 'try database --dry-run')
     .runs(() => import('../commands/try.ts'));
 }
 
@@ -198,10 +177,13 @@ function addChanges(program: AdminCommand): void {
     .description('restart the services of one host after the other, the master last')
     .argument('[runner...]', 'only these runners (default: all that run)')
     .option(...ONE_GROUP)
+    .option('--no-wait', 'end as soon as the leader has taken the order')
+    .option('--cancel', 'end the restart that runs')
     .details(`
 For settings and releases that need a restart. Before the master's services are
-stopped, another host becomes master.`)
-    .examples('restart', 'restart b', 'restart --group web')
+stopped, another host becomes master. The leader does the work, so it continues
+if this command is interrupted.`)
+    .examples('restart', 'restart b', 'restart --group web', 'restart --cancel')
     .asks(() => import('../commands/restart-services.ts'));
   program
     .command('recover')
@@ -218,6 +200,11 @@ stopped, another host becomes master.`)
     .examples('confirm-down b --yes')
     .changes(change.confirmingDown);
   program
+    .command('forget <runner>')
+    .description('remove a runner that is gone from the list, instead of after timing.forgetAfter')
+    .examples('forget d')
+    .changes(change.forgetting);
+  program
     .command('reconfigure')
     .description("reload the configuration of this host's daemons, of a runner, or of all runners")
     .argument('[runner]', "the runner (default: this host's daemons)")
@@ -229,95 +216,14 @@ stopped, another host becomes master.`)
     .asks(() => import('../commands/reconfigure.ts'));
 }
 
-function addInit(program: AdminCommand): void {
-  program
-    .command('init')
-    .description('set up a cluster on hosts that you can reach by ssh')
-    .argument(
-      '<host...>',
-      'a name for ssh, or NAME=ADDRESS; the first host is the preferred leader',
-    )
-    .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
-    .option('--cluster <name>', 'the name of the cluster (default: koi)')
-    .option('--user <name>', 'the ssh user (default: root); others need sudo without a password')
-    .option('--dry-run', 'print the commands instead of running them')
-    .details(`
-Installs koi, makes certificates and koi.yaml, starts the daemons and shows the
-cluster. Each step is printed first. After an error, run the command again: it
-skips the finished steps.`)
-    .examples('init a b c --package koi.deb', 'init a b c --dry-run')
-    .runs(() => import('../commands/init.ts'));
-}
+/** These were commands of koi-admin, and still work as such. */
+export const OF_SETUP: readonly string[] = ['init', 'pki'];
 
-const DIRECTORY = ['--directory <directory>', 'where the CA is (default: /etc/koi/pki)'] as const;
-
-/** The commands for certificates. None of them needs an elector, because the first one runs before a cluster exists. */
-function addPki(program: AdminCommand): void {
-  const pki = program
-    .command('pki')
-    .description("make and renew the cluster's certificates, on the host that has the CA")
-    .addOptions(GENERAL_OPTIONS)
-    .examples('pki init a b c', 'pki bundle b | ssh root@b tar -x -C /etc/koi', 'pki show');
-  pki
-    .command('init')
-    .description("make the cluster's CA, the first hosts' certificates, and koi.yaml")
-    .argument(
-      '[host...]',
-      'an elector: NAME, NAME=ADDRESS or NAME=ADDRESS:PORT, preferred leader first (default: those in koi.yaml)',
-    )
-    .option('--cluster <name>', 'the name of the cluster (default: koi)')
-    .option('--name <name>', "this host's name in the list (default: its host name)")
-    .option(...DIRECTORY)
-    .details(`
-A plain NAME is resolved now, and its address is written to koi.yaml.
-An existing koi.yaml is kept: its electors are used, and a missing tls section
-is added.`)
-    .examples('pki init a b c', 'pki init --cluster shop a=10.0.0.1 b=10.0.0.2 c=10.0.0.3:42013')
-    .runs(() => import('../commands/pki-init.ts'));
-  pki
-    .command('issue <name>')
-    .description('make a key and a certificate for another host, or for a user')
-    .option('--elector', 'a certificate for koi-elector')
-    .option('--runner', 'a certificate for koi-runner')
-    .option('--admin', 'a certificate for a user of koi-admin')
-    .option(...DIRECTORY)
-    .details(`
-Without a role, names in the elector list of koi.yaml get elector and runner,
-all others runner.`)
-    .examples('pki issue d', 'pki issue alice --admin', 'pki issue d --elector --runner')
-    .runs(() => import('../commands/pki-issue.ts'));
-  pki
-    .command('bundle <node>')
-    .description('pack the files for one host or user into a tar archive, to unpack in /etc/koi')
-    .option('--to <file>', 'write to this new file instead of standard output')
-    .option('--tls-only', 'leave out koi.yaml, for a host that has its own')
-    .option(...DIRECTORY)
-    .examples(
-      'pki bundle b | ssh root@b tar -x -C /etc/koi',
-      'pki bundle alice --to alice.tar',
-      'pki bundle b --tls-only | ssh root@b tar -x -C /etc/koi',
-    )
-    .runs(() => import('../commands/pki-bundle.ts'));
-  pki
-    .command('show')
-    .description('list the CA and all certificates, with their expiry dates')
-    .option(...DIRECTORY)
-    .examples('pki show', 'pki show -o json')
-    .runs(() => import('../commands/pki-show.ts'));
-  pki
-    .command('renew')
-    .description('make new certificates, or replace the CA in three steps')
-    .argument('[node...]', 'the hosts or users (default: all)')
-    .option('--new-key', 'make new keys too; the old ones are kept')
-    .option('--ca', 'make a second CA, which signs from now on')
-    .option('--retire', 'stop trusting the old CA')
-    .option(...DIRECTORY)
-    .details(`
-Replacing the CA takes three steps. After each step, copy the new bundles to all
-hosts and users. No daemon needs a restart.
-  1. renew --ca      makes the new CA: now both are trusted
-  2. renew           makes new certificates, signed by the new CA
-  3. renew --retire  ends the trust in the old CA`)
-    .examples('pki renew', 'pki renew b --new-key', 'pki renew --ca', 'pki renew --retire')
-    .runs(() => import('../commands/pki-renew.ts'));
+function addSetup(program: AdminCommand): void {
+  for (const name of OF_SETUP) {
+    const command = program.command(name).description(`the same as \`koi-setup ${name}\``);
+    // Their options may precede the name.
+    for (const option of ['directory', 'cluster', 'name', 'to', 'package', 'user'])
+      command.option(`--${option} <value>`);
+  }
 }

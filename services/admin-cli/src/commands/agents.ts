@@ -1,10 +1,10 @@
 // `koi-admin agents`: lists the agents that koi-service.yaml can use, or describes one with its settings.
 import { type Agent, findAgentsFolder, readAgents } from '@koi/lib/settings/agent-file';
 import type { Setting } from '@koi/lib/settings/setting';
-import { line, type Page, type Row, span, table } from '../render/page.ts';
-import { printAnswer } from '../render/print.ts';
-import { refused } from '../terminal/command-failure.ts';
-import type { Run } from '../terminal/terminal.ts';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { line, type Page, type Row, span, table } from '@koi/lib/terminal/page';
+import type { Run } from '@koi/lib/terminal/terminal';
 
 export const run: Run = async (session, [name]) => {
   const folder = findAgentsFolder();

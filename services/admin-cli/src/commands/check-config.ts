@@ -1,5 +1,7 @@
 // `koi-admin check-config`: checks a configuration as the daemons do, and shows the resulting failover times.
 
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import type { Config } from '@koi/lib/config/config';
@@ -15,16 +17,17 @@ import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
 import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import { failover, majorityOf, percent, tolerated } from '@koi/lib/config/timing-rules';
 import { findOwnAddress } from '@koi/lib/daemon/own-address';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { configFile } from '@koi/lib/terminal/config-choice';
+import type { Page } from '@koi/lib/terminal/page';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { readTlsMaterial, TlsFileError } from '@koi/lib/tls/tls-files';
-import { configFile } from '../electors/find-elector.ts';
-import type { Page } from '../render/page.ts';
-import { printAnswer, printNotice } from '../render/print.ts';
-import { refused } from '../terminal/command-failure.ts';
-import type { CommandRun, Run } from '../terminal/terminal.ts';
+import { printNotice } from '../render/print.ts';
 import { checkServices } from './check-services.ts';
 
 /** Checks the named file, or the one that the other commands use. */
-export const run: Run = async (session, [named]) => {
+export const run: Run<{ services?: string }> = async (session, [named], options) => {
   const file = named ?? configFile(session);
   const warnings: string[] = [];
   const config = await loadChecked(file, warnings).catch((error) => {
@@ -34,7 +37,14 @@ export const run: Run = async (session, [named]) => {
     const count = problems.length === 1 ? 'an error' : `${problems.length} errors`;
     refuse(session, problems, `${file} has ${count}`);
   });
-  const { services, problems } = await checkServices(config, warnings);
+  const directory = resolve(options.services ?? config.runner.servicesDirectory);
+  if (options.services !== undefined && !existsSync(directory))
+    throw refused(`--services ${directory} does not exist`);
+  const { services, problems, unusable } = await checkServices(
+    directory,
+    config.electors,
+    warnings,
+  );
   const facts = configFacts(config);
   const names = services.map(({ name, agent, disabled }) => {
     const notes = [agent, disabled && 'disabled'].filter(Boolean);
@@ -43,8 +53,10 @@ export const run: Run = async (session, [named]) => {
   const page = [...factsPage(config, facts), names.length > 0 && `services: ${names.join(', ')}`];
   printAnswer(session, { file, problems, warnings, services, ...facts }, page);
   for (const warning of warnings) printNotice(session, `warning: ${warning}`);
-  if (problems.length === 0) return;
-  refuse(session, problems, `${file} is valid, but a koi-service.yaml has errors`);
+  if (problems.length > 0)
+    refuse(session, problems, `${file} is valid, but a koi-service.yaml has errors`);
+  if (options.services !== undefined && unusable.length > 0)
+    throw refused(`koi would not run ${unusable.join(', ')}`);
 };
 
 /** Prints errors to standard error, unless JSON output contains them already, and ends the command. */

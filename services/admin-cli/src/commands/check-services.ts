@@ -9,11 +9,19 @@ import type { FolderEntry } from '@koi/lib/services/service-place';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import { findAgentsFolder } from '@koi/lib/settings/agent-file';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { checkNamedFiles } from './check-named-files.ts';
 import { checkVirtualAddresses } from './check-virtual-ip.ts';
 
-/** Checks the services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml. */
-export async function checkServices({ runner, electors }: Config, warnings: string[]) {
-  const { servicesDirectory: directory } = runner;
+/**
+ * Checks a services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml.
+ * `unusable`: the other services that koi would not promote.
+ */
+export async function checkServices(
+  directory: string,
+  electors: Config['electors'],
+  warnings: string[],
+) {
+  const unusable: string[] = [];
   const entries = await readdir(directory).catch(() => []);
   const groups = entries.toSorted().filter((entry) => groupOfFolder(entry) !== undefined);
   const services = [];
@@ -34,26 +42,38 @@ export async function checkServices({ runner, electors }: Config, warnings: stri
     const group = groupOfFolder(basename(folder));
     for (const entry of contents.services) {
       const { name, priority = null, disabled, place } = entry;
-      const mistakes = await mistakesIn(entry, electors);
+      const mistakes = await mistakesIn(entry, electors, warn);
       problems.push(...mistakes);
       const complaint = entry.objection ?? entry.noWayDown;
       // Errors in koi-service.yaml are reported already.
       if (complaint !== undefined && mistakes.length === 0) warn(`${name}: ${complaint}`);
+      if (complaint !== undefined || entry.remark !== undefined) unusable.push(name);
+      if (disabled)
+        warn(
+          `${name} is disabled, which keeps ${group ? `group ${group}` : 'all services'} down on this host`,
+        );
       const agent = place.kind === 'directory' ? basename(place.settings?.agent ?? '') : '';
       // Null: the service uses no agent, or its koi-service.yaml is wrong.
       services.push({ name, priority, disabled, agent: agent || null, ...(group && { group }) });
     }
   }
-  return { services, problems };
+  return { services, problems, unusable };
 }
 
-async function mistakesIn({ place }: FolderEntry, electors: Config['electors']) {
+async function mistakesIn(
+  { place }: FolderEntry,
+  electors: Config['electors'],
+  warn: (text: string) => void,
+) {
   if (place.kind === 'executable') return [];
   const file = join(place.directory, SERVICE_FILE);
   if (!existsSync(file)) return [];
   try {
     const settings = await readServiceFile(file, findAgentsFolder());
-    return await checkVirtualAddresses(file, settings, electors);
+    return [
+      ...(await checkVirtualAddresses(file, settings, electors)),
+      ...(await checkNamedFiles(file, settings, warn)),
+    ];
   } catch (error) {
     if (error instanceof ConfigError) return error.problems;
     throw error;

@@ -13,14 +13,15 @@ import {
   FailoverSchema,
 } from '@koi/gen/koi/cluster/v1/event_pb';
 import { describeDuration } from '@koi/lib/base/time';
+import { isWide, printPage } from '@koi/lib/terminal/answer';
+import { line, type Page, type Row, span, table, tree } from '@koi/lib/terminal/page';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { askElector } from '../electors/ask-elector.ts';
 import { type Open, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix } from '../render/cluster-page.ts';
 import { writeAge, writeClock, writeTime } from '../render/format.ts';
-import { line, type Page, type Row, span, table, tree } from '../render/page.ts';
-import { isWide, print, printNotice, printPage } from '../render/print.ts';
+import { print, printNotice } from '../render/print.ts';
 import { readSince } from '../terminal/option-values.ts';
-import type { CommandRun, Run } from '../terminal/terminal.ts';
 import { rejectionRow } from './why.ts';
 
 interface EventsOptions {

@@ -1,9 +1,9 @@
 // `koi-admin failures`: lists the last failures of services.
 import type { Failure } from '@koi/gen/koi/cluster/v1/event_pb';
+import { type Row, span, table } from '@koi/lib/terminal/page';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { writeSecond } from '../render/format.ts';
-import { type Row, span, table } from '../render/page.ts';
-import type { Run } from '../terminal/terminal.ts';
 
 /** Lists the failures on one runner, or on all. */
 export const run: Run = (session, [runner = '']) =>
@@ -14,7 +14,10 @@ export const run: Run = (session, [runner = '']) =>
     ];
   });
 
-function failureRow({ failureTime, runner, service, action, text }: Failure): Row {
+function failureRow({ failureTime, runner, service, action, text, output }: Failure): Row {
   const time = span(writeSecond(failureTime), 'quiet');
-  return { cells: [time, runner, span(service, 'heading'), action, span(text, 'bad')] };
+  return {
+    cells: [time, runner, span(service, 'heading'), action, span(text, 'bad')],
+    below: output === '' ? [] : output.split('\n'),
+  };
 }

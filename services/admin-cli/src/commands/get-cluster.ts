@@ -5,10 +5,7 @@ import {
   type GetNodeResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { askCluster, showAnswer } from '../electors/ask-elector.ts';
-import { clusterPage, electorRow, obstacles, runnerRow } from '../render/cluster-page.ts';
-import { line, type Page, section, span } from '../render/page.ts';
-import { isWide, print, printPage } from '../render/print.ts';
+import { isWide, printPage } from '@koi/lib/terminal/answer';
 import {
   asClause,
   EXIT,
@@ -16,8 +13,13 @@ import {
   Failure,
   misused,
   unreachable,
-} from '../terminal/command-failure.ts';
-import type { CommandRun, Run } from '../terminal/terminal.ts';
+} from '@koi/lib/terminal/command-failure';
+import { line, type Page, section, span } from '@koi/lib/terminal/page';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { LOST_FOR_GOOD } from '../electors/api-failure.ts';
+import { askCluster, showAnswer } from '../electors/ask-elector.ts';
+import { clusterPage, electorRow, obstacles, runnerRow } from '../render/cluster-page.ts';
+import { print } from '../render/print.ts';
 
 export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
   if (name === undefined) return await (check ? checkCluster(session) : getCluster(session));
@@ -35,6 +37,7 @@ async function getCluster(session: CommandRun): Promise<ExitCode> {
   throw unreachable(
     'nobody leads',
     'start electors, or repair the network, until a majority is connected; then an election takes a second',
+    LOST_FOR_GOOD,
   );
 }
 
@@ -62,11 +65,12 @@ function verdictOn(cluster: Cluster | undefined) {
   }
   const { name, leader, master, epoch, groups } = cluster;
   const reasons = obstacles(cluster);
+  const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
   if (reasons.length > 0) {
-    return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}`, exit: EXIT.REFUSED };
+    return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };
   }
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
-  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads`;
+  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${warnings}`;
   return { text, exit: EXIT.DONE };
 }
 

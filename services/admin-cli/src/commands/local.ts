@@ -9,12 +9,13 @@ import {
   type Refusal,
   type RunnerStanding,
 } from '@koi/gen/koi/local/v1/local_service_pb';
+import { isWide } from '@koi/lib/terminal/answer';
+import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { askDaemons } from '../electors/ask-elector.ts';
 import { serviceRow } from '../render/cluster-page.ts';
 import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/format.ts';
-import { line, type Page, type Row, section, span } from '../render/page.ts';
-import { isWide, print } from '../render/print.ts';
-import type { Run } from '../terminal/terminal.ts';
+import { print } from '../render/print.ts';
 
 export const run: Run = async (session) => {
   const answers = askDaemons(session, undefined, (client, call) => client.getLocal({}, call));

@@ -1,12 +1,12 @@
 // `koi-admin reconfigure`: makes daemons reload their configuration: those of this host, one runner or all runners.
 import { type ReloadResponse, ReloadResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import type { Daemon } from '@koi/lib/config/config';
+import { misused } from '@koi/lib/terminal/command-failure';
+import { type Page, span } from '@koi/lib/terminal/page';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { requestChange } from '../changes/request-change.ts';
 import { askDaemons } from '../electors/ask-elector.ts';
-import { type Page, span } from '../render/page.ts';
 import { print } from '../render/print.ts';
-import { misused } from '../terminal/command-failure.ts';
-import type { CommandRun, Run } from '../terminal/terminal.ts';
 
 /** Reaches runners through the cluster, and this host's daemons over their sockets. */
 export const run: Run<{ all?: boolean; daemon?: Daemon }> = async (session, [runner], options) => {

@@ -1,19 +1,11 @@
 // `koi-admin try`: tests a service of this host. The test itself is part of koi-runner, which this command starts.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
-import { configFile } from '../electors/find-elector.ts';
-import { EXIT, misused, refused } from '../terminal/command-failure.ts';
-import type { Run } from '../terminal/terminal.ts';
-
-/** The possible paths of koi-runner's program: in an installed package, or in a source checkout. */
-const PLACES = [
-  './koi-runner.js',
-  '../../runner/dist/koi-runner.js',
-  '../../../runner/dist/koi-runner.js',
-];
+import { EXIT, misused, refused } from '@koi/lib/terminal/command-failure';
+import { configFile } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { findProgram } from '../terminal/other-programs.ts';
 
 interface TryOptions {
   readonly dryRun?: boolean;
@@ -29,8 +21,7 @@ export const run: Run<TryOptions> = async (
 ) => {
   const { terminal, options } = session;
   if (dryRun && options.output === 'json') throw misused('--dry-run has only text');
-  const near = PLACES.map((path) => fileURLToPath(new URL(path, import.meta.url)));
-  const program = near.find((path) => existsSync(path));
+  const program = findProgram('runner');
   if (program === undefined) throw refused('koi-runner is missing: install it on this host');
   const args = [program, 'try', '--config', configFile(session)];
   if (options.output === 'json') args.push('--json');

@@ -1,7 +1,8 @@
 // Shows the cluster live on the whole screen, for `koi-admin watch`. At the end the terminal is restored.
+
+import { cutLine, type Line, layOut, line, span, writeLine } from '@koi/lib/terminal/page';
+import type { CommandRun, Screen } from '@koi/lib/terminal/terminal';
 import { clusterBlocks } from '../render/cluster-page.ts';
-import { cutLine, type Line, layOut, line, span, writeLine } from '../render/page.ts';
-import type { CommandRun, Screen } from '../terminal/terminal.ts';
 import { followCluster, type WatchView } from './watch-updates.ts';
 
 /** Switches to the terminal's alternate screen, without cursor and without line wrapping, and back. */

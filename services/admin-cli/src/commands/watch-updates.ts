@@ -1,11 +1,11 @@
 // Follows the cluster for `koi-admin watch`, and describes what has changed with each update.
 import type { WatchClusterResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { line, type Page, span } from '@koi/lib/terminal/page';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
 import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/format.ts';
-import { line, type Page, span } from '../render/page.ts';
-import type { CommandRun } from '../terminal/terminal.ts';
 
 export interface WatchView {
   /** The last state that an elector sent; undefined: none yet. */

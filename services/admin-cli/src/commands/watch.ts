@@ -1,9 +1,10 @@
 // `koi-admin watch`: shows the cluster live, on the whole screen of a terminal, otherwise as a line for each change.
 // The electors send the changes; nothing is polled.
 import { WatchClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { printPage } from '@koi/lib/terminal/answer';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
-import { print, printNotice, printPage } from '../render/print.ts';
-import type { Run } from '../terminal/terminal.ts';
+import { print, printNotice } from '../render/print.ts';
 import { watchScreen } from './watch-screen.ts';
 import { followCluster } from './watch-updates.ts';
 

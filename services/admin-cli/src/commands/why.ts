@@ -1,12 +1,12 @@
 // `koi-admin why`: explains who is master and by which rule, who would be next, and what each failure would cause.
 import type { Candidate, ExplainResponse, Forecast } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
+import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { readinessLine, replicatedLines } from '../render/cluster-page.ts';
 import { writeSecond } from '../render/format.ts';
 import { healthLines } from '../render/health-page.ts';
-import { line, type Page, type Row, section, span } from '../render/page.ts';
-import type { Run } from '../terminal/terminal.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
 export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = ''], options) => {
@@ -32,6 +32,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ...section('not chosen then', rejected.map(rejectionRow)),
     ...section('other events in that epoch', past || wide ? events.map(eventRow) : []),
     ...replicatedLines(response),
+    ...response.warnings.map((warning) => span(`warning: ${warning}`, 'warning')),
     waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section('if one thing fails now', forecasts),

@@ -4,8 +4,8 @@ import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { ForeignAnswer } from '@koi/lib/rpc/call-error';
 import { KoiError, type KoiReason } from '@koi/lib/rpc/errors';
+import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
 import { ClientError, Status } from 'nice-grpc-common';
-import { EXIT, Failure, refused, unreachable } from '../terminal/command-failure.ts';
 
 /** Reasons after which another elector may succeed. The request has had no effect. */
 const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
@@ -19,6 +19,9 @@ const MAJORITY =
   'start electors, or repair the network, until a majority is connected: ' +
   '`koi-admin get-cluster` shows the state of each elector';
 
+export const LOST_FOR_GOOD =
+  'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others';
+
 const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   NO_LEADER: MAJORITY,
   NO_QUORUM: MAJORITY,
@@ -26,6 +29,7 @@ const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   NODE_UNKNOWN: '`koi-admin get-cluster` lists the electors and runners',
   EPOCH_UNKNOWN: '`koi-admin events` lists the epochs on record',
   RUNNER_NOT_ELECTABLE: '`koi-admin why` shows the state of each runner',
+  RESTART_REFUSED: '`koi-admin why` shows the state of each runner',
   RUNNER_HELD: '`--force` overrides the promotion hold, but no other reason',
   MAINTENANCE: '`koi-admin maintenance off` ends it',
   OUTCOME_UNKNOWN:
@@ -34,7 +38,7 @@ const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   OVERLOADED: 'try again in a moment',
   PERMISSION_DENIED:
     "run the command as root on a host with a running elector, or use --config and an administrator's certificate",
-  PEER_UNAUTHENTICATED: '`koi-admin pki show` lists the certificates and when they expire',
+  PEER_UNAUTHENTICATED: '`koi-setup pki show` lists the certificates and when they expire',
 };
 
 const UNSURE =
@@ -47,13 +51,21 @@ export function mayAskAnother(error: unknown, repeatable: boolean): boolean {
   return error.code === Status.UNAVAILABLE || error instanceof ForeignAnswer;
 }
 
+export function refusesCaller(error: unknown): boolean {
+  return (
+    error instanceof KoiError &&
+    (error.reason === 'PERMISSION_DENIED' || error.reason === 'PEER_UNAUTHENTICATED')
+  );
+}
+
 /** The failure for an error of the API. `group`: the group of services in the request; empty: none. */
 export function failureOf(error: unknown, address: string, group = ''): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof KoiError) {
     const hint = HINTS[error.reason]?.replace('koi-admin why', `$&${groupOption(group)}`);
     const exit = ASK_ANOTHER.has(error.reason) ? EXIT.UNREACHABLE : EXIT.REFUSED;
-    return new Failure(exit, error.message, ...(hint === undefined ? [] : [hint]));
+    const last = error.reason === 'NO_QUORUM' ? [LOST_FOR_GOOD] : [];
+    return new Failure(exit, error.message, ...(hint === undefined ? [] : [hint]), ...last);
   }
   if (!(error instanceof ClientError)) throw error;
   const { code, details } = error;

@@ -1,10 +1,17 @@
 // Shows a cluster in text output: leader, master, electors, runners and their services, and whether a failover would
 // succeed. Groups of services are shown like clusters of their own.
-import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import {
+  type Cluster,
+  type Elector,
+  type Restart,
+  RestartStep,
+} from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
-import { asClause } from '../terminal/command-failure.ts';
+import { asClause } from '@koi/lib/terminal/command-failure';
+import type { Line, Span } from '@koi/lib/terminal/page';
+import { line, type Page, type Row, span, tree } from '@koi/lib/terminal/page';
 import {
   roleSpan,
   runnerStateSpan,
@@ -15,8 +22,6 @@ import {
   writeSecond,
 } from './format.ts';
 import { healthLines } from './health-page.ts';
-import type { Line, Span } from './page.ts';
-import { line, type Page, type Row, span, tree } from './page.ts';
 
 /** The whole cluster, as the given elector sees it. */
 export function clusterPage(cluster: Cluster, elector: string, wide: boolean): Page {
@@ -26,11 +31,14 @@ export function clusterPage(cluster: Cluster, elector: string, wide: boolean): P
 
 /** The page without its title. `live`: without ages, which would change all the time. */
 export function clusterBlocks(cluster: Cluster, wide: boolean, live = false): Page {
-  const { leader, term, electors, runners, groups } = cluster;
+  const { leader, term, electors, runners, groups, restart } = cluster;
   const runnerTree = (list: readonly Runner[]) =>
     tree(list.map((one) => runnerRow(one, wide, live)));
   return [
     line('leader: ', leader === '' ? span('nobody', 'bad') : `${leader} (term ${term})`),
+    restart !== undefined &&
+      restart.step !== RestartStep.OVER &&
+      warning(`rolling restart: ${restartText(restart) ?? 'runs'}`),
     ...masterBlocks(cluster, live),
     span('electors', 'heading'),
     tree(electors.map((elector) => electorRow(elector, wide, live))),
@@ -62,6 +70,13 @@ function masterBlocks(cluster: Cluster, live: boolean): Page {
     waiting !== '' && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
     readinessLine(obstacles({ ...cluster, groups: [] })),
   ];
+}
+
+/** What a rolling restart does to a host. Undefined: it is between two. */
+export function restartText({ step, left: [host] }: Restart): string | undefined {
+  if (step === RestartStep.SWITCHOVER) return `another host takes over from ${host}`;
+  if (step === RestartStep.STOP) return `stopping ${host}`;
+  return step === RestartStep.START ? `starting ${host}` : undefined;
 }
 
 function warning(text: string): Span {
@@ -156,7 +171,8 @@ export function serviceRow(service: Service, wide: boolean, live = false): Row {
       serviceStateSpan(service.state),
       promotable ? span(wide ? 'promotable' : '', 'quiet') : span('not promotable', 'warning'),
       span(action === '' ? '' : running, 'quiet'),
-      span(failure, 'bad'),
+      span(failure || (service.disabled ? 'disabled' : ''), 'bad'),
+      span(service.onProbation ? 'new' : '', 'quiet'),
       span(pendingRestart && `needs a restart for ${pendingRestart}`, 'warning'),
     ],
     below: healthLines(service, live ? 'live' : detail),

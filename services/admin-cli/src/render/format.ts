@@ -4,7 +4,7 @@ import { type Elector, ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { describeDuration } from '@koi/lib/base/time';
-import { type Span, span, type Tone } from './page.ts';
+import { type Span, span, type Tone } from '@koi/lib/terminal/page';
 
 /** How long the process of an elector or a runner was stopped, as it reports itself. */
 type Absence = Pick<Elector | Runner, 'longestAway' | 'sinceAway'>;

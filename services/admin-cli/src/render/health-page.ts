@@ -8,8 +8,8 @@ import {
   type Service,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { type Span, span } from '@koi/lib/terminal/page';
 import { writeAge, writeBytes } from './format.ts';
-import { type Span, span } from './page.ts';
 
 /** Lags and progress that are older than this show their age. */
 const RECENT: Duration = 10_000;

@@ -3,18 +3,13 @@
 import type { Message } from '@bufbuild/protobuf';
 import { type DescMessage, type MessageShape, toJson } from '@bufbuild/protobuf';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { escapeControlCharacters, escapeInJson } from '@koi/lib/base/escape-control-characters';
-import { refused } from '../terminal/command-failure.ts';
-import type { CommandRun } from '../terminal/terminal.ts';
-import { type Page, writePage } from './page.ts';
+import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { refused } from '@koi/lib/terminal/command-failure';
+import type { Page } from '@koi/lib/terminal/page';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
 
-/** Prints an answer: `json` with `-o json`, otherwise the page. `indent`: 0 for one answer per line. */
-export function printAnswer(session: CommandRun, json: unknown, page: Page, indent = 2): void {
-  if (session.options.output !== 'json') printPage(session, page);
-  else session.terminal.out(`${escapeInJson(JSON.stringify(json, null, indent))}\n`);
-}
-
-/** The same for a message of the API. */
+/** Prints a message of the API, or the page for it. */
 export function print<Schema extends DescMessage>(
   session: CommandRun,
   schema: Schema,
@@ -23,15 +18,6 @@ export function print<Schema extends DescMessage>(
   indent = 2,
 ): void {
   printAnswer(session, session.options.output === 'json' && jsonOf(schema, message), page, indent);
-}
-
-/** Whether pages show all their columns. */
-export function isWide({ options }: CommandRun): boolean {
-  return options.output === 'wide';
-}
-
-export function printPage({ terminal }: CommandRun, page: Page): void {
-  terminal.out(writePage(page, terminal.colour));
 }
 
 /** Prints a notice to standard error, so that programs do not take it for part of the answer. */

@@ -1,6 +1,7 @@
 // Tests how the value of --since is read.
+
+import { Failure } from '@koi/lib/terminal/command-failure';
 import test from 'ava';
-import { Failure } from './command-failure.ts';
 import { readSince } from './option-values.ts';
 
 const NOW = Date.parse('2026-11-23T12:30:00Z');

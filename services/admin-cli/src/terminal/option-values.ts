@@ -2,8 +2,8 @@
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readAddress } from '@koi/lib/config/config-address';
 import { readDuration } from '@koi/lib/config/config-duration';
+import { misused } from '@koi/lib/terminal/command-failure';
 import { InvalidArgumentError } from 'commander';
-import { misused } from './command-failure.ts';
 
 /** Checks an elector's address: host:port, or unix:/path. */
 export function readElector(text: string): string {
@@ -17,10 +17,12 @@ export function readNumber(text: string): bigint {
   return BigInt(text);
 }
 
+/** The longest wait that Node's timers support: 24 days. */
+export const TIMEOUT_MAX: Duration = 2 ** 31 - 1;
+
 export function readTimeout(text: string): Duration {
   const timeout = readDuration(text);
-  // The longest wait that Node's timers support: 24 days.
-  if (timeout !== undefined && timeout > 0) return Math.min(timeout, 2 ** 31 - 1);
+  if (timeout !== undefined && timeout > 0) return Math.min(timeout, TIMEOUT_MAX);
   throw new InvalidArgumentError('must be a duration like 500ms, 5s or 1m');
 }
 

@@ -1,0 +1,61 @@
+// Failures of a command: the exit code, the error message, and hints what to do.
+import { escapeControlCharacters } from '../base/escape-control-characters.ts';
+
+/** Exit codes. They are documented, and scripts rely on them. */
+export const EXIT = {
+  DONE: 0,
+  /** Refused or failed; the reason is on standard error. */
+  REFUSED: 1,
+  /** The command line itself is wrong. */
+  USAGE: 2,
+  /** No elector answers, or nobody leads. */
+  UNREACHABLE: 3,
+  /** A bug in koi, reported by lib/src/daemon/uncaught-error.ts. */
+  FAULT: 70,
+  /** Ctrl-C while a command followed a change: the code that a shell gives a program that SIGINT ended. */
+  INTERRUPTED: 130,
+} as const;
+
+export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
+
+/** Ends a command. The message is printed after `PROGRAM: error: `, each hint on a line of its own. */
+export class Failure extends Error {
+  readonly exitCode: ExitCode;
+  readonly hints: readonly string[];
+
+  constructor(exitCode: ExitCode, message: string, ...hints: readonly string[]) {
+    super(message);
+    this.name = 'Failure';
+    this.exitCode = exitCode;
+    this.hints = hints;
+  }
+}
+
+/** A failure caused by the request or by the answer: exit code 1. */
+export function refused(message: string, ...hints: readonly string[]): Failure {
+  return new Failure(EXIT.REFUSED, message, ...hints);
+}
+
+/** A failure caused by the command line: exit code 2. */
+export function misused(message: string, ...hints: readonly string[]): Failure {
+  return new Failure(EXIT.USAGE, message, ...hints);
+}
+
+/** A failure because no elector answers or nobody leads: exit code 3. */
+export function unreachable(message: string, ...hints: readonly string[]): Failure {
+  return new Failure(EXIT.UNREACHABLE, message, ...hints);
+}
+
+/** The failure as printed: lower-case first letter, no full stop, hints below. */
+export function describeFailure(failure: Failure, program = 'koi-admin'): string {
+  // An invalid configuration has one line per problem.
+  const lines = failure.message.split('\n').map((text) => `${program}: error: ${asClause(text)}`);
+  for (const hint of failure.hints) lines.push(`${program}: hint: ${asClause(hint)}`);
+  return `${lines.join('\n')}\n`;
+}
+
+/** Turns a daemon's sentence into the second half of a line. Acronyms keep their capitals. */
+export function asClause(sentence: string): string {
+  const text = escapeControlCharacters(sentence).replace(/\.$/, '');
+  return /^[A-Z][a-z ]/.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text;
+}

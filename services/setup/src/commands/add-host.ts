@@ -1,0 +1,280 @@
+// `koi-setup add-host`: makes a host a working member of the cluster, whatever it has so far: nothing, no vote, another
+// address, or an old list.
+import { X509Certificate } from 'node:crypto';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { certifiedNames } from '@koi/lib/base/identity';
+import { hostOf } from '@koi/lib/config/config-address';
+import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import type { Run } from '@koi/lib/terminal/terminal';
+import {
+  isHeard,
+  ledCluster,
+  requireReach,
+  type Survey,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
+import {
+  adviceOn,
+  changeList,
+  dropNotes,
+  endMaintenance,
+  isSameList,
+  type List,
+  restart,
+  unfinishedChange,
+  writeList,
+} from '../hosts/elector-list.ts';
+import { type Facts, factsOf, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
+import { troubleOn, waitFor, whyNotReady, whyNoVote } from '../hosts/host-readiness.ts';
+import { installation } from '../hosts/installation.ts';
+import { sourceAt, stageOn, takeOn } from '../hosts/service-copy.ts';
+import { type Step, takeSteps } from '../hosts/setup-steps.ts';
+import { ask, type Host, hostAt, words } from '../hosts/shell-host.ts';
+import { readNode, resolveNodes, type WantedNode } from '../pki/node-address.ts';
+
+interface AddOptions extends SurveyOptions {
+  readonly package?: string;
+  readonly vote?: boolean;
+  readonly voteOnly?: boolean;
+}
+
+/** The host that is added. */
+interface Newcomer extends Host {
+  readonly facts: Facts;
+  /** Whether it lacks the cluster's configuration or its certificate. */
+  readonly isBlank: boolean;
+  readonly votes: boolean;
+  readonly runsServices: boolean;
+}
+
+export const run: Run<AddOptions> = async (session, [written = ''], options) => {
+  const node = readNode(written);
+  const seen = await survey(session, options, [node.name]);
+  const { via } = seen;
+  if (via.name === node.name)
+    throw misused(`type this command on another host than ${node.name}, or name one with --via`);
+  const unfinished = unfinishedChange(seen, node.name);
+  const cluster = unfinished === undefined ? ledCluster(seen) : seen.cluster;
+  requireReach(seen);
+  const wanted = await listWith(
+    node,
+    via.config.electors,
+    options.vote === true || options.voteOnly === true,
+  );
+  const host = await meet(node, wanted, seen, options);
+  const changesList =
+    unfinished !== undefined ||
+    seen.members.some(({ config }) => !isSameList(config.electors, wanted));
+  const note = unfinished ?? {
+    command: words(
+      'koi-setup',
+      'add-host',
+      written,
+      ...(options.voteOnly ? ['--vote-only'] : options.vote ? ['--vote'] : []),
+    ),
+    hosts: node.name,
+    destination: host.destination,
+    wasInMaintenance: cluster?.maintenance === true,
+  };
+  const subject = { host, runsServices: runs(host.facts, 'runner') };
+  return await takeSteps(
+    session,
+    [
+      ...(options.package === undefined ? [] : [installation(host, options.package)]),
+      ...(await certify(host, seen)),
+      ...(await equip(host, seen)),
+      ...(changesList
+        ? [
+            ...changeList(seen, { wanted, note, subject }),
+            endMaintenance(seen, note),
+            ...dropNotes(seen),
+          ]
+        : join(host, wanted)),
+      ...startServices(host, seen),
+      waitFor(via, `waits until ${host.name} is ready`, (now) => readiness(now, host)),
+      ...(changesList ? adviceOn(wanted) : []),
+    ],
+    options,
+  );
+};
+
+async function listWith(node: WantedNode, present: List, wantsVote: boolean): Promise<List> {
+  const listed = present.find(({ name }) => name === node.name);
+  if (listed === undefined ? !wantsVote : node.address === undefined) return present;
+  const others = present.filter((one) => one !== listed);
+  const { name, address } = (await resolveNodes([...others, node])).at(-1) ?? {
+    name: '',
+    address: '',
+  };
+  const priority = listed?.priority ?? Math.min(...present.map((one) => one.priority)) - 1;
+  return [...others, { name, address, priority }];
+}
+
+/** Throws if the host belongs elsewhere, or would take the name of one that works. */
+async function meet(
+  { name, address }: WantedNode,
+  wanted: List,
+  seen: Survey,
+  options: AddOptions,
+): Promise<Newcomer> {
+  const { via, cluster, user } = seen;
+  const listed = wanted.find((one) => one.name === name);
+  const host = await hostAt(name, hostOf(address ?? listed?.address), user);
+  const facts = await factsOf(host);
+  if (typeof facts === 'string')
+    throw refused(facts, `root needs to log in by ssh. For another address, write ${name}=ADDRESS`);
+  if (facts.setup === '' && options.package === undefined)
+    throw refused(`${name} does not have this release of koi`, 'install it with --package');
+  const { config, trusted, certificate } = facts;
+  const isForeign = trusted !== '' && !shareAuthority(trusted, via.facts.trusted);
+  if (
+    isForeign ||
+    (config !== undefined && (config.name !== name || config.cluster !== via.config.cluster))
+  ) {
+    const what =
+      config === undefined
+        ? 'belongs to another cluster'
+        : `is host ${config.name} of ${isForeign ? 'another cluster' : `cluster ${config.cluster}`}`;
+    throw refused(
+      `${host.destination} ${what}`,
+      'take it out of that one first, or remove its /etc/koi/koi.yaml, /etc/koi/tls and /var/lib/koi',
+    );
+  }
+  const isBlank =
+    config === undefined || (certificate === '' && typeof via.config.tls !== 'string');
+  if (isBlank && isHeard(cluster, name)) {
+    throw refused(
+      `another host named ${name} works in this cluster`,
+      `switch it off, or \`koi-setup remove-host ${name}\`, or choose another name`,
+    );
+  }
+  const isWitness =
+    runs(facts, 'elector') &&
+    !runs(facts, 'runner') &&
+    !cluster?.runners.some((one) => one.name === name);
+  const runsServices = !options.voteOnly && (options.vote === true || !isWitness);
+  return { ...host, facts, isBlank, votes: listed !== undefined, runsServices };
+}
+
+function mayVote(certificate: string, cluster: string): boolean {
+  const { identities } = certifiedNames(
+    new X509Certificate(certificate).subjectAltName ?? '',
+    cluster,
+  );
+  return identities.some(({ role }) => role === 'elector');
+}
+
+/** The steps that give the host its certificate and, if it is blank, its koi.yaml. */
+async function certify(host: Newcomer, { via, members }: Survey): Promise<readonly Step[]> {
+  const { name, facts, isBlank, votes } = host;
+  const { cluster, tls } = via.config;
+  if (!isBlank && (typeof tls === 'string' || !votes || mayVote(facts.certificate, cluster)))
+    return [];
+  if (typeof tls === 'string')
+    throw refused(
+      'this cluster has no certificates',
+      `copy koi.yaml to ${name}, change the name in it, and type this again`,
+    );
+  const holder = [via, ...members, host].find((one) =>
+    shareAuthority(one.facts.authority, via.facts.trusted),
+  );
+  if (holder === undefined) {
+    throw refused(
+      `no host that answers has the cluster's CA in ${PKI}`,
+      'restore it from your backup. Without one, see "The CA is lost" in HOSTS.md',
+    );
+  }
+  const { out: issued } = await ask(holder, `cat ${PKI}/nodes/${name}/host.pem`);
+  const issue = words(
+    'koi-setup',
+    'pki',
+    'issue',
+    name,
+    '--runner',
+    ...(votes ? ['--elector'] : []),
+  );
+  const fits = issued.includes('CERTIFICATE') && (!votes || mayVote(issued, cluster));
+  const replace = `{ ! test -e ${PKI}/nodes/${name} || mv ${PKI}/nodes/${name} ${PKI}/nodes/.${name}.$(date +%s); } && ${issue}`;
+  const bundle = holder.run(
+    words('koi-setup', 'pki', 'bundle', name, ...(isBlank ? [] : ['--tls-only'])),
+  );
+  return [
+    {
+      title: `makes a key and a certificate for ${name} on ${holder.name}`,
+      line: holder.run(fits ? words('koi-setup', 'pki', 'renew', name, '--new-key') : replace),
+    },
+    {
+      title: `copies them${isBlank ? ' and koi.yaml' : ''} to ${name}`,
+      line: `${bundle} | ${host.run('tar -x -C /etc/koi')}`,
+    },
+  ];
+}
+
+/** A host that has never run services gets those of a host that does. */
+async function equip(host: Newcomer, { via, members, cluster }: Survey): Promise<readonly Step[]> {
+  const model = [via, ...members].find(({ facts }) => runs(facts, 'runner'));
+  if (
+    !host.runsServices ||
+    isHeard(cluster, host.name, 'runner') ||
+    runs(host.facts, 'runner') ||
+    model === undefined
+  )
+    return [];
+  const config = host.facts.config ?? via.config;
+  const source = await sourceAt(model);
+  return [...stageOn(host, config, source), takeOn(host, config, source, false)];
+}
+
+/** The list of the other hosts stays as it is. */
+function join(host: Newcomer, wanted: List): readonly Step[] {
+  const { facts, name, votes } = host;
+  const isCurrent = facts.config !== undefined && isSameList(facts.config.electors, wanted);
+  const start = {
+    title: `starts koi-elector on ${name}`,
+    line: host.run('systemctl enable --now koi-elector'),
+  };
+  const stop = {
+    title: `stops koi-elector on ${name}, which has no vote`,
+    line: host.run('systemctl disable --now koi-elector'),
+  };
+  return [
+    ...(isCurrent ? [] : [writeList(host, wanted)]),
+    ...(!votes && runs(facts, 'elector') ? [stop] : []),
+    ...(votes ? [runs(facts, 'elector') && !isCurrent ? restart(host, 'elector') : start] : []),
+    ...(runs(facts, 'runner') && !isCurrent ? [restart(host, 'runner')] : []),
+  ];
+}
+
+function startServices(host: Newcomer, { cluster, via }: Survey): readonly Step[] {
+  const { name } = host;
+  if (!host.runsServices) return [];
+  const wasStopped =
+    host.isBlank && cluster?.runners.some((one) => one.name === name && one.stopped);
+  return [
+    { title: `starts koi-runner on ${name}`, line: host.run('systemctl enable --now koi-runner') },
+    ...(wasStopped
+      ? [
+          {
+            title: `starts the services of ${name}`,
+            line: via.run(words('koi-admin', 'start', name)),
+          },
+        ]
+      : []),
+  ];
+}
+
+function readiness(cluster: Cluster, { name, runsServices }: Newcomer): string | undefined {
+  if (!runsServices) return whyNoVote(cluster, name);
+  if (!isHeard(cluster, name, 'runner')) return `the runner of ${name} is not heard`;
+  const trouble = troubleOn(cluster, name, [PROBATION_CHECK]);
+  if (trouble !== undefined) {
+    throw refused(
+      `${name} is a member now, but a service does not work: ${trouble}`,
+      `\`koi-admin failures ${name}\` shows more. koi tries it again by itself`,
+    );
+  }
+  // In maintenance no service starts.
+  return cluster.maintenance ? whyNoVote(cluster, name) : whyNotReady(cluster, name);
+}

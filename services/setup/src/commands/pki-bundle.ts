@@ -1,0 +1,45 @@
+// `koi-setup pki bundle`: packs the configuration and certificates of one host or user into a tar archive.
+
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { packBundle } from '../pki/host-files.ts';
+import { readClusterFile, textForNode } from '../pki/pki-config.ts';
+import { createFile, hostMaterial, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
+import { copyCommand, type PkiPlace, pkiCommand, pkiRun } from '../pki/pki-session.ts';
+
+interface BundleOptions {
+  readonly tlsOnly?: boolean;
+  /** The file; undefined: standard output. */
+  readonly to?: string;
+}
+
+export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { terminal }) => {
+  const { to, tlsOnly = false } = options;
+  if (to === undefined && terminal.outIsTerminal) {
+    throw misused(
+      'a bundle contains a private key, so it is not printed to a terminal',
+      copyCommand(place, name),
+      pkiCommand(place, 'bundle', name, '--to', `${name}.tar`),
+    );
+  }
+  const pki = readPki(place.directory);
+  const material = hostMaterial(pki, name);
+  const config = tlsOnly ? undefined : await configFor(place, name, pki.cluster);
+  const archive = packBundle(material, config, terminal.wall());
+  if (to === undefined) {
+    terminal.out(archive);
+    return undefined;
+  }
+  createFile(to, archive, SECRET_MODE);
+  const made = `wrote ${to}: it contains the private key of ${name}, so delete it after copying`;
+  return { made: [made], next: [] };
+});
+
+/** The text of koi.yaml for a host or user. Throws if this host's koi.yaml is for another cluster. */
+async function configFor(place: PkiPlace, name: string, cluster: string): Promise<string> {
+  const file = await readClusterFile(place.config);
+  if (file.config.cluster === cluster) return textForNode(file, name);
+  throw refused(
+    `${place.config} belongs to cluster ${file.config.cluster}, but the CA in ${place.directory} to ${cluster}`,
+    'name the right paths with --config and --directory',
+  );
+}

@@ -1,0 +1,175 @@
+// `koi-setup pki init`: makes a cluster's CA, the certificates of its first hosts, and koi.yaml.
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { hostOf } from '@koi/lib/config/config-address';
+import { parseConfig } from '@koi/lib/config/config-file';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { installHostFiles, refuseInstalled } from '../pki/host-files.ts';
+import {
+  type ResolvedNode,
+  readNode,
+  requireName,
+  resolveNodes,
+  type WantedNode,
+} from '../pki/node-address.ts';
+import { completeClusterText, readClusterText, writeClusterText } from '../pki/pki-config.ts';
+import {
+  createFile,
+  createPki,
+  hostMaterial,
+  lastDayOf,
+  nodeOf,
+  type Pki,
+  PUBLIC_MODE,
+  replaceFile,
+} from '../pki/pki-directory.ts';
+import {
+  copyCommand,
+  ownNameAmong,
+  type PkiOutcome,
+  type PkiPlace,
+  pkiCommand,
+  pkiRun,
+  step,
+} from '../pki/pki-session.ts';
+
+interface InitOptions {
+  readonly cluster?: string;
+  readonly name?: string;
+}
+
+interface Plan {
+  readonly cluster: string;
+  readonly nodes: readonly ResolvedNode[];
+  /** This host's name; undefined: it is not in the list. */
+  readonly own: string | undefined;
+  /** The text of koi.yaml. */
+  readonly text: string;
+}
+
+export const run = pkiRun<InitOptions>(async (place, words, options, { terminal }) => {
+  const { directory, config } = place;
+  refuseExisting(place);
+  const folder = dirname(resolve(config));
+  // If another koi-setup makes this file now, it is not replaced later.
+  const exists = existsSync(config);
+  const { text: present, empty } = await readClusterText(config);
+  const wanted = words.map(readNode);
+  if (options.cluster !== undefined) requireName(options.cluster);
+  const plan = empty
+    ? await newCluster(config, present, wanted, options)
+    : existingCluster(config, present, wanted, options);
+  const { cluster, own, text } = plan;
+  const names = plan.nodes.map((node) => node.name);
+  if (options.name !== undefined && own === undefined) {
+    throw misused(`--name ${options.name}: must be one of ${names.join(', ')}`);
+  }
+  if (own !== undefined) refuseInstalled(folder);
+  const now = terminal.wall();
+  // koi.yaml comes before the directory, so that an interrupted run can be repeated.
+  const pki = await createPki(directory, { cluster, names }, now, () => {
+    if (text === present) return;
+    mkdirSync(folder, { recursive: true });
+    const write = exists ? replaceFile : createFile;
+    write(config, text, PUBLIC_MODE);
+  });
+  if (own !== undefined) installHostFiles(folder, hostMaterial(pki, own), now);
+  return outcomeOf(place, plan, pki, text === present);
+});
+
+/** Throws if the directory already has a CA, or other files. */
+function refuseExisting(place: PkiPlace): void {
+  const { directory } = place;
+  if (existsSync(join(directory, 'ca.pem'))) {
+    throw refused(
+      `${directory} already has the cluster's CA`,
+      '`koi-setup pki issue NAME` makes a certificate for another host or a user',
+      '`koi-setup pki renew` makes new certificates, and with --ca a new CA',
+      `\`${pkiCommand(place, 'bundle', 'NAME')} | tar -x -C /etc/koi\` installs a certificate on this host`,
+    );
+  }
+  if (existsSync(directory) && readdirSync(directory).length > 0) {
+    throw refused(
+      `${directory} has other files, but no ca.pem`,
+      'restore ca.pem if it was lost, or name another directory with --directory',
+    );
+  }
+}
+
+async function newCluster(
+  file: string,
+  before: string,
+  wanted: readonly WantedNode[],
+  { cluster = 'koi', name }: InitOptions,
+): Promise<Plan> {
+  if (wanted.length === 0) {
+    throw misused(
+      `no electors are given, and ${file} lists none`,
+      'name them, the preferred leader first: koi-setup pki init a b c',
+    );
+  }
+  const names = wanted.map((node) => node.name);
+  const twice = names.find((one, index) => names.indexOf(one) < index);
+  if (twice !== undefined) throw misused(`${twice} is listed twice`);
+  const nodes = await resolveNodes(wanted);
+  const own = ownNameAmong(names, name);
+  const text = writeClusterText(cluster, own, nodes, before);
+  parseConfig(text, file, own ?? 'x');
+  return { cluster, nodes, own, text };
+}
+
+/** The plan for an existing koi.yaml. Throws if the command line contradicts it. */
+function existingCluster(
+  file: string,
+  present: string,
+  wanted: readonly WantedNode[],
+  { cluster, name: given }: InitOptions,
+): Plan {
+  const text = completeClusterText(file, present);
+  const config = parseConfig(text, file, given ?? hostname());
+  const { electors } = config;
+  const isListed = ({ name, address }: WantedNode) =>
+    electors.some((one) => one.name === name && (address ?? one.address) === one.address);
+  const count = wanted.length || electors.length;
+  if (count !== electors.length || !wanted.every(isListed)) {
+    throw refused(
+      `${file} lists other electors: ${electors.map(({ name, address }) => `${name}=${address}`).join(', ')}`,
+      'correct the file, or leave out the names: then `koi-setup pki init` uses those in the file',
+    );
+  }
+  if (cluster !== undefined && cluster !== config.cluster) {
+    throw refused(`--cluster ${cluster}: ${file} calls the cluster ${config.cluster}`);
+  }
+  const names = electors.map(({ name }) => name);
+  const nodes = electors.map(({ name, address }) => ({ name, address, known: true }));
+  return { cluster: config.cluster, nodes, own: ownNameAmong(names, given ?? config.name), text };
+}
+
+/** `kept`: whether koi.yaml has not changed. */
+function outcomeOf(place: PkiPlace, { nodes, own }: Plan, pki: Pki, kept: boolean): PkiOutcome {
+  const { directory, config } = place;
+  const names = nodes.map(({ name }) => name);
+  const copies = nodes
+    .filter(({ name }) => name !== own)
+    .map(({ name, address, known }) => copyCommand(place, name, known ? name : hostOf(address)));
+  const copy = step(`copy the bundles to the ${own === undefined ? '' : 'other '}hosts`, ...copies);
+  const backup = `keep a backup of ${directory} in a safe place: its keys can impersonate every member of the cluster`;
+  return {
+    made: [
+      `made the CA of cluster ${pki.cluster} in ${directory}, valid until ${lastDayOf(pki.authorities[0])}`,
+      `made certificates for ${names.join(', ')}, valid until ${lastDayOf(nodeOf(pki, names[0] ?? ''))}`,
+      kept
+        ? `kept ${config} unchanged`
+        : `wrote ${config}: ${nodes.map(({ name, address }) => `${name} is ${address}`).join(', ')}`,
+      own === undefined
+        ? `installed no certificate here: this host is not ${names.join(' or ')}`
+        : `installed ${join(dirname(config), 'tls')}: this host is ${own}`,
+    ],
+    next: [
+      ...(copies.length > 0 ? [copy] : []),
+      step('then on each host', 'systemctl enable --now koi-elector koi-runner'),
+      step(backup),
+    ],
+  };
+}

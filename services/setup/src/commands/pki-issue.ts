@@ -1,0 +1,60 @@
+// `koi-setup pki issue`: makes a key and a certificate for another host, or for a user.
+import type { Identity } from '@koi/lib/base/identity';
+import { parseConfig } from '@koi/lib/config/config-file';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { requireName } from '../pki/node-address.ts';
+import { readClusterText } from '../pki/pki-config.ts';
+import { addNode, lastDayOf, readPki } from '../pki/pki-directory.ts';
+import { copyCommand, pkiCommand, pkiRun, step } from '../pki/pki-session.ts';
+
+type Role = Identity['role'];
+
+const CERTIFIED_ROLES = ['elector', 'runner', 'admin'] as const;
+
+/** The roles on the command line. Without any, the elector list in koi.yaml decides. */
+type WantedRoles = Partial<Record<Role, boolean>>;
+
+export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { terminal }) => {
+  requireName(name);
+  const electors = await electorNames(place.config);
+  const named = CERTIFIED_ROLES.filter((role) => wanted[role] === true);
+  if (named.length === 0 && electors === undefined) {
+    throw refused(
+      `the role of ${name} is unclear, because ${place.config} lists no electors`,
+      'add --elector, --runner or --admin, or name the configuration with --config',
+    );
+  }
+  const isListed = electors?.includes(name) === true;
+  const usual: readonly Role[] = isListed ? ['elector', 'runner'] : ['runner'];
+  const roles = named.length > 0 ? named : usual;
+  const pki = readPki(place.directory);
+  if (pki.nodes.some((node) => node.name === name)) {
+    throw refused(
+      `${name} has a certificate already`,
+      `\`koi-setup pki renew ${name}\` makes a new one, and with --new-key a new key too`,
+      `for other roles, first move ${place.directory}/nodes/${name} away`,
+    );
+  }
+  const node = await addNode(pki, name, roles, terminal.wall());
+  const next = [];
+  if (roles.includes('elector') && electors !== undefined && !isListed) {
+    const text = `${name} is not in the elector list of ${place.config}: add it there and on every other host`;
+    next.push(step(text));
+  }
+  const daemons = roles.filter((role) => role !== 'admin').map((role) => `koi-${role}`);
+  if (daemons.length === 0) {
+    const text = `pack the bundle for ${name}, who unpacks it with tar -x and runs koi-admin --config ./koi.yaml`;
+    next.push(step(text, pkiCommand(place, 'bundle', name, '--to', `${name}.tar`)));
+  } else {
+    next.push(step(`copy the bundle to ${name}`, copyCommand(place, name)));
+    next.push(step(`then on ${name}`, `systemctl enable --now ${daemons.join(' ')}`));
+  }
+  const what = `${name} (${roles.join(', ')}) of cluster ${pki.cluster}`;
+  return { made: [`made a certificate for ${what}, valid until ${lastDayOf(node)}`], next };
+});
+
+/** The names in the elector list; undefined: there is no configuration. */
+async function electorNames(file: string): Promise<readonly string[] | undefined> {
+  const { text, empty } = await readClusterText(file);
+  return empty ? undefined : parseConfig(text, file, 'x').electors.map(({ name }) => name);
+}

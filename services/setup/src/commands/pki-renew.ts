@@ -1,0 +1,138 @@
+// `koi-setup pki renew`: makes new certificates, and replaces the CA in three steps.
+
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { readClusterFile } from '../pki/pki-config.ts';
+import {
+  addAuthority,
+  authorityOf,
+  type CertifiedNode,
+  lastDayOf,
+  nodeOf,
+  type Pki,
+  readPki,
+  renewNode,
+  writeAuthorities,
+} from '../pki/pki-directory.ts';
+import {
+  copyCommand,
+  ownNameAmong,
+  type PkiOutcome,
+  type PkiPlace,
+  pkiCommand,
+  pkiRun,
+  step,
+} from '../pki/pki-session.ts';
+
+interface RenewOptions {
+  readonly ca?: boolean;
+  readonly newKey?: boolean;
+  readonly retire?: boolean;
+}
+
+/** Renews certificates, or takes one of the steps that replace the CA. */
+export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal }) => {
+  const { ca = false, retire = false, newKey = false } = options;
+  const whole = ca || retire;
+  if ((ca && retire) || (whole && (newKey || names.length > 0))) {
+    throw misused(
+      '--ca and --retire are separate steps: use them alone, without names',
+      '`koi-setup pki renew --help` shows the order of the steps',
+    );
+  }
+  const now = terminal.wall();
+  const pki = readPki(place.directory);
+  if (ca) return await addSecondCa(place, pki, now);
+  if (retire) return await retireOldCa(place, pki);
+  const nodes = names.length > 0 ? names.map((name) => nodeOf(pki, name)) : pki.nodes;
+  if (nodes.length === 0) {
+    throw refused('there is no certificate yet', 'make one with `koi-setup pki issue NAME`');
+  }
+  for (const node of nodes) await renewNode(pki, node, newKey, now);
+  const renewed = readPki(place.directory);
+  const made = nodes.map(({ name }) => {
+    const until = lastDayOf(nodeOf(renewed, name));
+    return `made a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
+  });
+  const next = [await copies(place, nodes)];
+  if (pki.authorities.length > 1) next.push(stepToRetirement(place, olderNames(renewed)));
+  return { made, next };
+});
+
+/** The next step while there are two CAs. `left`: the hosts and users with certificates of the old one. */
+function stepToRetirement(place: PkiPlace, left: readonly string[]) {
+  if (left.length > 0) {
+    const text = `renew the certificates of ${left.join(', ')}, which the old CA has signed`;
+    return step(text, pkiCommand(place, 'renew', ...left));
+  }
+  const text = 'when all hosts and users have their new certificates, retire the old CA';
+  return step(text, pkiCommand(place, 'renew', '--retire'));
+}
+
+async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiOutcome> {
+  const { directory, cluster, authorities, nodes } = pki;
+  if (authorities.length > 1) {
+    throw refused(
+      'there are already two CAs: finish replacing the old one first',
+      '`koi-setup pki renew` makes certificates with the new CA, `koi-setup pki renew --retire` retires the old one',
+    );
+  }
+  const [newest] = (await addAuthority(directory, cluster, [authorities[0].pem], now)).authorities;
+  const renew =
+    'when all hosts and users have the new ca.pem, make certificates with the new CA, and copy them too';
+  return {
+    made: [
+      `made a second CA, valid until ${lastDayOf(newest)}`,
+      'hosts with the new ca.pem trust both CAs',
+    ],
+    next: [
+      await copies(place, nodes),
+      step(renew, pkiCommand(place, 'renew')),
+      step('finally, retire the old CA', pkiCommand(place, 'renew', '--retire')),
+    ],
+  };
+}
+
+async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
+  const { directory, authorities, nodes } = pki;
+  const [newest, ...older] = authorities;
+  if (older.length === 0) {
+    throw refused(
+      'there is no old CA to retire',
+      'to replace the current CA, start with `koi-setup pki renew --ca`',
+    );
+  }
+  const left = olderNames(pki);
+  if (left.length > 0) {
+    throw refused(
+      `the old CA has signed the certificates of ${left.join(', ')}: without it, no host would trust them`,
+      `make new ones with \`${pkiCommand(place, 'renew')}\`, and copy them first`,
+    );
+  }
+  writeAuthorities(directory, [newest.pem]);
+  const shreds = older.map(({ keyFile }) => `shred -u ${keyFile}`);
+  return {
+    made: ['hosts with the new ca.pem no longer trust the old CA'],
+    next: [await copies(place, nodes), step('delete the key of the old CA', ...shreds)],
+  };
+}
+
+/** The commands that copy the new bundles to their hosts. Users get theirs as files. */
+async function copies(place: PkiPlace, nodes: readonly CertifiedNode[]) {
+  const names = nodes.map(({ name }) => name);
+  const file = await readClusterFile(place.config).catch(() => undefined);
+  const own = ownNameAmong(names, file?.config.name);
+  const commands = nodes.map(({ name, identities }) => {
+    if (identities.every(({ role }) => role === 'admin')) {
+      return pkiCommand(place, 'bundle', name, '--tls-only', '--to', `${name}.tar`);
+    }
+    if (name !== own) return copyCommand(place, name, name, '--tls-only');
+    return `${pkiCommand(place, 'bundle', name, '--tls-only')} | tar -x -C /etc/koi`;
+  });
+  const text = 'copy the new bundles to their hosts and users; daemons load them without a restart';
+  return step(text, ...commands);
+}
+
+/** The hosts and users whose certificates the newest CA has not signed. */
+function olderNames({ authorities: [newest], nodes }: Pki): readonly string[] {
+  return nodes.filter((node) => authorityOf(node, [newest]) === undefined).map(({ name }) => name);
+}

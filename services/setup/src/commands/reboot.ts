@@ -1,0 +1,164 @@
+// `koi-setup reboot`: reboots one host after the other. Each gets a mark first that its boot removes, so the command
+// knows after an interruption which hosts are left.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { refused } from '@koi/lib/terminal/command-failure';
+import type { Run } from '@koi/lib/terminal/terminal';
+import {
+  groupsIn,
+  ledCluster,
+  type Member,
+  type Survey,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
+import { REBOOT_DUE } from '../hosts/host-facts.ts';
+import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
+import { type Step, takeSteps } from '../hosts/setup-steps.ts';
+import { ask, words } from '../hosts/shell-host.ts';
+
+/** The check by which a service says that it would not start again. */
+const STARTS_AGAIN = 'configuration-starts';
+
+export const run: Run<SurveyOptions> = async (session, names, options) => {
+  const seen = await survey(session, options);
+  const cluster = ledCluster(seen);
+  const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
+  const continues =
+    marked.length > 0 && (names.length === 0 || marked.every(({ name }) => names.includes(name)));
+  const due = continues
+    ? marked
+    : seen.members.filter(({ name }) => names.length === 0 || names.includes(name));
+  requireSafe(seen, cluster, names, due);
+  const first = continues
+    ? [{ title: `continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}` }]
+    : due.map((host) => ({
+        title: `marks ${host.name} as due`,
+        line: host.run(`touch ${REBOOT_DUE}`),
+      }));
+  return await takeSteps(session, [...first, ...plan(seen, cluster, due)], options);
+};
+
+function requireSafe(
+  { members, absent }: Survey,
+  cluster: Cluster,
+  names: readonly string[],
+  due: readonly Member[],
+): void {
+  const [[, why] = []] = absent;
+  if (why !== undefined)
+    throw refused(
+      why,
+      'all hosts must work while one reboots: wait for it, repair it or remove it',
+    );
+  const unknown = names.find((name) => !members.some((one) => one.name === name));
+  if (unknown !== undefined)
+    throw refused(
+      `the cluster has no host named ${unknown}`,
+      '`koi-admin get-cluster` lists its hosts',
+    );
+  if (cluster.maintenance)
+    throw refused(
+      'maintenance is on, so no host would take over',
+      '`koi-admin maintenance off` ends it',
+    );
+  const voter = due.find(({ name }) => cluster.electors.some((one) => one.name === name));
+  if (voter !== undefined && cluster.electors.length < 3) {
+    throw refused(
+      `all services would stop while ${voter.name} reboots, since the other electors are no majority`,
+      'add a vote first',
+    );
+  }
+  const runners = groupsIn(cluster).flatMap((group) =>
+    group.runners.filter(({ name }) => due.some((one) => one.name === name)),
+  );
+  for (const { name, services } of runners) {
+    const check = services
+      .flatMap(({ checks }) => checks)
+      .find((one) => one.name === STARTS_AGAIN && one.text !== '');
+    if (check !== undefined)
+      throw refused(`a service on ${name} would not start again: ${check.text}`);
+  }
+}
+
+/** The hosts that are no master come first, and this machine as late as possible: its reboot ends the command. */
+function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly Step[] {
+  const groups = groupsIn(cluster).map((group) => ({
+    ...group,
+    able: group.runners
+      .filter(({ mode, stopped }) => mode === RunnerMode.ACTIVE && !stopped)
+      .toSorted((a, b) => b.priority - a.priority)
+      .map(({ name }) => name),
+  }));
+  const left = [...due];
+  const isLeft = (name: string) => left.some((one) => one.name === name);
+  const successorIn = ({ able, master }: (typeof groups)[number]) =>
+    able.find((name) => name !== master && !isLeft(name));
+  const rolesOf = ({ name }: Member) => groups.filter(({ master }) => master === name);
+  const rank = (host: Member) =>
+    (rolesOf(host).every(successorIn) ? 0 : 4) +
+    (host.destination === '' ? 2 : 0) +
+    Math.min(1, rolesOf(host).length);
+  const steps: Step[] = [];
+  for (let host = next(); host !== undefined; host = next()) {
+    const viewer =
+      host.destination === ''
+        ? host
+        : (seen.members.find((one) => one.destination === '') ??
+          seen.members.find((one) => one !== host) ??
+          host);
+    steps.push(allReady(seen, viewer));
+    for (const group of rolesOf(host)) {
+      const target = successorIn(group) ?? group.able.find((name) => name !== group.master);
+      if (target === undefined) throw refused(`no other host could take over from ${host.name}`);
+      steps.push(
+        {
+          title: `makes ${target} master`,
+          line: viewer.run(words('koi-admin', 'promote', target, ...group.option, '--wait')),
+        },
+        allReady(seen, viewer),
+      );
+      group.master = target;
+    }
+    left.splice(left.indexOf(host), 1);
+    if (host.destination === '') return [...steps, ...rebootThisHost(host, left)];
+    steps.push(...reboot(host));
+    if (left.length === 0) steps.push(allReady(seen, viewer));
+  }
+  return steps;
+
+  function next(): Member | undefined {
+    return left.toSorted((one, other) => rank(one) - rank(other))[0];
+  }
+}
+
+function allReady({ members }: Survey, viewer: Member): Step {
+  return waitFor(viewer, 'waits until all hosts are ready', (now) =>
+    members.map(({ name }) => whyNotReady(now, name)).find(Boolean),
+  );
+}
+
+function reboot(host: Member): readonly Step[] {
+  const awaited = async () => {
+    const { out } = await ask(host, `test -e ${REBOOT_DUE} || echo booted`);
+    return out.includes('booted') ? undefined : `${host.name} has not booted yet`;
+  };
+  return [
+    // ssh ends with 255 if the host closes the connection first.
+    { title: `reboots ${host.name}`, line: `${host.run('systemctl reboot')} || [ $? = 255 ]` },
+    { title: `waits until ${host.name} is back`, awaited },
+  ];
+}
+
+function rebootThisHost(host: Member, left: readonly Member[]): readonly Step[] {
+  const then =
+    left.length === 0
+      ? '`koi-admin get-cluster` shows when it is back'
+      : `type it again afterwards, for ${left.map(({ name }) => name).join(', ')}`;
+  return [
+    {
+      title: `reboots ${host.name}, which ends this command: ${then}`,
+      line: host.run('systemctl reboot'),
+    },
+  ];
+}

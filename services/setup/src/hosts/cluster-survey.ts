@@ -1,0 +1,154 @@
+// Finds the hosts of a running cluster and their state, before a command changes anything.
+import { fromJsonString } from '@bufbuild/protobuf';
+import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import type { Config } from '@koi/lib/config/config';
+import { hostOf } from '@koi/lib/config/config-address';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE, configFile } from '@koi/lib/terminal/config-choice';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
+import { readNode } from '../pki/node-address.ts';
+import { type Facts, factsOf } from './host-facts.ts';
+import type { StepOptions } from './setup-steps.ts';
+import { ask, type Host, hostAt, overSsh, requireUser, thisHost } from './shell-host.ts';
+
+export interface SurveyOptions extends StepOptions {
+  readonly user?: string;
+  readonly via?: string;
+}
+
+/** A host that answers, and has the cluster's configuration. */
+export interface Member extends Host {
+  readonly facts: Facts;
+  readonly config: Config;
+}
+
+export interface Survey {
+  /** The host whose configuration and services count, and on which koi-admin is typed. */
+  readonly via: Member;
+  /** Undefined: no elector answers. */
+  readonly cluster: Cluster | undefined;
+  readonly members: readonly Member[];
+  /** The other hosts, each with the reason why nothing can be done there. */
+  readonly absent: ReadonlyMap<string, string>;
+  readonly user: string;
+}
+
+/** `except`: hosts that are not asked. */
+export async function survey(
+  session: CommandRun,
+  options: SurveyOptions,
+  except: readonly string[] = [],
+): Promise<Survey> {
+  if (configFile(session) !== CONFIG_FILE)
+    throw misused(`this command works on hosts whose daemons read ${CONFIG_FILE}`);
+  const user = requireUser(options.user);
+  const via = await firstMember(options.via, user);
+  const cluster = await askCluster(via);
+  const addresses = new Map([
+    ...(cluster?.runners ?? []).map(({ name, address }) => [name, address] as const),
+    ...via.config.electors.map(({ name, address }) => [name, hostOf(address)] as const),
+  ]);
+  const others = [...addresses].filter(([name]) => name !== via.name && !except.includes(name));
+  const found = await Promise.all(
+    others.map(
+      async ([name, address]) =>
+        [name, await memberAt(await hostAt(name, address, user), via)] as const,
+    ),
+  );
+  const members = [
+    via,
+    ...found.flatMap(([, member]) => (typeof member === 'string' ? [] : member)),
+  ];
+  const absent = new Map(
+    found.flatMap(([name, why]) => (typeof why === 'string' ? [[name, why] as const] : [])),
+  );
+  return {
+    via,
+    // Waiting for a dead host takes long, and the cluster may have missed it only meanwhile.
+    cluster: absent.size === 0 ? cluster : await askCluster(via),
+    members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    absent,
+    user,
+  };
+}
+
+async function firstMember(written: string | undefined, user: string): Promise<Member> {
+  const node = written === undefined ? undefined : readNode(written);
+  const host = node
+    ? overSsh(node.name, hostOf(node.address) || node.name, user)
+    : thisHost('this host');
+  const facts = await factsOf(host);
+  if (typeof facts === 'string') throw refused(facts);
+  const { config } = facts;
+  if (config !== undefined) return { ...host, name: config.name, facts, config };
+  throw refused(
+    `${host.name} belongs to no cluster`,
+    'type the command on a host of the cluster, or name one with --via',
+  );
+}
+
+async function memberAt(host: Host, via: Member): Promise<Member | string> {
+  const facts = await factsOf(host);
+  if (typeof facts === 'string') return facts;
+  const { config } = facts;
+  if (config === undefined) return `${host.name} has no configuration`;
+  if (config.name === host.name && config.cluster === via.config.cluster)
+    return { ...host, facts, config };
+  return `${host.destination} is ${config.name} of cluster ${config.cluster}, and not ${host.name}`;
+}
+
+/** The cluster as its leader sees it, or else as this host does. Undefined: no elector answers. */
+export async function askCluster(host: Host): Promise<Cluster | undefined> {
+  const { out } = await ask(host, 'koi-admin get-cluster -o json');
+  const start = out.indexOf('{');
+  if (start < 0) return undefined;
+  return fromJsonString(GetClusterResponseSchema, out.slice(start), { ignoreUnknownFields: true })
+    .cluster;
+}
+
+/** The services in no group, and each group. `option` names it to koi-admin. */
+export function groupsIn(cluster: Cluster) {
+  return [
+    { ...cluster, option: [] as readonly string[] },
+    ...cluster.groups.map((group) => ({ ...group, option: ['--group', group.name] })),
+  ];
+}
+
+/** Whether the cluster hears a daemon of this host. */
+export function isHeard(
+  cluster: Cluster | undefined,
+  name: string,
+  daemon?: 'elector' | 'runner',
+): boolean {
+  const elector = cluster?.electors.some((one) => one.name === name && one.heard) === true;
+  const runner =
+    cluster?.runners.some((one) => one.name === name && one.state !== RunnerState.DISCONNECTED) ===
+    true;
+  return daemon === undefined ? elector || runner : { elector, runner }[daemon];
+}
+
+/** Throws unless somebody leads. */
+export function ledCluster({ cluster }: Survey): Cluster {
+  if (cluster !== undefined && cluster.leader !== '') return cluster;
+  throw refused(
+    'nobody leads',
+    'start electors, or repair the network, until a majority is connected',
+    'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others',
+  );
+}
+
+/** Throws if a host that works would be left out, or could not take its steps. */
+export function requireReach({ absent, members, cluster }: Survey): void {
+  for (const [name, why] of absent) {
+    if (isHeard(cluster, name))
+      throw refused(why, `${name} works, so this command needs it: correct that, or use --user`);
+  }
+  const old = members.filter(({ facts }) => facts.setup === '').map(({ name }) => name);
+  if (old.length > 0)
+    throw refused(
+      `${old.join(', ')} has an earlier release of koi, without koi-setup`,
+      'upgrade it first',
+    );
+}

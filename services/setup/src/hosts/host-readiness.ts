@@ -1,0 +1,72 @@
+// Judges from the leader's view whether a host is back, or has come to harm.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import { askCluster, groupsIn } from './cluster-survey.ts';
+import type { Step } from './setup-steps.ts';
+import type { Host } from './shell-host.ts';
+
+/** A step that waits until somebody leads, and `missing` finds nothing more. */
+export function waitFor(
+  via: Host,
+  title: string,
+  missing: (cluster: Cluster) => string | undefined,
+): Step {
+  const awaited = async () => {
+    const cluster = await askCluster(via);
+    return cluster === undefined || cluster.leader === '' ? 'nobody leads' : missing(cluster);
+  };
+  return { title, awaited };
+}
+
+/** Why a listed elector does not vote. Undefined if it does. */
+export function whyNoVote({ electors }: Cluster, name: string): string | undefined {
+  const elector = electors.find((one) => one.name === name);
+  if (elector === undefined) return undefined;
+  if (!elector.heard) return `the elector of ${name} is not heard`;
+  return elector.problem === '' && elector.charter
+    ? undefined
+    : `${name}: ${elector.problem || 'it has no charter yet'}`;
+}
+
+/** Why a host does not do its part yet, with all data. Undefined if it does. */
+export function whyNotReady(cluster: Cluster, name: string): string | undefined {
+  const reasons = groupsIn(cluster).map(({ runners, replicated, master }) => {
+    const runner = runners.find((one) => one.name === name);
+    if (runner === undefined || (runner.stopped && runner.state === RunnerState.STOPPED))
+      return undefined;
+    if (runner.state === RunnerState.DISCONNECTED) return `the runner of ${name} is not heard`;
+    const work = runner.services.find(({ progress }) => progress !== undefined);
+    if (work !== undefined) return `${work.name} on ${name} ${work.progress?.text}`;
+    if (runner.state < RunnerState.STANDBY) return `${name} is not ready: ${runner.rejected}`;
+    const promoted = runners.find((one) => one.name === master)?.services ?? [];
+    const behind = replicated.find(({ service, inSync, number }) => {
+      const isInForce =
+        promoted.find((one) => one.name === service)?.replication?.inForce === number;
+      return (
+        runner.services.some((one) => one.name === service) && !(isInForce && inSync.includes(name))
+      );
+    });
+    return behind && `${behind.service} on ${name} is not in sync yet`;
+  });
+  return [whyNoVote(cluster, name), ...reasons].find(Boolean);
+}
+
+/** The first failure or mistake among a host's services. Undefined if there is none. */
+export function troubleOn(
+  cluster: Cluster,
+  name: string,
+  checkNames: readonly string[],
+): string | undefined {
+  const services = groupsIn(cluster).flatMap(
+    ({ runners }) => runners.find((one) => one.name === name)?.services ?? [],
+  );
+  for (const { name: service, failure, checks } of services) {
+    const check = checks.find(
+      (one) => one.result === CheckResult.FAILED && checkNames.includes(one.name),
+    );
+    if (failure !== '' || check !== undefined)
+      return `${service} on ${name}: ${failure || check?.text}`;
+  }
+  return undefined;
+}

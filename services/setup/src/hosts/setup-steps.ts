@@ -1,0 +1,87 @@
+// Takes the steps of a command one after the other, or only prints them. Each can be taken twice, so a command that was
+// interrupted can be typed again.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration } from '@koi/lib/base/time';
+import { writeDuration } from '@koi/lib/config/config-duration';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { liveLine } from '@koi/lib/terminal/live-line';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
+import { runLine } from './shell-host.ts';
+
+const WAIT_MAX: Duration = 600_000;
+const LOOK_EVERY: Duration = 300;
+
+const AGAIN = 'correct the cause, and type the same command again: it continues';
+
+export type Step =
+  /** `title`: what it does, such as "starts koi on a". `shows`: its output is for people. */
+  | { readonly title: string; readonly line: string; readonly shows?: boolean }
+  /** `awaited` returns what is still missing, or undefined. It throws if that will never come. */
+  | { readonly title: string; readonly awaited: () => Promise<string | undefined> }
+  /** Only a remark. */
+  | { readonly title: string };
+
+export interface StepOptions {
+  readonly dryRun?: boolean;
+  readonly timeout?: Duration;
+}
+
+export async function takeSteps(
+  session: CommandRun,
+  steps: readonly Step[],
+  options: StepOptions,
+): Promise<undefined> {
+  for (const step of steps) {
+    const line = 'line' in step ? step.line : undefined;
+    const page = options.dryRun
+      ? [`# ${step.title}`, ...(line === undefined ? [] : [line])]
+      : [step.title];
+    printAnswer(session, { step: step.title, command: line ?? null }, page, 0);
+    if (options.dryRun) continue;
+    if ('awaited' in step) await wait(session, step.awaited, options.timeout ?? WAIT_MAX);
+    if (line === undefined) continue;
+    const { succeeded, out, errors } = await runLine(line);
+    const said = (errors || out).split('\n').filter(Boolean).slice(-20);
+    if (!succeeded)
+      throw refused(
+        [...said, `this step has failed: ${step.title}`].join('\n'),
+        `the command was: ${line}`,
+        AGAIN,
+      );
+    if ('shows' in step && out !== '')
+      printAnswer(
+        session,
+        { output: out },
+        out
+          .trimEnd()
+          .split('\n')
+          .map((text) => `  ${text}`),
+        0,
+      );
+  }
+}
+
+async function wait(
+  session: CommandRun,
+  awaited: () => Promise<string | undefined>,
+  limit: Duration,
+): Promise<void> {
+  const live = liveLine(session);
+  const deadline = performance.now() + limit;
+  try {
+    for (let missing = await awaited(); missing !== undefined; missing = await awaited()) {
+      if (performance.now() > deadline) {
+        throw refused(
+          `after ${writeDuration(limit)}: ${missing}`,
+          '`koi-admin why` may show the cause',
+          AGAIN,
+        );
+      }
+      live.show(`  ${missing}`);
+      await sleep(LOOK_EVERY);
+    }
+  } finally {
+    live.clear();
+  }
+}

@@ -1,0 +1,90 @@
+// Runs shell commands as root on a host: over ssh, or directly on this one.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { networkInterfaces } from 'node:os';
+import { text } from 'node:stream/consumers';
+import type { Duration } from '@koi/lib/base/time';
+import { quotePath } from '@koi/lib/config/path-safety';
+import { findAddresses } from '@koi/lib/daemon/own-address';
+import { misused } from '@koi/lib/terminal/command-failure';
+
+/** How long a question may take. ssh itself waits minutes for a host that is off. */
+const ANSWER_MAX: Duration = 30_000;
+
+export interface Host {
+  readonly name: string;
+  /** Where ssh finds it. Empty: it is this machine. */
+  readonly destination: string;
+  /** Turns a shell command into one that runs it on the host, as root. */
+  readonly run: (line: string) => string;
+}
+
+export interface Said {
+  readonly succeeded: boolean;
+  readonly out: string;
+  readonly errors: string;
+}
+
+/** Joins words to a command in which the shell changes none of them. */
+export function words(...all: readonly string[]): string {
+  return all.map(quotePath).join(' ');
+}
+
+export function requireUser(user = 'root'): string {
+  if (/^\w[\w.-]*$/.test(user)) return user;
+  throw misused(`--user ${user}: must be a user name`);
+}
+
+export function overSsh(name: string, destination: string, user: string): Host {
+  const ssh = words('ssh', `${user}@${destination}`);
+  return {
+    name,
+    destination,
+    run: (line) => `${ssh} ${quotePath(user === 'root' ? line : withSudo(line))}`,
+  };
+}
+
+export function thisHost(name: string): Host {
+  const isRoot = process.geteuid?.() === 0;
+  return {
+    name,
+    destination: '',
+    run: (line) => (isRoot ? words('sh', '-c', line) : withSudo(line)),
+  };
+}
+
+function withSudo(line: string): string {
+  return words('sudo', '-n', 'sh', '-c', line);
+}
+
+/** People know their hosts' keys by name, so ssh gets that if it leads to the address. `address`: empty if unknown. */
+export async function hostAt(name: string, address: string, user: string): Promise<Host> {
+  const own = Object.values(networkInterfaces()).flatMap((all = []) =>
+    all.filter(({ internal }) => !internal),
+  );
+  if (own.some((one) => one.address === address)) return thisHost(name);
+  const found = await findAddresses(name).catch((): readonly string[] => []);
+  return overSsh(name, address === '' || found.includes(address) ? name : address, user);
+}
+
+/** Runs a shell command on this machine. A pipeline fails if any of its parts does. */
+export async function runLine(line: string, limit?: Duration): Promise<Said> {
+  const child = spawn('bash', ['-o', 'pipefail', '-c', line], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: limit,
+  });
+  const [out, errors, [code, signal]] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ]);
+  return {
+    succeeded: code === 0,
+    out,
+    errors: signal === null ? errors.trim() : `${errors}no answer in time`.trim(),
+  };
+}
+
+export function ask(host: Host, line: string): Promise<Said> {
+  return runLine(`exec ${host.run(line)}`, ANSWER_MAX);
+}

@@ -1,0 +1,7 @@
+#!/usr/bin/env node
+// The main program of koi-setup: runs the command on the command line, then exits with its code.
+import '@koi/lib/daemon/uncaught-error';
+import { runAsProcess } from '@koi/lib/terminal/run-program';
+import { run } from './setup-commands.ts';
+
+runAsProcess('koi-setup', run);

@@ -1,0 +1,41 @@
+// `koi-setup list-passwords [DIRECTORY]`: prints the files with passwords that the settings of services name.
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { ConfigError } from '@koi/lib/config/config-error';
+import { findAgentsFolder, readAgent } from '@koi/lib/settings/agent-file';
+import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { type Setting, variableOf } from '@koi/lib/settings/setting';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { readConfig } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { serviceEntries } from './service-entries.ts';
+
+export const run: Run = async (session, [named]) => {
+  const directory = named ?? (await readConfig(session)).runner.servicesDirectory;
+  if (!existsSync(directory)) throw refused(`${directory} does not exist`);
+  const files = await namedFiles(directory, ({ names }) => names === 'password');
+  for (const file of files)
+    if (!file.startsWith(`${directory}/`)) session.terminal.out(`${file}\n`);
+};
+
+/** The existing files that these settings name. A koi-service.yaml with a mistake names none. */
+export async function namedFiles(
+  directory: string,
+  isWanted: (setting: Setting) => boolean,
+): Promise<readonly string[]> {
+  const found = new Set<string>();
+  for (const { path } of serviceEntries(directory)) {
+    const file = join(directory, path, SERVICE_FILE);
+    if (!existsSync(file)) continue;
+    const { agent = '', variables = {} } = await readServiceFile(file, findAgentsFolder()).catch(
+      (error) =>
+        error instanceof ConfigError
+          ? { agent: undefined, variables: undefined }
+          : Promise.reject(error),
+    );
+    const { settings = [] } = agent === '' ? {} : await readAgent(dirname(agent), basename(agent));
+    for (const setting of settings.filter(isWanted))
+      found.add(variables[variableOf(setting)] ?? '');
+  }
+  return [...found].filter((file) => existsSync(file));
+}

@@ -1,0 +1,39 @@
+// Removes secrets from the texts of a report: those that koi knows, and what looks like one.
+const HIDDEN = '(hidden)';
+
+/** A shorter text would hide ordinary words and numbers, too. */
+const SECRET_MIN = 4;
+
+const SECRET_NAME = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|pwd|secret|token|key|auth)`;
+const VALUE = String.raw`(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s"',\]}\\]+)`;
+
+/** Each has the part that stays in its first group. */
+const PATTERNS = [
+  /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^-]*/g,
+  /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@"']*:)[^\s"']*(?=@)/gi,
+  // The path of a webhook is its password.
+  /(\bhttps?:\/\/[^\s/"']+\/)[^\s"',}]+/gi,
+  new RegExp(String.raw`(\b${SECRET_NAME}\s*=\s*)${VALUE}`, 'gi'),
+  new RegExp(String.raw`(--${SECRET_NAME}["']?,?\s+(?:-\s+)?)${VALUE}`, 'gi'),
+  /(\b(?:password|identified by)\s+)'[^'\n]*'/gi,
+];
+
+/** The secrets in a file of passwords or variables: each line, and its value after `=` or after libpq's four fields. */
+export function secretsIn(text: string): readonly string[] {
+  const lines = text.split('\n').filter((line) => !line.startsWith('#'));
+  const values = lines.flatMap((line) => {
+    const field = /^(?:[^:]*:){4}(.*)$/.exec(line)?.[1] ?? '';
+    const value = /^[\w-]+=["']?(.*?)["']?$/.exec(line)?.[1] ?? '';
+    return [line, field, field.replace(/\\(.)/g, '$1'), value];
+  });
+  return values.map((value) => value.trim()).filter((value) => value.length >= SECRET_MIN);
+}
+
+export function withoutSecrets(text: string, secrets: readonly string[]): string {
+  // Logs have them as strings of JSON.
+  const forms = secrets.flatMap((secret) => [secret, JSON.stringify(secret).slice(1, -1)]);
+  const known = forms
+    .toSorted((one, other) => other.length - one.length)
+    .reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), text);
+  return PATTERNS.reduce((rest, pattern) => rest.replace(pattern, `$1${HIDDEN}`), known);
+}

@@ -1,0 +1,33 @@
+// `koi-setup stage-services [SKIPPED...]`: unpacks a tar archive of services from standard input next to this host's
+// services directory, where koi-runner does not see them.
+import { spawnSync } from 'node:child_process';
+import { lstatSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Config } from '@koi/lib/config/config';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { readConfig } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { serviceEntries } from './service-entries.ts';
+
+export function stageOf({ runner }: Config): string {
+  return `${runner.servicesDirectory}.new`;
+}
+
+export const run: Run = async (session, skipped) => {
+  const stage = stageOf(await readConfig(session));
+  rmSync(stage, { recursive: true, force: true });
+  mkdirSync(stage, { mode: 0o755 });
+  const { status, error } = spawnSync('tar', ['-x', '-p', '-C', stage], { stdio: 'inherit' });
+  if (status !== 0)
+    throw refused(`tar has failed${error === undefined ? '' : `: ${error.message}`}`);
+  for (const { name, path } of serviceEntries(stage)) {
+    const place = join(stage, path);
+    const found = statSync(place, { throwIfNoEntry: false });
+    if (skipped.includes(name)) rmSync(place, { recursive: true });
+    else if (found === undefined)
+      throw refused(`${path} is a link to something that this host does not have`);
+    // It takes down one host, and would take down all.
+    else if (found.isDirectory() && !lstatSync(place).isSymbolicLink())
+      rmSync(join(place, 'disabled'), { force: true });
+  }
+};

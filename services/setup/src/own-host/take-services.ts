@@ -1,0 +1,108 @@
+// `koi-setup take-services [--delete] [SKIPPED...]`: moves staged services into this host's services directory. koi-runner
+// may read that at any moment, so each file arrives by a rename, and a service that stays is never missing.
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ACTIONS } from '@koi/lib/base/service-action';
+import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { readConfig } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { serviceEntries } from './service-entries.ts';
+import { stageOf } from './stage-services.ts';
+
+/** The files that go if the new service lacks them. Any others may be this host's own. */
+const OF_KOI: readonly string[] = [...ACTIONS, 'dry-run', SERVICE_FILE];
+
+export const run: Run<{ delete?: boolean }> = async (session, skipped, options) => {
+  const config = await readConfig(session);
+  const [stage, live] = [stageOf(config), config.runner.servicesDirectory];
+  if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
+  mkdirSync(live, { recursive: true });
+  const say = (text: string) => session.terminal.out(`${text}\n`);
+  const [staged, present] = [serviceEntries(stage), serviceEntries(live)];
+  const keep = (path: string) => keepCopy(join(live, path), join(`${live}.old`, path));
+  for (const { name, path } of staged) {
+    const before = present.find((one) => one.name === name)?.path;
+    if (before === path && !differs(join(stage, path), join(live, path))) continue;
+    if (before !== undefined) keep(before);
+    mkdirSync(dirname(join(live, path)), { recursive: true });
+    if (before !== undefined && before !== path) renameSync(join(live, before), join(live, path));
+    merge(join(stage, path), join(live, path));
+    say(
+      before === undefined
+        ? `adds ${path}`
+        : `changes ${path}, and keeps the old files in ${live}.old`,
+    );
+  }
+  for (const { name, path } of present) {
+    if (skipped.includes(name) || staged.some((one) => one.name === name)) continue;
+    if (!options.delete) {
+      say(`leaves ${path}, which is not among them: --delete removes it`);
+      continue;
+    }
+    keep(path);
+    // With the rename it is gone at once, and not file by file.
+    renameSync(join(live, path), join(stage, `.${name}`));
+    say(`removes ${path}, and keeps its files in ${live}.old`);
+  }
+  // A group without services would still need a master.
+  const groups = new Set(present.map(({ path }) => dirname(path)).filter((group) => group !== '.'));
+  for (const group of groups)
+    if (readdirSync(join(live, group)).length === 0) rmdirSync(join(live, group));
+  rmSync(stage, { recursive: true });
+};
+
+function keepCopy(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  mkdirSync(dirname(to), { recursive: true, mode: 0o700 });
+  const isPlain = (path: string) => !lstatSync(path).isSocket() && !lstatSync(path).isFIFO();
+  cpSync(from, to, { recursive: true, verbatimSymlinks: true, filter: isPlain });
+}
+
+function isDirectory(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}
+
+function obsoleteIn(from: string, to: string): readonly string[] {
+  const wanted = readdirSync(from);
+  return readdirSync(to).filter((name) => OF_KOI.includes(name) && !wanted.includes(name));
+}
+
+/** Whether `merge` would change anything. */
+function differs(from: string, to: string): boolean {
+  const [wanted, found] = [lstatSync(from), lstatSync(to, { throwIfNoEntry: false })];
+  if (found === undefined) return true;
+  if (wanted.isDirectory() && found.isDirectory()) {
+    return (
+      obsoleteIn(from, to).length > 0 ||
+      readdirSync(from).some((name) => differs(join(from, name), join(to, name)))
+    );
+  }
+  if (wanted.mode !== found.mode || wanted.uid !== found.uid || wanted.gid !== found.gid)
+    return true;
+  if (wanted.isSymbolicLink()) return readlinkSync(from) !== readlinkSync(to);
+  return wanted.isFile() && !readFileSync(from).equals(readFileSync(to));
+}
+
+function merge(from: string, to: string): void {
+  if (!differs(from, to)) return;
+  if (isDirectory(from) && isDirectory(to)) {
+    const obsolete = obsoleteIn(from, to);
+    for (const name of readdirSync(from)) merge(join(from, name), join(to, name));
+    for (const name of obsolete) rmSync(join(to, name), { recursive: true });
+    return;
+  }
+  if (isDirectory(from) || isDirectory(to)) rmSync(to, { recursive: true, force: true });
+  renameSync(from, to);
+}

@@ -1,0 +1,155 @@
+// Writes koi.yaml for `koi-setup pki`: makes a new one, adds a missing tls section, or adapts the file to another host.
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Config } from '@koi/lib/config/config';
+import { hostOf } from '@koi/lib/config/config-address';
+import { parseConfig, readConfigText } from '@koi/lib/config/config-file';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { isMap, isScalar, parseDocument, type Scalar, stringify, visit } from 'yaml';
+import type { ResolvedNode } from './node-address.ts';
+
+/** The TLS files of a host, relative to its koi.yaml. */
+export const HOST_FILES = {
+  ca: 'tls/ca.pem',
+  certificate: 'tls/host.pem',
+  key: 'tls/host.key',
+} as const;
+
+const TLS_KEYS = Object.entries(HOST_FILES).map(([key, path]) => `${key}: ${path}`);
+
+const TLS_SECTION = `# The certificates by which hosts identify each other, made by \`koi-setup pki\`.
+tls:
+  ${TLS_KEYS.join('\n  ')}
+`;
+
+const NAME_KEYS: ReadonlySet<unknown> = new Set(['cluster', 'name']);
+
+export interface ClusterFile {
+  readonly file: string;
+  readonly text: string;
+  readonly config: Config;
+}
+
+/** Reads the text of a configuration. `empty`: the file does not exist, or has only comments. */
+export async function readClusterText(file: string) {
+  const text = existsSync(file) ? await readConfigText(file) : '';
+  const { contents, errors } = parseDocument(text);
+  const empty =
+    errors.length === 0 && (contents === null || (isScalar(contents) && contents.value === null));
+  return { text, empty };
+}
+
+/** Reads the configuration of an existing cluster. */
+export async function readClusterFile(file: string): Promise<ClusterFile> {
+  const { text, empty } = await readClusterText(file);
+  if (!empty) return { file, text, config: parseConfig(text, file, hostname()) };
+  throw refused(
+    existsSync(file) ? `${file} has no settings` : `${file} does not exist`,
+    'run the command on the host where you ran `koi-setup pki init`, or name the file with --config',
+  );
+}
+
+/** The configuration of a new cluster. `before`: the comments of an existing file, which are kept at the end. */
+export function writeClusterText(
+  cluster: string,
+  name: string | undefined,
+  nodes: readonly ResolvedNode[],
+  before: string,
+): string {
+  // Quotes names that YAML would read as a number or a boolean.
+  const scalar = (text: string) => stringify(text).trim();
+  const electors = nodes.map(({ name: own, address }, index) => {
+    return `  - { name: ${scalar(own)}, address: "${address}", priority: ${nodes.length - index} }`;
+  });
+  const lines = [
+    "# This host's configuration, made by `koi-setup pki init`. koi.yaml(5) describes all settings.",
+    '# `koi-admin check-config` checks this file and shows the resulting failover time.',
+    `cluster: ${scalar(cluster)}`,
+    '',
+    "# This host's name. Everything else can be the same on all hosts.",
+    `${name === undefined ? '# ' : ''}name: ${scalar(name ?? nodes[0]?.name ?? 'a')}`,
+    '',
+    '# The elector with the highest priority leads if it can.',
+    'electors:',
+    ...electors,
+    '',
+    TLS_SECTION,
+  ];
+  const made = lines.join('\n');
+  return before.trim() === '' ? made : `${made}\n${before.trimStart()}`;
+}
+
+/**
+ * Adds a missing `tls` section at the end of a configuration, without a change to the existing text. Throws if that is
+ * impossible, or if the section names other files.
+ */
+export function completeClusterText(file: string, text: string): string {
+  const present = contentOf(text);
+  const tls = present?.['tls'];
+  const completed = `${text.trimEnd()}\n\n${TLS_SECTION}`;
+  const wanted = { ...present, tls: HOST_FILES };
+  if (tls === undefined && isDeepStrictEqual(contentOf(completed), wanted)) return completed;
+  if (namesHostFiles(file, tls)) return text;
+  const wrong = tls === 'insecure' ? 'tls: insecure' : 'other files in its tls section';
+  const section = tls === undefined ? 'no tls section' : wrong;
+  throw refused(
+    `${file} has ${section}, and koi-setup cannot correct that safely`,
+    `write \`tls: { ${TLS_KEYS.join(', ')} }\` there, and run the command again`,
+  );
+}
+
+/** The content of a configuration; undefined: it has no keys, or is not valid. */
+function contentOf(text: string): Readonly<Record<string, unknown>> | undefined {
+  const document = parseDocument(text);
+  return document.errors.length === 0 && isMap(document.contents) ? document.toJS() : undefined;
+}
+
+function namesHostFiles(file: string, tls: unknown): boolean {
+  const folder = dirname(resolve(file));
+  return Object.entries(HOST_FILES).every(([key, path]) => {
+    const written: unknown = Object(tls)[key];
+    return typeof written === 'string' && resolve(folder, written) === join(folder, path);
+  });
+}
+
+/**
+ * The configuration for another host or a user, with its name and the TLS files of a bundle. This host's own listen
+ * address is left out.
+ */
+export function textForNode({ file, text, config }: ClusterFile, name: string): string {
+  // Throws if the configuration names other TLS files.
+  const document = parseDocument(completeClusterText(file, text));
+  const { contents } = document;
+  if (!isMap(contents)) throw new Error('a configuration that was read has keys');
+  // Otherwise the name 01 would be written as 1.
+  visit(document, {
+    Pair: (_, { key, value }) => {
+      if (!isScalar(key)) return;
+      key.value = textOf(key);
+      if (isScalar(value) && NAME_KEYS.has(key.value)) value.value = textOf(value);
+    },
+  });
+  if (contents.has('name')) document.set('name', name);
+  else {
+    const cluster = contents.items.findIndex(({ key }) => isScalar(key) && key.value === 'cluster');
+    contents.items.splice(cluster + 1, 0, document.createPair('name', name));
+  }
+  // Relative paths are right wherever the bundle is unpacked.
+  for (const [key, path] of Object.entries(HOST_FILES)) document.setIn(['tls', key], path);
+  const place = ['elector', 'listen'];
+  // These mean all addresses of a host, so they are right for every host.
+  const isWildcard = ['0.0.0.0', '::'].includes(hostOf(config.elector.listen));
+  const foreign = name !== config.name && !isWildcard;
+  if (foreign && document.hasIn(place)) document.deleteIn(place);
+  const adapted = document.toString({ lineWidth: 0 });
+  // Throws if the daemons would refuse it.
+  parseConfig(adapted, file, name);
+  return adapted;
+}
+
+/** The text of a name as typed, even if YAML reads it as a number or a boolean. */
+function textOf({ value, source }: Scalar): unknown {
+  return typeof value === 'string' ? value : (source ?? value);
+}

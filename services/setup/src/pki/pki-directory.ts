@@ -1,0 +1,262 @@
+// Reads and writes the directory with a cluster's CA and all certificates, /etc/koi/pki by default:
+//
+//   ca.pem                       the certificates of the CAs that hosts trust, the newest first
+//   ca-KEYID.key                 the key of each CA; the newest CA signs
+//   nodes/NODE/host.pem          the certificate of a host or user
+//   nodes/NODE/host-KEYID.key    its key; older keys are kept
+//
+// The name of a key's file is derived from the key. So renaming a new ca.pem or host.pem into place changes certificate
+// and key together, and a crash before that leaves only an unused key. Names that start with a dot are ignored.
+import { createHash, createPublicKey, randomBytes, X509Certificate } from 'node:crypto';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { certifiedNames, type Identity } from '@koi/lib/base/identity';
+import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import type { WallTime } from '@koi/lib/base/time';
+import { refused } from '@koi/lib/terminal/command-failure';
+import {
+  AUTHORITY_LIFETIME,
+  CERTIFICATE_LIFETIME,
+  type CertifiedKey,
+  certifyAuthority,
+  clusterOfAuthority,
+  issueCertificate,
+  makeKey,
+  validFor,
+} from './certificate-maker.ts';
+
+/** Only the owner may read the directory. */
+const DIRECTORY_MODE = 0o700;
+
+/** All users may read the file. */
+export const PUBLIC_MODE = 0o644;
+
+/** Only the owner may read the file. */
+export const SECRET_MODE = 0o600;
+
+export interface StoredCertificate {
+  readonly pem: string;
+  readonly x509: X509Certificate;
+  /** The path of its key. The file may be missing. */
+  readonly keyFile: string;
+}
+
+/** A host or a user that has a certificate. */
+export interface CertifiedNode extends StoredCertificate {
+  readonly name: string;
+  readonly identities: readonly Identity[];
+}
+
+export interface Pki {
+  readonly directory: string;
+  readonly cluster: string;
+  /** The CAs, the newest first: it signs. */
+  readonly authorities: readonly [StoredCertificate, ...StoredCertificate[]];
+  /** Hosts and users, sorted by name. */
+  readonly nodes: readonly CertifiedNode[];
+}
+
+/** Writes a new file with exactly this mode. Throws EEXIST if the file exists: keys are never overwritten. */
+export function createFile(path: string, content: string | Uint8Array, mode: number): void {
+  writeFileSync(path, content, { flag: 'wx', mode, flush: true });
+  // The umask may have reduced the mode.
+  chmodSync(path, mode);
+}
+
+/** Creates or replaces a file at once: a crash leaves the old one or the new one. */
+export function replaceFile(path: string, text: string, mode: number): void {
+  const made = unusedName(path);
+  createFile(made, text, mode);
+  renameSync(made, path);
+}
+
+/** A temporary name in the same directory. */
+function unusedName(path: string): string {
+  return join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
+}
+
+export function readPki(directory: string): Pki {
+  const file = join(directory, 'ca.pem');
+  const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
+  const cluster = newest === undefined ? undefined : clusterOfAuthority(newest.x509);
+  if (newest === undefined || cluster === undefined) {
+    throw refused(`${file} is not a CA certificate made by \`koi-setup pki init\``);
+  }
+  const folder = join(directory, 'nodes');
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const nodes = names
+    .filter((name) => NAME_PATTERN.test(name))
+    .toSorted()
+    .map((name) => readNode(folder, cluster, name));
+  return { directory, cluster, authorities: [newest, ...older], nodes };
+}
+
+export function nodeOf({ nodes, directory }: Pki, name: string): CertifiedNode {
+  const node = nodes.find((one) => one.name === name);
+  if (node !== undefined) return node;
+  const names = nodes.map((one) => one.name).join(', ');
+  throw refused(
+    `${name} has no certificate in ${directory}; known names: ${names || 'none'}`,
+    `\`koi-setup pki issue ${name}\` makes one`,
+  );
+}
+
+function readKeyFile(file: string): string {
+  if (existsSync(file)) return readFileSync(file, 'utf8');
+  throw refused(`the key ${file} is missing`, 'restore it from a backup');
+}
+
+/**
+ * Makes the directory, with a CA and certificates for these hosts, under a temporary name. `beforeRename` runs
+ * when it is complete.
+ */
+export async function createPki(
+  directory: string,
+  { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
+  now: WallTime,
+  beforeRename: () => void,
+): Promise<Pki> {
+  // The directory may be a symbolic link.
+  const target = existsSync(directory) ? realpathSync(directory) : resolve(directory);
+  const made = unusedName(target);
+  mkdirSync(dirname(target), { recursive: true });
+  mkdirSync(made, { mode: DIRECTORY_MODE });
+  try {
+    const pki = await addAuthority(made, cluster, [], now);
+    for (const name of names) await addNode(pki, name, ['elector', 'runner'], now);
+    beforeRename();
+    renameSync(made, target);
+  } finally {
+    rmSync(made, { recursive: true, force: true });
+  }
+  return readPki(directory);
+}
+
+/** Makes a CA, which signs from now on. Hosts also trust the `older` ones. Returns the changed directory. */
+export async function addAuthority(
+  directory: string,
+  cluster: string,
+  older: readonly string[],
+  now: WallTime,
+): Promise<Pki> {
+  const key = makeKey();
+  const certificate = await certifyAuthority(cluster, key, validFor(AUTHORITY_LIFETIME, now));
+  createFile(join(directory, keyName('ca', key)), key, SECRET_MODE);
+  writeAuthorities(directory, [certificate, ...older]);
+  return readPki(directory);
+}
+
+/** Writes ca.pem: the CAs that hosts trust, the newest first. */
+export function writeAuthorities(directory: string, certificates: readonly string[]): void {
+  replaceFile(join(directory, 'ca.pem'), certificates.join(''), PUBLIC_MODE);
+}
+
+type Roles = readonly Identity['role'][];
+
+/** Makes the first key and certificate for a host or a user. */
+export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTime) {
+  const key = makeKey();
+  const certificate = await certify(pki, name, roles, key, now);
+  const folder = join(pki.directory, 'nodes', name);
+  const made = unusedName(folder);
+  mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
+  createFile(join(made, keyName('host', key)), key, SECRET_MODE);
+  createFile(join(made, 'host.pem'), certificate, PUBLIC_MODE);
+  renameSync(made, folder);
+  return readNode(dirname(folder), pki.cluster, name);
+}
+
+/** Makes a new certificate for a host or a user, for the existing key or a new one. */
+export async function renewNode(pki: Pki, node: CertifiedNode, newKey: boolean, now: WallTime) {
+  const folder = dirname(node.keyFile);
+  const key = newKey ? makeKey() : readKeyFile(node.keyFile);
+  const roles = node.identities.map(({ role }) => role);
+  const certificate = await certify(pki, node.name, roles, key, now);
+  if (newKey) createFile(join(folder, keyName('host', key)), key, SECRET_MODE);
+  replaceFile(join(folder, 'host.pem'), certificate, PUBLIC_MODE);
+}
+
+/** Makes a certificate with the newest CA. Throws if that has expired. */
+function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTime) {
+  const [newest] = pki.authorities;
+  const end = newest.x509.validToDate.getTime();
+  if (end <= now) {
+    const text = `the CA expired on ${lastDayOf(newest)}`;
+    throw refused(text, '`koi-setup pki renew --ca` makes a new one');
+  }
+  // A certificate must not be valid for longer than its CA.
+  const validity = validFor(Math.min(CERTIFICATE_LIFETIME, end - now), now);
+  const authority = { certificate: newest.pem, key: readKeyFile(newest.keyFile) };
+  return issueCertificate(authority, { cluster: pki.cluster, name, roles, key, validity });
+}
+
+export function lastDayOf({ x509 }: StoredCertificate): string {
+  return x509.validToDate.toISOString().slice(0, 10);
+}
+
+function readNode(nodes: string, cluster: string, name: string): CertifiedNode {
+  const file = join(nodes, name, 'host.pem');
+  const certificate = readCertificate(readFileSync(file, 'utf8'), file, 'host');
+  const { identities } = certifiedNames(certificate.x509.subjectAltName ?? '', cluster);
+  return { name, identities: identities.filter((one) => one.name === name), ...certificate };
+}
+
+function readAuthorities(file: string): readonly string[] {
+  try {
+    const text = readFileSync(file, 'utf8');
+    const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+    return found.map((pem) => `${pem}\n`);
+  } catch (error) {
+    if (!hasCode(error, 'ENOENT')) throw error;
+    throw refused(
+      `there is no CA in ${dirname(file)}: ${file} does not exist`,
+      'make one with `koi-setup pki init a b c`, or name another directory with --directory',
+    );
+  }
+}
+
+function readCertificate(pem: string, file: string, kind: KeyKind): StoredCertificate {
+  try {
+    const x509 = new X509Certificate(pem);
+    return { pem, x509, keyFile: join(dirname(file), keyName(kind, x509)) };
+  } catch (error) {
+    throw refused(`${file} is not a certificate: ${String(error)}`);
+  }
+}
+
+type KeyKind = 'ca' | 'host';
+
+/** The file name of a key. It contains a hash of the public key, which is also in the certificate. */
+function keyName(kind: KeyKind, of: string | X509Certificate): string {
+  const key = typeof of === 'string' ? createPublicKey(of) : of.publicKey;
+  const bytes = key.export({ format: 'der', type: 'spki' });
+  return `${kind}-${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}.key`;
+}
+
+/** A host's certificate and key, and the CAs that it trusts, as PEM. */
+export interface HostMaterial extends CertifiedKey {
+  readonly ca: string;
+}
+
+/** Reads the TLS files of one host. */
+export function hostMaterial(pki: Pki, name: string): HostMaterial {
+  const { pem, keyFile } = nodeOf(pki, name);
+  const ca = pki.authorities.map((authority) => authority.pem).join('');
+  return { ca, certificate: pem, key: readKeyFile(keyFile) };
+}
+
+/** The CA that has signed a certificate; undefined: it is not among these. */
+export function authorityOf({ x509 }: CertifiedNode, authorities: readonly StoredCertificate[]) {
+  return authorities.find((one) => x509.verify(one.x509.publicKey));
+}

@@ -1,0 +1,86 @@
+// The common parts of all `koi-setup pki` commands: their files, their error messages, and their output, which lists
+// the results and the commands to type next.
+import { hostname } from 'node:os';
+import { quotePath } from '@koi/lib/config/path-safety';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE, configFailure, configFile } from '@koi/lib/terminal/config-choice';
+import { line, span } from '@koi/lib/terminal/page';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+
+/** The default of --directory. */
+const PKI_DIRECTORY = '/etc/koi/pki';
+
+export interface PkiPlace {
+  readonly directory: string;
+  readonly config: string;
+}
+
+/** What the user should do next, with the command lines to type. */
+export function step(text: string, ...commands: readonly string[]) {
+  return { text, commands };
+}
+
+export interface PkiOutcome {
+  readonly made: readonly string[];
+  readonly next: readonly ReturnType<typeof step>[];
+}
+
+/** Turns a function that makes certificates into a command, which prints the outcome or the error. */
+export function pkiRun<Options>(
+  act: (
+    place: PkiPlace,
+    args: readonly string[],
+    options: Options,
+    session: CommandRun,
+  ) => Promise<PkiOutcome | undefined>,
+): Run<Options & { readonly directory?: string }> {
+  return async (session, args, options) => {
+    const place = { directory: options.directory ?? PKI_DIRECTORY, config: configFile(session) };
+    const outcome = await act(place, args, options, session).catch((error) =>
+      explainFileError(configFailure(place.config, error)),
+    );
+    if (outcome === undefined) return;
+    const steps = outcome.next.flatMap(({ text, commands }) => [
+      commands.length > 0 ? `${text}:` : text,
+      ...commands.map((command) => line('  ', span(command, 'heading'))),
+    ]);
+    printAnswer(session, outcome, [...outcome.made, ...steps]);
+  };
+}
+
+/** Turns a file system error into a message. */
+function explainFileError(error: unknown): never {
+  // `dest`: the new name, if a file could not be renamed.
+  const { code, path, dest = path, syscall } = error as NodeJS.ErrnoException & { dest?: string };
+  if (error instanceof Failure || code === undefined || syscall === undefined) throw error;
+  if (code === 'EACCES' || code === 'EPERM') {
+    throw refused(
+      `this user may not ${syscall} ${path}`,
+      'run the command as root, or name other paths with --directory and --config',
+    );
+  }
+  if (code === 'EEXIST' || code === 'ENOTEMPTY') {
+    throw refused(`${dest} already exists, and is not overwritten`, 'move it away, and try again');
+  }
+  throw refused((error as Error).message);
+}
+
+/** This host's name as in the list: with or without its domain. Undefined: the list does not have it. */
+export function ownNameAmong(names: readonly string[], own = hostname()): string | undefined {
+  return [own, own.replace(/\..*$/, '')].find((name) => names.includes(name));
+}
+
+/** The command line of another `koi-setup pki` command for the same files. */
+export function pkiCommand({ directory, config }: PkiPlace, ...words: readonly string[]): string {
+  const places = [
+    ...(directory === PKI_DIRECTORY ? [] : ['--directory', directory]),
+    ...(config === CONFIG_FILE ? [] : ['--config', config]),
+  ];
+  return ['koi-setup', 'pki', ...words, ...places].map(quotePath).join(' ');
+}
+
+/** The command line that copies a bundle to its host. */
+export function copyCommand(place: PkiPlace, name: string, host = name, ...options: string[]) {
+  return `${pkiCommand(place, 'bundle', name, ...options)} | ssh root@${host} tar -x -C /etc/koi`;
+}

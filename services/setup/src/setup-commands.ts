@@ -1,0 +1,242 @@
+// Describes the commands of koi-setup, in the order of the help.
+import { readDuration } from '@koi/lib/config/config-duration';
+import { GENERAL_OPTIONS, KoiCommand } from '@koi/lib/terminal/koi-command';
+import { runProgram } from '@koi/lib/terminal/run-program';
+import { completionScript } from '@koi/lib/terminal/shell-scripts';
+import type { Run, Terminal } from '@koi/lib/terminal/terminal';
+import { Argument, InvalidArgumentError, Option } from 'commander';
+
+export function run(args: readonly string[], terminal: Terminal): Promise<number> {
+  return runProgram(describeSetup(terminal), args, terminal);
+}
+
+export function describeSetup(terminal: Terminal): KoiCommand {
+  const program = new KoiCommand('koi-setup')
+    .description('Sets up and changes the hosts of a koi cluster, over ssh.')
+    .printsTo(terminal)
+    .addOptions(GENERAL_OPTIONS)
+    .addHelpText('after', `\n${EPILOGUE}`);
+  addInit(program);
+  addHostChanges(program);
+  addChores(program);
+  addPki(program);
+  addOwnHost(program);
+  const printScript: Run = async (_session, [shell = '']) =>
+    void terminal.out(completionScript(shell, 'koi-setup'));
+  program
+    .command('completion')
+    .description("print a shell's completion script")
+    .addArgument(new Argument('<bash|zsh|fish>').choices(['bash', 'zsh', 'fish']))
+    .examples('completion bash > /usr/share/bash-completion/completions/koi-setup')
+    .runs(async () => ({ run: printScript }));
+  return program;
+}
+
+const EPILOGUE = `Examples:
+  $ koi-setup init a b c --package koi.deb
+  $ koi-setup add-host d --vote
+  $ koi-setup copy-services --dry-run
+
+Each command checks first, and prints each step before it takes it. After an
+error or an interruption, type the same command again.
+
+Exit codes: 0 done, 1 refused or failed, 2 wrong command line.`;
+
+function readLimit(text: string): number {
+  const limit = readDuration(text);
+  if (limit === undefined || limit <= 0)
+    throw new InvalidArgumentError('must be a duration like 90s or 1h');
+  return limit;
+}
+
+const REACH = [
+  new Option('--via <host>', 'a host of the cluster, if this machine is none'),
+  new Option('--user <name>', 'the ssh user (default: root); others need sudo without a password'),
+];
+
+const DRY_RUN = new Option('--dry-run', 'check, and print the steps instead of taking them');
+
+/** The options of the commands that take steps on the hosts of a cluster. */
+const STEPS = [
+  ...REACH,
+  DRY_RUN,
+  new Option('--timeout <duration>', 'give up a wait after this long (default: 10m)').argParser(
+    readLimit,
+  ),
+];
+
+function addHostChanges(program: KoiCommand): void {
+  program
+    .command('add-host')
+    .description('add a host, give one a vote, replace a dead one, or change its address')
+    .argument('<host>', 'a name for ssh, NAME=ADDRESS or NAME=ADDRESS:PORT')
+    .option('--vote', 'it votes, too (default: only if it does already)')
+    .option('--vote-only', 'it votes, and runs no services')
+    .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
+    .addOptions(STEPS)
+    .details(`
+A new host gets a certificate, koi.yaml, and the services and password files of
+this host. Install the programs of the services there first. While the elector
+list changes, the cluster is in maintenance for some seconds: services go on.`)
+    .examples('add-host d --package koi.deb', 'add-host d --vote', 'add-host b=10.0.0.7')
+    .runs(() => import('./commands/add-host.ts'));
+  program
+    .command('remove-host <host>')
+    .description('take a host out of the cluster, alive or dead')
+    .option('--vote-only', 'take only its vote: its services go on')
+    .addOptions(STEPS)
+    .details(`
+If it is master, another host takes over first. If it has the CA, that moves to
+this host. Its data stay, and its keys are removed.`)
+    .examples('remove-host c', 'remove-host d --vote-only')
+    .runs(() => import('./commands/remove-host.ts'));
+  program
+    .command('continue-without <host...>')
+    .description('go on with the hosts that are left, after a majority is gone for good')
+    .option('--yes', 'do not ask for confirmation')
+    .addOptions(STEPS)
+    .details(`
+Make sure first that these hosts are off: otherwise there may be two masters.
+The command says what else you risk, and asks.`)
+    .examples('continue-without a b --dry-run', 'continue-without a b')
+    .runs(() => import('./commands/continue-without.ts'));
+}
+
+function addChores(program: KoiCommand): void {
+  program
+    .command('copy-services')
+    .description("copy this host's services to the others, the master last")
+    .option('--from <directory>', 'copy these instead, to this host too')
+    .option('--delete', 'also remove the services that are not among them')
+    .addOptions(STEPS)
+    .details(`
+Each host checks the services before any of them goes live. Services that
+runner.differs names are left alone.`)
+    .examples('copy-services', 'copy-services --from /root/services --delete')
+    .runs(() => import('./commands/copy-services.ts'));
+  program
+    .command('reboot')
+    .description('reboot one host after the other, with a single switchover')
+    .argument('[host...]', 'only these hosts (default: all)')
+    .addOptions(STEPS)
+    .details(`
+Before each reboot it waits until all hosts are ready. The host on which you
+type the command comes last.`)
+    .examples('reboot', 'reboot b c', 'reboot --via a')
+    .runs(() => import('./commands/reboot.ts'));
+  program
+    .command('report')
+    .description('pack versions, configuration, timeline and logs of all hosts, without secrets')
+    .option('--to <file>', 'write this new .tar.gz file (default: koi-report-TIME.tar.gz)')
+    .option('--since <time>', 'logs since then, as for journalctl (default: -24h)')
+    .addOptions([...REACH, DRY_RUN])
+    .examples('report', 'report --since -3d --to /tmp/report.tar.gz')
+    .runs(() => import('./commands/report.ts'));
+}
+
+/** The steps that the other commands let a host take on its own files. */
+function addOwnHost(program: KoiCommand): void {
+  const hidden = (name: string) => program.command(name, { hidden: true });
+  hidden('write-electors <elector...>').runs(() => import('./own-host/write-electors.ts'));
+  hidden('list-passwords [directory]').runs(() => import('./own-host/password-files.ts'));
+  hidden('stage-services [skipped...]').runs(() => import('./own-host/stage-services.ts'));
+  hidden('take-services [skipped...]')
+    .option('--delete')
+    .runs(() => import('./own-host/take-services.ts'));
+  hidden('collect')
+    .option('--since <time>')
+    .runs(() => import('./own-host/collect.ts'));
+}
+
+function addInit(program: KoiCommand): void {
+  program
+    .command('init')
+    .description('set up a cluster on hosts that you can reach by ssh')
+    .argument(
+      '<host...>',
+      'a name for ssh, or NAME=ADDRESS; the first host is the preferred leader',
+    )
+    .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
+    .option('--cluster <name>', 'the name of the cluster (default: koi)')
+    .option('--user <name>', 'the ssh user (default: root); others need sudo without a password')
+    .option('--dry-run', 'print the commands instead of running them')
+    .details(`
+Installs koi, makes certificates and koi.yaml, starts the daemons and shows the
+cluster. Each step is printed first. After an error, run the command again: it
+skips the finished steps.`)
+    .examples('init a b c --package koi.deb', 'init a b c --dry-run')
+    .runs(() => import('./commands/init.ts'));
+}
+
+const DIRECTORY = ['--directory <directory>', 'where the CA is (default: /etc/koi/pki)'] as const;
+
+/** The commands for certificates. None of them needs an elector, because the first one runs before a cluster exists. */
+function addPki(program: KoiCommand): void {
+  const pki = program
+    .command('pki')
+    .description("make and renew the cluster's certificates, on the host that has the CA")
+    .addOptions(GENERAL_OPTIONS)
+    .examples('pki init a b c', 'pki bundle b | ssh root@b tar -x -C /etc/koi', 'pki show');
+  pki
+    .command('init')
+    .description("make the cluster's CA, the first hosts' certificates, and koi.yaml")
+    .argument(
+      '[host...]',
+      'an elector: NAME, NAME=ADDRESS or NAME=ADDRESS:PORT, preferred leader first (default: those in koi.yaml)',
+    )
+    .option('--cluster <name>', 'the name of the cluster (default: koi)')
+    .option('--name <name>', "this host's name in the list (default: its host name)")
+    .option(...DIRECTORY)
+    .details(`
+A plain NAME is resolved now, and its address is written to koi.yaml.
+An existing koi.yaml is kept: its electors are used, and a missing tls section
+is added.`)
+    .examples('pki init a b c', 'pki init --cluster shop a=10.0.0.1 b=10.0.0.2 c=10.0.0.3:42013')
+    .runs(() => import('./commands/pki-init.ts'));
+  pki
+    .command('issue <name>')
+    .description('make a key and a certificate for another host, or for a user')
+    .option('--elector', 'a certificate for koi-elector')
+    .option('--runner', 'a certificate for koi-runner')
+    .option('--admin', 'a certificate for a user of koi-admin')
+    .option(...DIRECTORY)
+    .details(`
+Without a role, names in the elector list of koi.yaml get elector and runner,
+all others runner.`)
+    .examples('pki issue d', 'pki issue alice --admin', 'pki issue d --elector --runner')
+    .runs(() => import('./commands/pki-issue.ts'));
+  pki
+    .command('bundle <node>')
+    .description('pack the files for one host or user into a tar archive, to unpack in /etc/koi')
+    .option('--to <file>', 'write to this new file instead of standard output')
+    .option('--tls-only', 'leave out koi.yaml, for a host that has its own')
+    .option(...DIRECTORY)
+    .examples(
+      'pki bundle b | ssh root@b tar -x -C /etc/koi',
+      'pki bundle alice --to alice.tar',
+      'pki bundle b --tls-only | ssh root@b tar -x -C /etc/koi',
+    )
+    .runs(() => import('./commands/pki-bundle.ts'));
+  pki
+    .command('show')
+    .description('list the CA and all certificates, with their expiry dates')
+    .option(...DIRECTORY)
+    .examples('pki show', 'pki show -o json')
+    .runs(() => import('./commands/pki-show.ts'));
+  pki
+    .command('renew')
+    .description('make new certificates, or replace the CA in three steps')
+    .argument('[node...]', 'the hosts or users (default: all)')
+    .option('--new-key', 'make new keys too; the old ones are kept')
+    .option('--ca', 'make a second CA, which signs from now on')
+    .option('--retire', 'stop trusting the old CA')
+    .option(...DIRECTORY)
+    .details(`
+Replacing the CA takes three steps. After each step, copy the new bundles to all
+hosts and users. No daemon needs a restart.
+  1. renew --ca      makes the new CA: now both are trusted
+  2. renew           makes new certificates, signed by the new CA
+  3. renew --retire  ends the trust in the old CA`)
+    .examples('pki renew', 'pki renew b --new-key', 'pki renew --ca', 'pki renew --retire')
+    .runs(() => import('./commands/pki-renew.ts'));
+}

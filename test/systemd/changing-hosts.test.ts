@@ -1,0 +1,289 @@
+// Tests koi-setup on booted hosts. A client writes to PostgreSQL all the time, while the cluster grows from three hosts
+// to five, shrinks to three others, is rebooted, and loses its CA and its majority.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test, { type ExecutionContext } from 'ava';
+import { ROOT } from '../../packaging/bundles.ts';
+import { SteadyWriter } from '../postgresql/steady-writer.ts';
+import { REBOOTED } from './guest.ts';
+import { missingForGuests } from './guest-base.ts';
+import { GuestCluster } from './guest-cluster.ts';
+import { fetchPackages } from './guest-packages.ts';
+import { typedLines } from './page-lines.ts';
+import { trialPackage } from './trial-package.ts';
+
+const here = skipIfMissing(test.serial, missingForGuests());
+const NAMES = ['a', 'b', 'c', 'd', 'e', 'f'];
+const PASSWORD = 'never-in-a-report';
+const DATABASE =
+  'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
+
+/** Longer than a switchover on a busy machine, and shorter than a failover with this lease. */
+const GAP_MAX = 4_000;
+
+let cluster: GuestCluster;
+let writer: SteadyWriter | undefined;
+
+const type = (host: string, line: string) => cluster.guest(host).type(line);
+const attempt = (host: string, line: string) => cluster.guest(host).attempt(line);
+
+async function view() {
+  const { master, epoch, electors, runners, maintenance } = await cluster.until(
+    'one leads',
+    ({ leader }) => leader !== '',
+  );
+  const namesOf = (all: readonly { name: string }[]) =>
+    all
+      .map(({ name }) => name)
+      .toSorted()
+      .join('');
+  return { master, epoch, maintenance, electors: namesOf(electors), runners: namesOf(runners) };
+}
+
+async function sql(statement: string): Promise<string> {
+  return (
+    await type((await view()).master, `cd / && runuser -u postgres -- psql -XAtqc "${statement}"`)
+  ).trim();
+}
+
+async function loseNothing(t: ExecutionContext, since: number | undefined): Promise<void> {
+  await writer?.untilWrites(performance.now(), 60_000);
+  const confirmed = writer?.confirmed.map(({ row }) => row) ?? [];
+  const there = new Set((await sql('select number from row')).split('\n').map(Number));
+  t.true(confirmed.length > 0);
+  t.deepEqual(
+    confirmed.filter((row) => !there.has(row)),
+    [],
+  );
+  if (since === undefined) return;
+  const gap = writer?.gapSince(since) ?? 0;
+  t.log(`${confirmed.length} confirmed rows; the longest gap was ${gap.toFixed(0)} ms`);
+  t.true(gap < GAP_MAX, `${gap} ms`);
+}
+
+test.before('install', async (t) => {
+  t.timeout(900_000);
+  cluster = await GuestCluster.open(trialPackage(), NAMES);
+  await fetchPackages(cluster, 'postgresql');
+  const rules = "echo 'host all app all trust' >>/etc/postgresql/15/main/pg_hba.conf";
+  await cluster.typeEverywhere(
+    () => `apt-get install -y --no-install-recommends postgresql && ${rules}`,
+  );
+  await cluster.guest('a').type('apt-get install -y ./koi.deb && koi-setup pki init a b c');
+  await type(
+    'a',
+    "echo 'timing: { masterLease: 4s, initialPromotion: 1s } # for a busy machine' >>/etc/koi/koi.yaml",
+  );
+  await type('a', 'koi-setup init a b c --package koi.deb');
+});
+
+test.after.always('remove', async () => {
+  writer?.end();
+  await cluster?.close();
+});
+
+here(
+  'copy-services checks on all hosts, then brings a database to them with its password',
+  async (t) => {
+    t.timeout(300_000);
+    await cluster.until('there is a master', ({ master }) => master !== '');
+    await type('a', 'koi-admin promote a --wait');
+    await type(
+      'a',
+      `mkdir -p new/50-postgresql && printf '${DATABASE}' >new/50-postgresql/koi-service.yaml`,
+    );
+    const early = await attempt('a', 'koi-setup copy-services --from new');
+    t.is(early.code, 1);
+    t.regex(early.err, /koi-service\.yaml:3:\d+: .*postgresql\.pass does not exist/);
+    t.is(await type('b', 'ls /etc/koi/services'), '');
+    await type(
+      'a',
+      `echo '*:*:*:koi:${PASSWORD}' | install -o postgres -m 600 /dev/stdin /etc/koi/postgresql.pass`,
+    );
+    t.regex(
+      await type('a', 'koi-setup copy-services --from new'),
+      /in place on b\n {2}adds 50-postgresql\n[\s\S]*in place on a\n/,
+    );
+    await cluster.until('all are in sync', ({ replicated }) => replicated[0]?.inSync.length === 3);
+    await sql('create role app login; create table row (number bigint); grant all on row to app');
+    const hosts = NAMES.map((name) => cluster.network.addressOf(name)).join();
+    writer = new SteadyWriter(
+      cluster.network.enter('client'),
+      `host=${hosts} user=app dbname=postgres target_session_attrs=read-write connect_timeout=2`,
+    );
+    await loseNothing(t, undefined);
+  },
+);
+
+here('a service that fails on the first standby goes no further, and hurts nothing', async (t) => {
+  t.timeout(300_000);
+  const [since, before] = [performance.now(), await view()];
+  const service =
+    'agent: command\\nwhen: always\\ncommand: [/usr/bin/false]\\nstatus: { every: 1s }\\n';
+  await type('a', `mkdir new/40-job && printf '${service}' >new/40-job/koi-service.yaml`);
+  const { code, err } = await attempt('a', 'koi-setup copy-services --from new');
+  t.is(code, 1);
+  t.regex(err, /job on b: .*\n.*the hosts after b still have their old services/);
+  t.is(await type('c', 'ls /etc/koi/services'), '50-postgresql\n');
+  t.regex(
+    await type('a', 'koi-admin get-cluster --check'),
+    /^READY.*b differs from the master a: the master lacks job/,
+  );
+  t.regex(await type('a', 'koi-setup copy-services --delete'), /removes 40-job/);
+  t.deepEqual(await view(), before);
+  await loseNothing(t, since);
+});
+
+here('two hosts are added, also after an interruption, and the master stays', async (t) => {
+  t.timeout(600_000);
+  const [since, before] = [performance.now(), await view()];
+  const lines = await type('a', 'koi-setup add-host d --vote --package koi.deb --dry-run');
+  t.regex(lines, /^# restarts koi-elector on b\nssh root@b 'systemctl restart koi-elector'$/m);
+  t.is((await attempt('d', 'test -e /etc/koi')).code, 1);
+  await type('a', 'koi-setup add-host d --vote --package koi.deb');
+  await type('b', 'koi-setup add-host e --package koi.deb');
+  t.deepEqual(await view(), { ...before, electors: 'abcd', runners: 'abcde' });
+  // Its output ends when one elector has restarted with the new list, and so does the command.
+  await attempt('a', "koi-setup add-host e --vote | sed '/restarts koi-elector on c/q'");
+  t.regex(
+    (await attempt('b', 'koi-setup remove-host d')).err,
+    /another change is not complete: koi-setup add-host e --vote/,
+  );
+  await type('b', 'koi-setup add-host e --vote');
+  t.deepEqual(await view(), { ...before, electors: 'abcde', runners: 'abcde' });
+  t.regex(await type('e', 'cat /etc/koi/koi.yaml'), /# for a busy machine/);
+  t.notRegex(await type('a', 'koi-setup add-host e --vote'), /maintenance|restarts/);
+  await loseNothing(t, since);
+});
+
+here(
+  'the first three are replaced: the master with the CA, a standby and a dead host',
+  async (t) => {
+    t.timeout(600_000);
+    const since = performance.now();
+    t.regex(await type('d', 'koi-setup remove-host a'), /moves the CA from a to d/);
+    await type('d', 'koi-setup remove-host b');
+    await type('e', 'koi-setup add-host f --vote --package koi.deb');
+    await type('d', 'koi-admin promote d --wait');
+    await loseNothing(t, since);
+    await cluster.cutPower('c');
+    t.regex(await type('d', 'koi-setup remove-host c'), /c is removed: it did not answer/);
+    t.like(await view(), { master: 'd', maintenance: false, electors: 'def', runners: 'def' });
+    t.is(
+      await type('a', 'ls /etc/koi/tls; ls -d /etc/koi/pki 2>/dev/null; pgrep -c koi-; true'),
+      '0\n',
+    );
+    await loseNothing(t, undefined);
+  },
+);
+
+here('all hosts are rebooted with one switchover, which is no failure', async (t) => {
+  t.timeout(600_000);
+  const [since, before] = [performance.now(), await view()];
+  const boots = ['d', 'e', 'f'].map(async (name) => {
+    t.is(await cluster.guest(name).ended, REBOOTED);
+    await cluster.switchOn(name);
+  });
+  t.regex(
+    await type('a', 'koi-setup reboot --via d'),
+    /reboots e\n[\s\S]*reboots f\n[\s\S]*makes e master\n[\s\S]*reboots d\n/,
+  );
+  await Promise.all(boots);
+  t.like(await view(), { master: 'e', epoch: before.epoch + 1n });
+  t.is(await type('d', 'koi-admin failures'), 'no failures are on record\n');
+  t.regex(await type('d', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
+  await loseNothing(t, since);
+});
+
+here('a report has all hosts, and no secret', async (t) => {
+  await type(
+    'e',
+    `echo 'notify: { webhook: "https://example.com/hook/${PASSWORD}2" }' >>/etc/koi/koi.yaml`,
+  );
+  await type(
+    'd',
+    'koi-setup report --to report.tar.gz && mkdir unpacked && tar -xzf report.tar.gz -C unpacked',
+  );
+  await type('e', "sed -i '/^notify/d' /etc/koi/koi.yaml");
+  const files = await type('d', 'cd unpacked/* && find . -type f -size +0');
+  for (const host of 'def') {
+    for (const file of [
+      'journal.txt',
+      'timeline.txt',
+      'koi.yaml',
+      'services/50-postgresql/koi-service.yaml',
+    ])
+      t.true(files.includes(`./${host}/${file}\n`), file);
+  }
+  t.regex(await type('d', 'cat unpacked/*/e/journal.txt'), /leased epoch/);
+  t.is((await attempt('d', `grep -r -e ${PASSWORD} -e 'PRIVATE KEY' unpacked`)).code, 1);
+});
+
+here(
+  'when the host with the CA is installed anew, init refuses, and the page leads out',
+  async (t) => {
+    t.timeout(600_000);
+    const [since, before] = [performance.now(), await view()];
+    await type(
+      'd',
+      'apt-get purge -y koi && pg_dropcluster --stop 15 main && rm -f /var/lib/postgresql/15/main.koi',
+    );
+    await type(
+      'd',
+      "pg_createcluster 15 main && echo 'host all app all trust' >>/etc/postgresql/15/main/pg_hba.conf",
+    );
+    t.regex(
+      (await attempt('a', 'koi-setup init d e f --package koi.deb')).err,
+      /e belongs to a cluster already/,
+    );
+    t.regex(
+      (await attempt('e', 'koi-setup add-host d --package koi.deb')).err,
+      /no host that answers has the cluster's CA/,
+    );
+    const page = readFileSync(join(ROOT, 'docs/HOSTS.md'), 'utf8');
+    // The page has the hosts a, b and c, of which c is the new one.
+    const renamed = (text: string) =>
+      text.replace(/\b[abc]\b/g, (name) => ({ a: 'e', b: 'f', c: 'd' })[name] ?? name);
+    for (const { host, line } of typedLines(page, 'The CA is lost'))
+      await type(renamed(host), renamed(line));
+    await type('e', 'koi-setup add-host d --package koi.deb');
+    t.deepEqual(await view(), before);
+    await loseNothing(t, since);
+  },
+);
+
+here('one host goes on without the others, which cannot lead when they come back', async (t) => {
+  t.timeout(600_000);
+  const before = await view();
+  t.regex(
+    (await attempt('d', 'koi-setup continue-without e f --yes')).err,
+    /e is heard, so it is not lost/,
+  );
+  await Promise.all([cluster.cutPower('e'), cluster.cutPower('f')]);
+  const refusal = await cluster.untilTrue('nobody leads', async () => {
+    const { err } = await attempt('d', 'koi-admin promote d');
+    return err.includes('nobody leads') ? err : undefined;
+  });
+  t.regex(refusal, /koi-setup continue-without/);
+  t.regex(
+    (await attempt('d', 'koi-setup continue-without e f')).err,
+    /needs --yes\n.*two masters[\s\S]*commits of postgresql/,
+  );
+  await type('d', 'koi-setup continue-without e f --yes');
+  const after = await view();
+  t.like(after, { master: 'd', electors: 'd', runners: 'd' });
+  t.true(after.epoch > before.epoch + 1_000n);
+  await writer?.untilWrites(performance.now(), 60_000);
+  await Promise.all([cluster.switchOn('e'), cluster.switchOn('f')]);
+  for (const host of 'ef') {
+    await cluster.untilTrue(
+      `${host} stays out`,
+      async () =>
+        /differs from the charter's/.exec((await attempt(host, 'koi-admin local')).out) ??
+        undefined,
+    );
+  }
+  for (const host of 'ef') await type('d', `koi-setup add-host ${host} --vote`);
+  t.deepEqual(await view(), { ...after, electors: 'def', runners: 'def' });
+});
