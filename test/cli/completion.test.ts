@@ -1,5 +1,5 @@
-// Tests the scripts of `koi-admin completion` in the installed shells. There koi-admin is replaced by a program that
-// records its calls.
+// Tests the completion scripts of koi-admin and koi-setup in the installed shells. There both are replaced by a
+// program that records its calls.
 
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,11 +12,13 @@ import { printCandidates } from '@koi/lib/terminal/candidates';
 import test, { type ExecutionContext } from 'ava';
 import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
 import { kindOf } from '../../services/admin-cli/src/command-line/completion.ts';
+import { describeSetup } from '../../services/setup/src/setup-commands.ts';
 import {
   argumentsFor,
   COMMANDS,
   commandLine,
   koiAdmin,
+  koiSetup,
   nameOf,
   namesOf,
   portOf,
@@ -25,10 +27,7 @@ import {
 
 const run = promisify(execFile);
 
-const commands = [
-  ...new Set(COMMANDS.flatMap(namesOf).map((name) => name.replace(/ .*/, ''))),
-  'help',
-];
+const commands = [...describeProgram(SILENT).commands.flatMap(namesOf), 'help'];
 const globals = ['--config', '--elector', '--timeout', '--output', '--help'];
 
 const offline = ['--config', '--output', '--help'];
@@ -63,14 +62,14 @@ async function prepare(t: ExecutionContext, shell: string): Promise<Shell> {
     let heard = '';
     socket.on('data', async (chunk) => {
       heard += chunk;
-      const [count = '', ...words] = heard.split('\0').slice(0, -1);
+      const [count = '', name, ...words] = heard.split('\0').slice(0, -1);
       if (words.length !== Number(count)) return;
       t.deepEqual(words.slice(0, 2), ['completion', '--words']);
       let answer = '';
       const out = (text: string | Uint8Array) => {
         answer += text;
       };
-      const program = describeProgram(SILENT);
+      const program = (name === 'koi-setup' ? describeSetup : describeProgram)(SILENT);
       const terminal = { ...SILENT, out };
       await printCandidates(program, words.slice(2), terminal, async ({ options }, placeholder) => {
         const kind = kindOf(placeholder);
@@ -87,14 +86,17 @@ async function prepare(t: ExecutionContext, shell: string): Promise<Shell> {
     server.close();
     rmSync(folder, { recursive: true });
   });
-  writeFileSync(`${folder}/script`, (await koiAdmin(['completion', shell])).out);
+  const scripts = [await koiAdmin(['completion', shell]), await koiSetup('completion', shell)];
+  writeFileSync(`${folder}/script`, scripts.map(({ out }) => out).join(''));
   const program = `#!/bin/bash
 exec 3<>/dev/tcp/127.0.0.1/${portOf(server)}
-printf '%s\\0' $# "$@" >&3
+printf '%s\\0' $# "\${0##*/}" "$@" >&3
 cat <&3
 `;
-  writeFileSync(`${folder}/koi-admin`, program);
-  chmodSync(`${folder}/koi-admin`, 0o755);
+  for (const name of ['koi-admin', 'koi-setup']) {
+    writeFileSync(`${folder}/${name}`, program);
+    chmodSync(`${folder}/${name}`, 0o755);
+  }
   return { folder, env: { PATH: `${folder}:${process.env['PATH']}`, HOME: folder }, asked };
 }
 
@@ -109,7 +111,7 @@ compopt() { COMPREPLY+=("compopt $*"); }
 ${extra}
 . ./script
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
-_koi_admin koi-admin
+"_\${1/-/_}" "$1"
 if ((\${#COMPREPLY[@]})); then printf '%s\\n' "\${COMPREPLY[@]}"; fi`;
   const shell = ['--norc', '-c', program, 'bash', ...words];
   const { stdout } = await run('bash', shell, { cwd: folder, env });
@@ -152,8 +154,10 @@ test('bash: every part of a command line', async (t) => {
     ['koi-admin --elector = 10.0.0.2 : 4', ['42012']],
     ['koi-admin --epoch ', []],
     ['koi-admin pk', ['pki']],
+    ['koi-setup re', ['remove-host', 'reboot', 'report']],
+    ['koi-setup write', []],
     ['koi-setup pki ', ['init', 'issue', 'bundle', 'show', 'renew']],
-    ['koi-admin --config x pki r', ['renew']],
+    ['koi-setup --config x pki r', ['renew']],
     ['koi-setup pki -', offline],
     ['koi-setup pki show -', [...offline, '--directory']],
     ['koi-setup pki issue --elector --r', ['--runner']],

@@ -8,6 +8,9 @@ import { SHOP } from './shop.ts';
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
 const test = anyTest.serial;
 
+const LOST_FOR_GOOD =
+  'koi-admin: hint: if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others\n';
+
 const TREE = `cluster shop, revision 41, as a sees it
 leader: b (term 3)
 master: a (epoch 2)
@@ -162,7 +165,7 @@ test('get-cluster without a leader shows the known state and exits with 3', asyn
     err,
     `koi-admin: error: nobody leads
 koi-admin: hint: start electors, or repair the network, until a majority is connected; then an election takes a second
-`,
+${LOST_FOR_GOOD}`,
   );
 });
 
@@ -178,6 +181,9 @@ const CHANGES: readonly (readonly [args: string, command: string, out: string])[
   ['maintenance off', 'maintenance false', 'turning maintenance off (revision 12)'],
   ['start b', 'start b', 'starting b (revision 12)'],
   ['stop b', 'stop b', 'stopping b (revision 12)'],
+  ['forget b', 'forget b', 'forgetting b (revision 12)'],
+  ['restart b c --no-wait', 'restart b c', 'restarting b, c (revision 12)'],
+  ['restart --cancel', 'cancel-restart', 'cancelling the rolling restart (revision 12)'],
   ['recover b', 'recover b', 'clearing the failures of b (revision 12)'],
   ['recover', 'recover ', 'clearing the failures of all runners (revision 12)'],
   ['confirm-down b --yes', 'confirm-down b', 'confirming that b is down (revision 12)'],
@@ -231,7 +237,8 @@ const REFUSALS = [
     3,
     'koi-admin: error: b hears 1 of 3 electors\n' +
       'koi-admin: hint: start electors, or repair the network, until a majority is connected: ' +
-      '`koi-admin get-cluster` shows the state of each elector\n',
+      '`koi-admin get-cluster` shows the state of each elector\n' +
+ LOST_FOR_GOOD,
   ],
 ] as const;
 

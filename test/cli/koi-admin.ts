@@ -1,4 +1,4 @@
-// Runs koi-admin inside the test's process, and returns its output and exit code.
+// Runs koi-admin or koi-setup inside the test's process, and returns its output and exit code.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createTcpServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -56,6 +56,11 @@ export function koiAdmin(
   surroundings: Surroundings = {},
 ): Promise<Result> {
   return startKoiAdmin(args, surroundings).result;
+}
+
+/** Runs a command line of koi-setup to its end. */
+export function koiSetup(...args: readonly string[]): Promise<Result> {
+  return koiAdmin(args, { setup: true });
 }
 
 /** Starts a command line. */

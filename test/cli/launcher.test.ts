@@ -105,7 +105,7 @@ test('the error for a missing bundle explains how to build it', (t) => {
   });
 });
 
-test('the three launchers find their bundle and a Node in the same way', (t) => {
+test('all launchers find their bundle and a Node in the same way', (t) => {
   const read = (service: string, program: string) => {
     const text = readFileSync(`${root}/services/${service}/bin/${program}`, 'utf8');
     const [found = '', start] = text.split('\nfind_node\n');
@@ -115,4 +115,5 @@ test('the three launchers find their bundle and a Node in the same way', (t) => 
   const admin = read('admin-cli', 'koi-admin');
   t.is(read('elector', 'koi-elector'), admin);
   t.is(read('runner', 'koi-runner'), admin);
+  t.is(read('setup', 'koi-setup'), admin);
 });

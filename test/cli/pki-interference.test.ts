@@ -96,7 +96,7 @@ test('if several runs of init start at the same time, one succeeds and writes al
   t.is(results.filter(({ exit }) => exit === 0).length, 1);
   for (const { exit, out, err } of results.filter(({ exit: code }) => code !== 0)) {
     t.deepEqual([exit, out], [1, '']);
-    t.regex(err, /^koi-admin: error: .*\n/);
+    t.regex(err, /^koi-setup: error: .*\n/);
   }
   const winner = names[results.findIndex(({ exit }) => exit === 0)] ?? '';
   t.deepEqual(readdirSync(join(home.directory, 'nodes')).toSorted(), [winner, `x${winner}`]);
@@ -143,7 +143,7 @@ seriallyAsRoot('a user without permission gets an error', async (t) => {
   t.teardown(() => process.seteuid?.(0));
   const [shown, begun] = [
     await home.pki('show'),
-    await koiAdmin(['pki', 'init', 'a=10.0.0.1', '--directory', `${home.folder}/x`]),
+    await koiAdmin(['pki', 'init', 'a=10.0.0.1', '--directory', `${home.folder}/x`], { setup: true }),
   ];
   process.seteuid?.(0);
   t.regex(

@@ -1,5 +1,4 @@
 // Tests `koi-setup pki` with real files: their content and modes, the output, and that no file is overwritten.
-import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,11 +9,6 @@ import test from 'ava';
 import { makeBundles } from '../../packaging/made-bundles.fixture.ts';
 import { koiAdmin } from './koi-admin.ts';
 import { INIT, identitiesIn, madeHome, PkiHome } from './pki-home.ts';
-
-const PROGRAM = new URL(
-  '../../services/admin-cli/src/command-line/read-command.ts',
-  import.meta.url,
-).href;
 
 test.serial('init: the files and their modes do not depend on the umask', async (t) => {
   const home = new PkiHome(t);
@@ -78,7 +72,7 @@ test('init: an existing configuration is kept and completed', async (t) => {
   writeFileSync(insecure.config, `${text}tls: insecure\n`);
   const refused = await insecure.pki('init');
   t.is(refused.exit, 1);
-  t.regex(refused.err, /has tls: insecure, and koi-admin cannot correct/);
+  t.regex(refused.err, /has tls: insecure, and koi-setup cannot correct/);
   t.deepEqual(readdirSync(insecure.folder), ['koi.yaml']);
 });
 
@@ -89,42 +83,14 @@ test('init: a configuration with only comments is kept below the new lines', asy
   t.regex(home.read('koi.yaml'), /cluster: shop\n(.*\n)*# cluster: example\n$/);
 });
 
-test('only pki commands load the library for certificates', async (t) => {
-  const home = await madeHome(t);
-  const loadedBy = async (...args: readonly string[]) => {
-    const script = `import { registerHooks } from 'node:module';
-const loaded = [];
-registerHooks({ load(url, context, next) { loaded.push(url); return next(url, context); } });
-const { run } = await import(${JSON.stringify(PROGRAM)});
-const nothing = () => {};
-const args = ${JSON.stringify(args)};
-await run(args, { out: nothing, err: nothing, env: {}, onInterrupt: () => nothing, wall: Date.now });
-console.log(loaded.join('\\n'));`;
-    const node = ['--input-type=module', '--eval', script];
-    return execFileSync(process.execPath, node, { encoding: 'utf8' });
-  };
-  const library = /@peculiar|reflect-metadata/;
-  t.regex(await loadedBy(...home.words('pki show')), library);
-  const others = [
-    ['get-cluster', '--elector', '127.0.0.1:1'],
-    ['pki', '--help'],
-    ['check-config', home.config],
-  ];
-  for (const args of others) {
-    const loaded = await loadedBy(...args);
-    t.regex(loaded, /all-commands/);
-    t.notRegex(loaded, library, args.join(' '));
-  }
-});
-
-test('the bundle of the other commands does not contain this library', async (t) => {
+test('only the bundle of koi-setup contains the library for certificates', async (t) => {
   const made = await makeBundles();
   const holders = made.filter(({ metafile }) =>
     Object.keys(metafile.inputs).some((path) => path.includes('/@peculiar/x509/')),
   );
   t.deepEqual(
     holders.map(({ file }) => file),
-    ['koi-admin-certificates.cjs'],
+    ['koi-setup.js'],
   );
 });
 
@@ -172,7 +138,7 @@ test('the roles come from the options, or else from the elector list', async (t)
   t.regex((await home.pki('issue g')).err, /add --elector, --runner or --admin/);
   t.is((await home.pki('issue g --runner')).exit, 0);
   for (const name of ['../g', '.g', '-', 'a/b', 'é', 'x'.repeat(65)]) {
-    const { exit, err } = await koiAdmin([...home.words('pki issue --admin'), '--', name]);
+    const { exit, err } = await koiAdmin([...home.words('pki issue --admin'), '--', name], { setup: true });
     t.is(exit, 2, name);
     t.regex(err, /is not a name/);
   }

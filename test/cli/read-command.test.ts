@@ -2,6 +2,8 @@
 import test from 'ava';
 import { commandLine, nameOf } from './koi-admin.ts';
 
+const setupLine = (line: string) => commandLine(line.split(' '), true);
+
 test('options can be anywhere, in every form', (t) => {
   const options = { elector: 'a:1', output: 'json', timeout: 5_000, force: true, wait: false };
   for (const line of [
@@ -22,15 +24,15 @@ test('a command of a group has two words, and its own options override global on
     '--directory=x pki issue --elector --runner --output=json b',
     '-o json pki issue --directory x --elector b --runner',
   ]) {
-    const read = commandLine(line.split(' '));
+    const read = setupLine(line);
     t.is(read && nameOf(read), 'pki issue', line);
     t.deepEqual(read?.args, ['b']);
     const options = { elector: true, runner: true, directory: 'x', output: 'json' };
     t.deepEqual(read?.opts(), options, line);
   }
-  t.deepEqual(commandLine('pki init a b=10.0.0.2 c'.split(' '))?.args, ['a', 'b=10.0.0.2', 'c']);
-  t.deepEqual(commandLine(['pki', 'init'])?.args, []);
-  const bundle = commandLine(['pki', 'bundle', 'b', '--tls-only']);
+  t.deepEqual(setupLine('pki init a b=10.0.0.2 c')?.args, ['a', 'b=10.0.0.2', 'c']);
+  t.deepEqual(setupLine('pki init')?.args, []);
+  const bundle = setupLine('pki bundle b --tls-only');
   t.deepEqual(bundle?.opts(), { tlsOnly: true, output: 'text' });
 });
 
@@ -49,6 +51,13 @@ test('an invalid command line or --help gives no command', (t) => {
     'get-cluster --no-check',
     'events --since',
     'help promote',
+  ]) {
+    t.is(commandLine(line.split(' ').filter(Boolean)), undefined, line);
+  }
+  for (const line of [
+    'add-host',
+    'remove-host a b',
+    'reboot --timeout soon',
     'pki',
     'pki isue b',
     'pki bundle',
@@ -58,6 +67,6 @@ test('an invalid command line or --help gives no command', (t) => {
     '--elector a:1 pki issue b',
     'pki --directory show',
   ]) {
-    t.is(commandLine(line.split(' ').filter(Boolean)), undefined, line);
+    t.is(setupLine(line), undefined, line);
   }
 });

@@ -1,64 +1,89 @@
-// Tests `koi-admin restart` with services that do not start again or have a failed check; restart.txt has the rest.
-import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import test from 'ava';
+// Tests how `koi-admin restart` follows a restart that fails, takes long or is interrupted; restart.txt has the rest.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { createServer, listen } from '@koi/lib/server/server';
+import anyTest, { type ExecutionContext } from 'ava';
+import { ServerError, Status } from 'nice-grpc';
+import { serveAdmin } from '../../services/elector/src/io/admin/admin-stage.fixture.ts';
 import { startFake } from './fake-elector.ts';
-import { startKoiAdmin } from './koi-admin.ts';
+import { koiAdmin, startKoiAdmin } from './koi-admin.ts';
 
-/** The cluster, with a as master and b in this state. */
-function seen(state: RunnerState, service: ServiceState, more: object = {}) {
-  const master = { name: 'a', state: RunnerState.MASTER, services: [] };
-  const failure = service === ServiceState.FAILED ? 'no disk' : '';
-  const other = { name: 'b', state, services: [{ name: 'web', state: service, failure }], ...more };
-  const cluster = { revision: 12n, leader: 'a', master: 'a', runners: [master, other] };
-  return { cluster, elector: 'a' };
+// koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
+const test = anyTest.serial;
+
+/** The cluster, with a as master and a restart at this step. */
+function seen(step: RestartStep, more: object = {}) {
+  const restart = { number: 1n, step, left: ['b', 'a'], ...more };
+  const runners = [{ name: 'a' }, { name: 'b' }];
+  return { cluster: { revision: 12n, leader: 'a', master: 'a', runners, restart }, elector: 'a' };
+}
+
+/** Starts the command, and waits until b is being stopped. */
+async function following(t: ExecutionContext, ...words: readonly string[]) {
+  const fake = await startFake(t, { cluster: seen(RestartStep.STOP) });
+  fake.views.write(seen(RestartStep.STOP));
+  const run = startKoiAdmin(['restart', '--elector', fake.address, ...words]);
+  await run.until('stopping b');
+  return { fake, run };
 }
 
 test('if a host does not come back, it reports the state and the command that continues', async (t) => {
-  const before = seen(RunnerState.STANDBY, ServiceState.STARTED);
-  const fake = await startFake(t, { cluster: before });
-  fake.views.write(seen(RunnerState.STOPPED, ServiceState.STOPPED, { stopped: true }));
-  const run = startKoiAdmin(['restart', '--elector', fake.address]);
-  await run.until('starting b');
-  fake.views.write(seen(RunnerState.FAILED, ServiceState.FAILED));
+  const { fake, run } = await following(t);
+  fake.views.write(seen(RestartStep.OVER, { failure: 'b has failed: no disk' }));
   const { exit, out, err } = await run.result;
   t.is(exit, 1);
-  t.is(out, 'stopping b (revision 12)\nb is stopped, a is master\nstarting b (revision 12)\n');
+  t.is(out, 'restarting all hosts (revision 12)\nstopping b\n');
   t.regex(err, /^koi-admin: error: b has failed: no disk$/m);
   t.regex(err, /^koi-admin: hint: a is master$/m);
   t.regex(err, /^koi-admin: hint: restarted: none; still to do: b, a$/m);
   t.regex(err, /^koi-admin: hint: to continue: `koi-admin restart b a`$/m);
-  t.deepEqual(fake.commands, ['stop b', 'start b']);
+  t.deepEqual(fake.commands, ['restart']);
 });
 
-test('the master hands over to a host without a failed check, whatever its priority', async (t) => {
-  const checks = [{ name: 'disk', result: CheckResult.FAILED }];
-  const runners = [
-    { name: 'a', state: RunnerState.MASTER },
-    { name: 'b', state: RunnerState.STANDBY, priority: 9, services: [{ name: 'web', checks }] },
-    { name: 'c', state: RunnerState.STANDBY },
-  ];
-  const cluster = { revision: 12n, leader: 'a', master: 'a', runners };
-  const fake = await startFake(t, { cluster: { cluster, elector: 'a' } });
-  const run = startKoiAdmin(['restart', 'a', '--elector', fake.address]);
-  await run.until('promoting');
+test('Ctrl-C ends the command, and not the restart', async (t) => {
+  const { fake, run } = await following(t);
   run.interrupt();
-  await run.result;
-  t.deepEqual(fake.commands, ['promote c']);
+  const { exit, err } = await run.result;
+  t.is(exit, 130);
+  t.regex(err, /restarting all hosts \(revision 12\) continues without this command/);
+  t.deepEqual(fake.commands, ['restart']);
 });
 
-test('nothing is stopped if a service says that it would not start again', async (t) => {
-  const checks = [
-    { name: 'configuration-starts', result: CheckResult.WARNING, text: 'db.conf:5: no such unit' },
-  ];
-  const runners = [
-    { name: 'a', state: RunnerState.MASTER, services: [{ name: 'db', checks }] },
-    { name: 'b', state: RunnerState.STANDBY },
-  ];
-  const cluster = { revision: 12n, leader: 'a', master: 'a', runners };
-  const fake = await startFake(t, { cluster: { cluster, elector: 'a' } });
-  const { exit, err } = await startKoiAdmin(['restart', '--elector', fake.address]).result;
+test('the end of a later restart is not taken for its own', async (t) => {
+  const { fake, run } = await following(t);
+  fake.views.write(seen(RestartStep.OVER, { number: 2n }));
+  const { exit, err } = await run.result;
   t.is(exit, 1);
-  t.regex(err, /db on a would not start again: db\.conf:5: no such unit$/m);
-  t.deepEqual(fake.commands, []);
+  t.regex(err, /the leader does not know this restart any more/);
+});
+
+test('--timeout limits each step, and not their sum', async (t) => {
+  const { fake, run } = await following(t, '--timeout', '3s');
+  for (const step of [RestartStep.START, RestartStep.SWITCHOVER, RestartStep.STOP]) {
+    await sleep(1_200);
+    fake.views.write(seen(step));
+  }
+  const { exit, out, err } = await run.result;
+  t.is(exit, 1);
+  t.regex(out, /another host takes over from b\nstopping b\n$/);
+  t.regex(err, /is not complete after 3 ?s/);
+});
+
+test('a leader of an earlier release is named as the cause, also behind another elector', async (t) => {
+  const server = createServer();
+  const unknown = () => {
+    throw new ServerError(Status.UNIMPLEMENTED, 'no such method');
+  };
+  const methods = Object.keys(AdminService.method).map((name) => [name, unknown]);
+  server.add(AdminService, Object.fromEntries(methods));
+  const leader = await listen(server, '127.0.0.1:0');
+  t.teardown(() => leader.destroy());
+  const addresses = new Map([['a', leader.address]]);
+  (await serveAdmin(t, 'b', addresses)).state.leader = 'a';
+  for (const address of addresses.values()) {
+    const { exit, err } = await koiAdmin(['restart', '--no-wait', '--elector', address]);
+    t.is(exit, 1);
+    t.regex(err, /an earlier release of koi.*upgrade koi on all electors/s);
+  }
 });

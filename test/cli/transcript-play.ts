@@ -96,6 +96,7 @@ class Scene {
     const running = startKoiAdmin(this.#argumentsOf(exchange.command), {
       env: { KOI_CONFIG: this.#writeConfig() },
       wall: WALL + (cluster?.sim.now ?? 0),
+      setup: exchange.program === 'koi-setup',
     });
     let over = false;
     const result = running.result.finally(() => {

@@ -12,7 +12,9 @@
 export interface Exchange {
   /** The number of its first line, from 1. */
   readonly line: number;
-  /** The text after `$ koi-admin`. */
+  /** `koi-admin` or `koi-setup`. */
+  readonly program: string;
+  /** The text after the program's name. */
   readonly command: string;
   /** The changes while it runs. */
   readonly meanwhile: readonly string[];
@@ -32,7 +34,7 @@ export type Step =
   | { readonly kind: 'deed'; readonly text: string; readonly line: number }
   | ({ readonly kind: 'exchange' } & Exchange);
 
-const PROMPT = '$ koi-admin';
+const PROMPT = /^\$ (koi-admin|koi-setup) *(.*)$/;
 
 /** Parses a file. */
 export function parseTranscript(text: string): readonly Step[] {
@@ -43,7 +45,7 @@ export function parseTranscript(text: string): readonly Step[] {
     if (line === '' || line.startsWith('#')) {
       steps.push({ kind: 'comment', text: line });
       at += 1;
-    } else if (!line.startsWith(PROMPT)) {
+    } else if (!PROMPT.test(line)) {
       steps.push({ kind: 'deed', text: line, line: at + 1 });
       at += 1;
     } else {
@@ -70,9 +72,9 @@ function readExchange(lines: readonly string[], start: number): { read: Exchange
     else if (code !== undefined) exit = Number(code);
     else break;
   }
-  const command = (lines[start] ?? '').slice(PROMPT.length).trim();
+  const [, program = '', command = ''] = PROMPT.exec(lines[start] ?? '') ?? [];
   const answer = { out, err, exit };
-  return { read: { line: start + 1, command, meanwhile, answer }, next: at };
+  return { read: { line: start + 1, program, command, meanwhile, answer }, next: at };
 }
 
 /** The text of the file with new outputs, in the order of the command lines. */
@@ -82,7 +84,7 @@ export function writeTranscript(steps: readonly Step[], answers: readonly Answer
     if (step.kind !== 'exchange') return [step.text];
     const answer = answers[next] ?? step.answer;
     next += 1;
-    const command = `${PROMPT} ${step.command}`.trimEnd();
+    const command = `$ ${step.program} ${step.command}`.trimEnd();
     return [command, ...step.meanwhile.map((text) => `& ${text}`), ...writeAnswer(answer)];
   });
   return `${lines.join('\n')}\n`;

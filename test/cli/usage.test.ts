@@ -1,6 +1,7 @@
 // Tests invalid command lines, and --help and --version.
 import test from 'ava';
-import { COMMANDS, koiAdmin, nameOf, namesOf } from './koi-admin.ts';
+import { describeProgram } from '../../services/admin-cli/src/command-line/all-commands.ts';
+import { COMMANDS, koiAdmin, nameOf, namesOf, SILENT } from './koi-admin.ts';
 
 test('an invalid command line exits with 2, an error and a hint', async (t) => {
   const cases: readonly (readonly [args: string[], err: string])[] = [
@@ -80,9 +81,9 @@ test('help and version go to standard output, with exit code 0', async (t) => {
 });
 
 test('every released command still exists', (t) => {
-  const names = COMMANDS.flatMap(namesOf).map((name) => name.replace(/ .*/, ''));
+  const names = describeProgram(SILENT).commands.flatMap(namesOf);
   const stable =
     'check-config completion confirm-down demote elect events failures get-cluster get-node local maintenance ' +
-    'pki promote reconfigure recover start status stop tree watch why';
+    'agents init pki promote reconfigure recover restart start status stop tree try watch why';
   for (const name of stable.split(' ')) t.true(names.includes(name), name);
 });

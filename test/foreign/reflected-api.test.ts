@@ -1,6 +1,7 @@
 // Tests every method of the admin API, and the standard services of every listener, with `buf curl` and real
 // daemons. The tests share one cluster, and each continues where the last one ended.
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
 import test, { type ExecutionContext } from 'ava';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -119,10 +120,13 @@ test.serial('requests for unknown objects are refused with status and reason', a
   ]) {
     await refused(t, method, { runner: 'nobody' }, unknown);
   }
+  await refused(t, 'RestartRunners', { runners: ['nobody'] }, unknown);
   await refused(t, 'GetNode', { name: 'nobody' }, { code: 'not_found', reason: 'NODE_UNKNOWN' });
   await refused(t, 'Explain', { epoch: 99 }, { code: 'not_found', reason: 'EPOCH_UNKNOWN' });
   const invalid = { code: 'invalid_argument', reason: 'REQUEST_INVALID' };
   await refused(t, 'StopRunner', {}, invalid);
+  await refused(t, 'ForgetRunner', {}, invalid);
+  await refused(t, 'RestartRunners', { runners: [''] }, invalid);
   await refused(t, 'GetNode', {}, invalid);
 });
 
@@ -155,6 +159,19 @@ test.serial('the methods that write, and the answer to a repeated call', async (
   t.is((await answered(t, 'StartRunner', { runner: spare }))['held'], true);
   await answered(t, 'RecoverRunner');
   await cluster.untilSettled(after.master);
+});
+
+test.serial('a rolling restart, and a runner that cannot be forgotten', async (t) => {
+  const { master } = await cluster.untilSettled();
+  const [standby = ''] = cluster.others(master);
+  t.is((await answered(t, 'RestartRunners', { runners: [standby] }))['held'], undefined);
+  await cluster.until('the restart is over', ({ restart }) => restart?.step === RestartStep.OVER);
+  const restart = { step: 'RESTART_STEP_OVER', done: [standby], failure: undefined };
+  t.like(await answered(t, 'GetCluster'), { cluster: { master, restart } });
+  t.is((await answered(t, 'CancelRestart'))['held'], true);
+  const inUse = { code: 'failed_precondition', reason: 'RUNNER_IN_USE' };
+  await refused(t, 'ForgetRunner', { runner: standby }, inUse);
+  t.is((await answered(t, 'ForgetRunner', { runner: 'nobody' }))['held'], true);
 });
 
 test.serial('a reconfigured runner has the settings of its new file', async (t) => {

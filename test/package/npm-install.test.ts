@@ -35,12 +35,12 @@ test.before('install', (t) => {
 test.after.always(() => rmSync(place, { recursive: true, force: true }));
 
 test('it installs every program, and no test', (t) => {
-  const programs = ['koi-admin', 'koi-demo', 'koi-elector', 'koi-runner'];
+  const programs = ['koi-admin', 'koi-demo', 'koi-elector', 'koi-runner', 'koi-setup'];
   t.deepEqual(
     readdirSync(bin).filter((name) => name.startsWith('koi-')),
     programs,
   );
-  for (const name of ['koi-admin', 'koi-elector', 'koi-runner']) {
+  for (const name of ['koi-admin', 'koi-elector', 'koi-runner', 'koi-setup']) {
     const said = execFileSync(join(bin, name), ['--version'], { encoding: 'utf8' });
     t.regex(said, /^(koi-\w+ )?0\.1\.0\n$/);
   }

@@ -3,8 +3,12 @@ import type { Argument, Option } from 'commander';
 import { type KoiCommand, readWords } from './koi-command.ts';
 import type { CommandRun, Terminal } from './terminal.ts';
 
-/** Looks up the names that fit a placeholder, such as `runner`. */
-export type Names = (session: CommandRun, placeholder: string) => Promise<readonly string[]>;
+/** Looks up the names that fit a placeholder, such as `runner`. `values`: the options that are typed already. */
+export type Names = (
+  session: CommandRun,
+  placeholder: string,
+  values: Readonly<Record<string, string>>,
+) => Promise<readonly string[]>;
 
 interface Candidate {
   readonly word: string;
@@ -36,7 +40,7 @@ export async function printCandidates(
       ? optionsOf(words.command)
       : wanted === undefined
         ? commandsAt(words)
-        : await valuesOf(wanted, (placeholder) => names(session, placeholder));
+        : await valuesOf(wanted, (placeholder) => names(session, placeholder, words.values));
   for (const { word, summary } of candidates) {
     const before = words.open === undefined || word === FILES ? '' : begun;
     terminal.out(`${before}${word}${summary === undefined ? '' : `\t${summary}`}\n`);

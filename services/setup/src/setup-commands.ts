@@ -7,7 +7,9 @@ import type { Run, Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, InvalidArgumentError, Option } from 'commander';
 
 export function run(args: readonly string[], terminal: Terminal): Promise<number> {
-  return runProgram(describeSetup(terminal), args, terminal);
+  return runProgram(describeSetup(terminal), args, terminal, async (...asked) =>
+    (await import('./pki/certified-names.ts')).namesFor(...asked),
+  );
 }
 
 export function describeSetup(terminal: Terminal): KoiCommand {

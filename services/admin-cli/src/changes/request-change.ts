@@ -68,7 +68,9 @@ export async function requestChange(
 
   fate = `${revision} continues without this command: follow it with \`koi-admin watch\``;
   const { timeout = change.isOpenEnded ? TIMEOUT_MAX : FOLLOW_MAX } = options;
-  const bounded = AbortSignal.any([signal, AbortSignal.timeout(timeout)]);
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), timeout);
+  const bounded = AbortSignal.any([signal, late.signal]);
   const before = clusterOf(seen, group);
   const live = liveLine(session);
   let end: Cluster | undefined;
@@ -85,7 +87,11 @@ export async function requestChange(
         break;
       }
       const reached = change.stageOf?.(now);
-      if (reached !== undefined && reached !== stage) live.finish(reached);
+      if (reached !== undefined && reached !== stage) {
+        live.finish(reached);
+        // The limit is for each stage, so that it need not depend on the number of hosts.
+        timer.refresh();
+      }
       stage = reached;
       live.show(activityOf(now));
     }
@@ -99,6 +105,7 @@ export async function requestChange(
     const hasNewMaster = end.epoch !== before.epoch && end.master !== '';
     if (hasNewMaster) await showGap(session, end.epoch, live, bounded);
   } finally {
+    clearTimeout(timer);
     live.clear();
   }
 }

@@ -2,10 +2,11 @@
 import { type Cluster, type Restart, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { groupOption } from '@koi/lib/base/group-name';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
-import type { Run } from '@koi/lib/terminal/terminal';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import type { Change } from '../changes/change-goal.ts';
 import { requestChange } from '../changes/request-change.ts';
 import { groupPrefix, groupsOf, restartText } from '../render/cluster-page.ts';
+import { printNotice } from '../render/print.ts';
 
 interface RestartOptions {
   readonly cancel?: boolean;
@@ -18,7 +19,7 @@ export const run: Run<RestartOptions> = async (
   runners,
   { cancel = false, group = '', wait = true },
 ) => {
-  if (!cancel) return await requestChange(session, restarting(runners), { group, wait });
+  if (!cancel) return await requestChange(session, restarting(session, runners), { group, wait });
   if (runners.length > 0 || group !== '')
     throw misused('--cancel ends the whole restart: leave out the rest');
   return await requestChange(session, {
@@ -28,10 +29,12 @@ export const run: Run<RestartOptions> = async (
   });
 };
 
-function restarting(runners: readonly string[]): Change {
+function restarting(session: CommandRun, runners: readonly string[]): Change {
   let number: bigint | undefined;
   const goal = (now: Cluster) => {
     const { restart } = now;
+    if (number === undefined && restart !== undefined && runners.length === 0)
+      noteLeftOut(session, restart, now);
     number ??= restart?.number;
     if (restart === undefined || restart.number !== number) {
       throw refused(
@@ -52,6 +55,11 @@ function restarting(runners: readonly string[]): Change {
     stageOf: ({ restart }) => restart && restartText(restart),
     isOpenEnded: true,
   };
+}
+
+function noteLeftOut(session: CommandRun, { done, left }: Restart, { runners }: Cluster): void {
+  const idle = runners.map(({ name }) => name).filter((name) => ![...done, ...left].includes(name));
+  if (idle.length > 0) printNotice(session, `leaves out ${idle.join(', ')}: no services run there`);
 }
 
 function mastersOf(cluster: Cluster): string {

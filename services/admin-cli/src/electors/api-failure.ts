@@ -77,8 +77,8 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
     return unreachable(`${address} is not available: ${details}`, UNSURE);
   }
   if (code === Status.UNIMPLEMENTED) {
-    const text = `${address} does not support this request`;
-    return refused(text, 'use koi-admin and daemons of the same version');
+    const text = `${address} does not support this request: it may have an earlier release of koi`;
+    return refused(text, 'upgrade koi on all electors, or use a koi-admin of their release');
   }
   return refused(`${address} answered ${Status[code] ?? `status ${code}`}: ${details}`);
 }

@@ -31,7 +31,7 @@ import { troubleOn, waitFor, whyNotReady, whyNoVote } from '../hosts/host-readin
 import { installation } from '../hosts/installation.ts';
 import { sourceAt, stageOn, takeOn } from '../hosts/service-copy.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { ask, type Host, hostAt, words } from '../hosts/shell-host.ts';
+import { ask, type Host, hostAt, inTurn, words } from '../hosts/shell-host.ts';
 import { readNode, resolveNodes, type WantedNode } from '../pki/node-address.ts';
 
 interface AddOptions extends SurveyOptions {
@@ -186,7 +186,8 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
       'restore it from your backup. Without one, see "The CA is lost" in HOSTS.md',
     );
   }
-  const { out: issued } = await ask(holder, `cat ${PKI}/nodes/${name}/host.pem`);
+  const node = `${PKI}/nodes/${name}`;
+  const { out: issued } = await ask(holder, `cat ${node}/host.pem`);
   const issue = words(
     'koi-setup',
     'pki',
@@ -196,14 +197,15 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
     ...(votes ? ['--elector'] : []),
   );
   const fits = issued.includes('CERTIFICATE') && (!votes || mayVote(issued, cluster));
-  const replace = `{ ! test -e ${PKI}/nodes/${name} || mv ${PKI}/nodes/${name} ${PKI}/nodes/.${name}.$(date +%s); } && ${issue}`;
+  const keepOld = `{ ! test -e ${node} || mv ${node} ${PKI}/nodes/.${name}.$(date +%s); }`;
+  const renew = words('koi-setup', 'pki', 'renew', name, '--new-key');
   const bundle = holder.run(
     words('koi-setup', 'pki', 'bundle', name, ...(isBlank ? [] : ['--tls-only'])),
   );
   return [
     {
       title: `makes a key and a certificate for ${name} on ${holder.name}`,
-      line: holder.run(fits ? words('koi-setup', 'pki', 'renew', name, '--new-key') : replace),
+      line: holder.run(fits ? renew : inTurn(keepOld, issue)),
     },
     {
       title: `copies them${isBlank ? ' and koi.yaml' : ''} to ${name}`,

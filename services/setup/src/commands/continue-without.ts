@@ -118,11 +118,13 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
     ({ replicated }) => replicated,
   );
   return [
-    `risk: if ${hosts} still run and are only cut off, there will be two masters. Make sure that they are off, and stay off`,
+    `risk: if ${hosts} still run and are only cut off, there will be two masters. ` +
+      'Make sure that they are off, and stay off',
     `risk: what ${hosts} have decided without the others is lost, such as orders and changes of the master`,
     ...sets.map(
       ({ service, inSync }) =>
-        `risk: commits of ${service} that only ${hosts} have are lost for good (last known to be in sync: ${inSync.join(', ')})`,
+        `risk: commits of ${service} that only ${hosts} have are lost for good ` +
+        `(last known to be in sync: ${inSync.join(', ')})`,
     ),
   ];
 }

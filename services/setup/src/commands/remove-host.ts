@@ -26,7 +26,7 @@ import {
 import { factsOf, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { waitFor } from '../hosts/host-readiness.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { overSsh, words } from '../hosts/shell-host.ts';
+import { inTurn, overSsh, words } from '../hosts/shell-host.ts';
 import { requireName } from '../pki/node-address.ts';
 
 interface RemoveOptions extends SurveyOptions {
@@ -119,7 +119,13 @@ function moveAuthority(
     return [
       { title: `note: no host besides ${name} has the CA in ${PKI}: make sure that you have it` },
     ];
-  const unpack = `rm -rf ${PKI}.new && mkdir -m 700 ${PKI}.new && tar -x -p -C ${PKI}.new && sync -f ${PKI}.new && mv -T ${PKI}.new ${PKI}`;
+  const unpack = inTurn(
+    `rm -rf ${PKI}.new`,
+    `mkdir -m 700 ${PKI}.new`,
+    `tar -x -p -C ${PKI}.new`,
+    `sync -f ${PKI}.new`,
+    `mv -T ${PKI}.new ${PKI}`,
+  );
   return [
     {
       title: `moves the CA from ${name} to ${via.name}`,
@@ -200,14 +206,16 @@ function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
 }
 
 function dismiss({ name, run: there, config, facts }: Member, voteOnly: boolean): Step {
-  // The CA of another cluster is none of this command's business.
-  const ownsAuthority = shareAuthority(facts.authority, facts.trusted);
-  const stop = `systemctl disable --now koi-elector && ${words('rm', '-f', `${config.elector.stateDirectory}/elector-record`)}`;
+  const record = `${config.elector.stateDirectory}/elector-record`;
+  const stop = inTurn('systemctl disable --now koi-elector', words('rm', '-f', record));
   if (voteOnly) return { title: `stops koi-elector on ${name}`, line: there(stop) };
-  const clear = `rm -rf ${ownsAuthority ? PKI : ''} /etc/koi/tls/host.key /etc/koi/tls/host.pem /etc/koi/tls/ca.pem && mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`;
+  // The CA of another cluster is none of this command's business.
+  const authority = shareAuthority(facts.authority, facts.trusted) ? [PKI] : [];
+  const files = ['host.key', 'host.pem', 'ca.pem'].map((file) => `/etc/koi/tls/${file}`);
+  const removeKeys = words('rm', '-rf', ...authority, ...files);
   return {
     title: `stops koi-elector on ${name}, and removes its keys`,
-    line: there(`${stop} && ${clear}`),
+    line: there(inTurn(stop, removeKeys, `mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`)),
   };
 }
 

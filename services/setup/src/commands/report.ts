@@ -1,5 +1,4 @@
-// `koi-setup report`: packs what a helper needs to know about all hosts into one archive. Each host removes its secrets
-// itself.
+// `koi-setup report`: packs the state and the logs of all hosts into one archive. Each host removes its own secrets.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -8,6 +7,9 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { type Member, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
+
+const CAUTION =
+  'it has names, addresses and logs, but no keys, and no passwords that koi knows of: read it before you share it';
 
 interface ReportOptions extends SurveyOptions {
   readonly since?: string;
@@ -35,10 +37,7 @@ export const run: Run<ReportOptions> = async (session, _, options) => {
           title: `writes ${file}`,
           line: `umask 077 && ${words('tar', '-c', '-z', '-f', file, '-C', folder, name)}`,
         },
-        {
-          title:
-            'it has names, addresses and logs, but no keys, and no passwords that koi knows of: read it before you share it',
-        },
+        { title: CAUTION },
       ],
       options,
     );

@@ -95,7 +95,6 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     ...(subject?.runsServices ? [subject.host] : []),
   ];
   const names = [...voters, ...joining].map(({ name }) => name);
-  const isOver = (leader: string) => names.includes(leader);
   return [
     ...[...absent].map(([name, why]) => ({
       title: `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
@@ -109,13 +108,8 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     ...voters.map((host) => restart(host, 'elector')),
     // A host that has lost its vote would show its own view.
     waitFor(voters[0] ?? via, 'waits until all electors have the new list', (now) => {
-      if (
-        !isOver(now.leader) ||
-        !isSameList(
-          now.electors.map(({ name, address, priority }) => ({ name, address, priority })),
-          wanted,
-        )
-      )
+      const list = now.electors.map(({ name, address, priority }) => ({ name, address, priority }));
+      if (!names.includes(now.leader) || !isSameList(list, wanted))
         return `${now.leader} leads with the old list`;
       return names.map((name) => whyNoVote(now, name)).find(Boolean);
     }),

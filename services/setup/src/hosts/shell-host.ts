@@ -30,6 +30,11 @@ export function words(...all: readonly string[]): string {
   return all.map(quotePath).join(' ');
 }
 
+/** Joins commands to one that ends at the first failure. */
+export function inTurn(...lines: readonly string[]): string {
+  return lines.join(' && ');
+}
+
 export function requireUser(user = 'root'): string {
   if (/^\w[\w.-]*$/.test(user)) return user;
   throw misused(`--user ${user}: must be a user name`);

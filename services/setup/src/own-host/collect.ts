@@ -20,7 +20,7 @@ import { namedFiles } from './password-files.ts';
 import { secretsIn, withoutSecrets } from './secret-filter.ts';
 import { serviceEntries } from './service-entries.ts';
 
-const JOURNAL_LINES = 50_000;
+const JOURNAL = 'journalctl --no-pager --utc --output=short-iso-precise --lines=50000';
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 /** By the name of the file in the report. $1 is the start of the logs, $2 the services directory. */
@@ -34,7 +34,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'cluster.json': 'koi-admin get-cluster -o json',
   'timeline.txt': 'koi-admin events',
   'services.txt': 'ls -lR "$2"',
-  'journal.txt': `journalctl --no-pager --utc -o short-iso-precise -n ${JOURNAL_LINES} --since="$1" -u koi-elector -u koi-runner`,
+  'journal.txt': `${JOURNAL} --since="$1" -u koi-elector -u koi-runner`,
 };
 
 export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' }) => {

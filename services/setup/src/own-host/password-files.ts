@@ -1,6 +1,6 @@
 // `koi-setup list-passwords [DIRECTORY]`: prints the files with passwords that the settings of services name.
 import { existsSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { findAgentsFolder, readAgent } from '@koi/lib/settings/agent-file';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
@@ -11,7 +11,7 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
 export const run: Run = async (session, [named]) => {
-  const directory = named ?? (await readConfig(session)).runner.servicesDirectory;
+  const directory = resolve(named ?? (await readConfig(session)).runner.servicesDirectory);
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
   const files = await namedFiles(directory, ({ names }) => names === 'password');
   for (const file of files)
@@ -27,13 +27,12 @@ export async function namedFiles(
   for (const { path } of serviceEntries(directory)) {
     const file = join(directory, path, SERVICE_FILE);
     if (!existsSync(file)) continue;
-    const { agent = '', variables = {} } = await readServiceFile(file, findAgentsFolder()).catch(
-      (error) =>
-        error instanceof ConfigError
-          ? { agent: undefined, variables: undefined }
-          : Promise.reject(error),
+    const service = await readServiceFile(file, findAgentsFolder()).catch((error) =>
+      error instanceof ConfigError ? undefined : Promise.reject(error),
     );
-    const { settings = [] } = agent === '' ? {} : await readAgent(dirname(agent), basename(agent));
+    if (service === undefined || service.agent === '') continue;
+    const { agent, variables } = service;
+    const { settings } = await readAgent(dirname(agent), basename(agent));
     for (const setting of settings.filter(isWanted))
       found.add(variables[variableOf(setting)] ?? '');
   }

@@ -4,7 +4,8 @@ const HIDDEN = '(hidden)';
 /** A shorter text would hide ordinary words and numbers, too. */
 const SECRET_MIN = 4;
 
-const SECRET_NAME = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|pwd|secret|token|key|auth)`;
+const SECRET_WORD = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)|secret|token)`;
+const SECRET_NAME = String.raw`(?:${SECRET_WORD}|[\w.-]*(?:pass|pwd|key|auth))`;
 const VALUE = String.raw`(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s"',\]}\\]+)`;
 
 /** Each has the part that stays in its first group. */
@@ -15,13 +16,16 @@ const PATTERNS = [
   /(\bhttps?:\/\/[^\s/"']+\/)[^\s"',}]+/gi,
   new RegExp(String.raw`(\b${SECRET_NAME}\s*=\s*)${VALUE}`, 'gi'),
   new RegExp(String.raw`(--${SECRET_NAME}["']?,?\s+(?:-\s+)?)${VALUE}`, 'gi'),
+  // In YAML and JSON. Fewer names count here, since `key:` in koi.yaml names a file.
+  new RegExp(String.raw`(\b${SECRET_WORD}\\?["']?:[ \t]*)${VALUE}`, 'gi'),
+  /(\b(?:bearer|authorization:\s*basic)\s+)[\w.~+/=-]+/gi,
   /(\b(?:password|identified by)\s+)'[^'\n]*'/gi,
 ];
 
 /** The secrets in a file of passwords or variables: each line, and its value after `=` or after libpq's four fields. */
 export function secretsIn(text: string): readonly string[] {
-  const lines = text.split('\n').filter((line) => !line.startsWith('#'));
-  const values = lines.flatMap((line) => {
+  // A line that starts with # may be a comment, or a password.
+  const values = text.split('\n').flatMap((line) => {
     const field = /^(?:[^:]*:){4}(.*)$/.exec(line)?.[1] ?? '';
     const value = /^[\w-]+=["']?(.*?)["']?$/.exec(line)?.[1] ?? '';
     return [line, field, field.replace(/\\(.)/g, '$1'), value];

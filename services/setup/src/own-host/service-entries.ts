@@ -6,7 +6,7 @@ import { objectionTo, parseName } from '@koi/lib/services/service-entry';
 
 export interface ServiceEntry {
   readonly name: string;
-  /** Relative to the services directory, such as `20-web` or `@shop/20-web`. */
+  /** Relative to the services directory, such as `20-web` or `shop.group/20-web`. */
   readonly path: string;
 }
 

@@ -26,7 +26,7 @@ export const run: Run = async (session, skipped) => {
     if (skipped.includes(name)) rmSync(place, { recursive: true });
     else if (found === undefined)
       throw refused(`${path} is a link to something that this host does not have`);
-    // It takes down one host, and would take down all.
+    // The file `disabled` is meant for one host. A copy would take the services down on all of them.
     else if (found.isDirectory() && !lstatSync(place).isSymbolicLink())
       rmSync(join(place, 'disabled'), { force: true });
   }

@@ -1,5 +1,5 @@
-// `koi-setup take-services [--delete] [SKIPPED...]`: moves staged services into this host's services directory. koi-runner
-// may read that at any moment, so each file arrives by a rename, and a service that stays is never missing.
+// `koi-setup take-services [--delete] [SKIPPED...]`: moves staged services into this host's services directory.
+// koi-runner may read that at any moment, so each file arrives by a rename, and a service that stays is never missing.
 import {
   cpSync,
   existsSync,

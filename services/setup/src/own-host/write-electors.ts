@@ -1,5 +1,5 @@
-// `koi-setup write-electors NAME=ADDRESS,PRIORITY...`: replaces the elector list in this host's koi.yaml. The rest of the
-// file stays as it is, byte for byte.
+// `koi-setup write-electors NAME=ADDRESS,PRIORITY...`: replaces the elector list in this host's koi.yaml. The rest of
+// the file stays as it is, byte for byte.
 import { chownSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { parseConfig } from '@koi/lib/config/config-file';

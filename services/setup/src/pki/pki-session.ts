@@ -9,7 +9,7 @@ import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 
 /** The default of --directory. */
-const PKI_DIRECTORY = '/etc/koi/pki';
+export const PKI_DIRECTORY = '/etc/koi/pki';
 
 export interface PkiPlace {
   readonly directory: string;
