@@ -93,7 +93,7 @@ function refusal(key: Pick<Key, 'section' | 'name'>, value: unknown): string | u
 
 /** The value that YAML reads from a text. */
 function written(value: string): unknown {
-  return /^(true|false|-?\d+)$/.test(value) ? JSON.parse(value) : value;
+  return /^(true|false|-?\d+|\[\])$/.test(value) ? JSON.parse(value) : value;
 }
 
 function pathOf({ section, name }: Pick<Key, 'section' | 'name'>): string {
@@ -122,7 +122,7 @@ const kinds: Readonly<Record<string, readonly [says: RegExp, wrong: unknown]>> =
   duration: [/must be a duration /, {}],
   percentage: [/must be a percentage /, {}],
   section: [/must be .*a section /, []],
-  list: [/must be a list of electors/, 5],
+  list: [/must be a list (of electors|like )/, 5],
 };
 
 test('every key has the documented type', (t) => {
