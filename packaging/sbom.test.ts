@@ -84,7 +84,14 @@ test('koi itself imports the packages in lib/README.md, and no others', async (t
   const names = shipped.filter(({ path }) => imported.includes(path)).map(({ name }) => name);
   t.deepEqual(names.toSorted(), told.toSorted());
   const programs = ofType('application').map(({ name }) => name);
-  t.deepEqual(programs, ['koi-elector', 'koi-runner', 'koi-agent', 'koi-admin', 'koi-deadman']);
+  t.deepEqual(programs, [
+    'koi-elector',
+    'koi-runner',
+    'koi-agent',
+    'koi-admin',
+    'koi-setup',
+    'koi-deadman',
+  ]);
 });
 
 test('tools for building and testing are not in it', (t) => {

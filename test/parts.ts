@@ -42,6 +42,7 @@ export const PARTS: readonly Part[] = [
       'test/agents',
       'test/bench',
       'test/cli',
+      'test/setup',
       'test/cluster',
       'test/man',
       'test/sim',

@@ -3,7 +3,7 @@ import { createServer as createTcpServer } from 'node:net';
 import { koiError } from '@koi/lib/rpc/errors';
 import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
-import { freePort, koiAdmin, portOf, writeConfig } from './koi-admin.ts';
+import { freePort, koiAdmin, portOf, writeConfig, writeElectors } from './koi-admin.ts';
 import { SHOP } from './shop.ts';
 
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
@@ -178,4 +178,15 @@ elector: { socket: /nonexistent/elector.sock }
   const { exit, out } = await koiAdmin(['get-cluster', '--check', '--config', config]);
   t.is(exit, 3);
   t.regex(out, /^UNKNOWN/);
+});
+
+test('a command says that nobody leads, even if the next elector asks for a certificate', async (t) => {
+  const first = await startFake(t, { refusal: koiError('NO_QUORUM', 'nobody leads: a hears a') });
+  const second = await startFake(t, { refusal: koiError('PERMISSION_DENIED', 'not for a host') });
+  const config = writeElectors(t, first.address, second.address);
+  const { exit, err } = await koiAdmin(['promote', 'a', '--config', config]);
+  t.deepEqual(second.commands, ['promote a']);
+  t.is(exit, 3);
+  t.regex(err, /error: nobody leads.*koi-setup continue-without/s);
+  t.notRegex(err, /certificate/);
 });

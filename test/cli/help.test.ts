@@ -1,6 +1,14 @@
 // Tests the output of --help for each command.
 import test from 'ava';
-import { COMMANDS, commandLine, koiAdmin, koiSetup, nameOf, namesOf, SETUP_COMMANDS } from './koi-admin.ts';
+import {
+  COMMANDS,
+  commandLine,
+  koiAdmin,
+  koiSetup,
+  nameOf,
+  namesOf,
+  SETUP_COMMANDS,
+} from './koi-admin.ts';
 
 for (const command of [...COMMANDS, ...SETUP_COMMANDS]) {
   const name = nameOf(command);

@@ -238,7 +238,7 @@ const REFUSALS = [
     'koi-admin: error: b hears 1 of 3 electors\n' +
       'koi-admin: hint: start electors, or repair the network, until a majority is connected: ' +
       '`koi-admin get-cluster` shows the state of each elector\n' +
- LOST_FOR_GOOD,
+      LOST_FOR_GOOD,
   ],
 ] as const;
 

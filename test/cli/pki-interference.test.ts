@@ -143,7 +143,9 @@ seriallyAsRoot('a user without permission gets an error', async (t) => {
   t.teardown(() => process.seteuid?.(0));
   const [shown, begun] = [
     await home.pki('show'),
-    await koiAdmin(['pki', 'init', 'a=10.0.0.1', '--directory', `${home.folder}/x`], { setup: true }),
+    await koiAdmin(['pki', 'init', 'a=10.0.0.1', '--directory', `${home.folder}/x`], {
+      setup: true,
+    }),
   ];
   process.seteuid?.(0);
   t.regex(

@@ -138,7 +138,9 @@ test('the roles come from the options, or else from the elector list', async (t)
   t.regex((await home.pki('issue g')).err, /add --elector, --runner or --admin/);
   t.is((await home.pki('issue g --runner')).exit, 0);
   for (const name of ['../g', '.g', '-', 'a/b', 'é', 'x'.repeat(65)]) {
-    const { exit, err } = await koiAdmin([...home.words('pki issue --admin'), '--', name], { setup: true });
+    const { exit, err } = await koiAdmin([...home.words('pki issue --admin'), '--', name], {
+      setup: true,
+    });
     t.is(exit, 2, name);
     t.regex(err, /is not a name/);
   }

@@ -55,9 +55,10 @@ test('an invalid command line exits with 2, an error and a hint', async (t) => {
     ],
   ];
   for (const [args, complaint] of more) {
-    const { exit, err } = await koiAdmin(args);
+    const setup = args.includes('pki');
+    const { exit, err } = await koiAdmin(args, { setup });
     t.is(exit, 2);
-    t.is(err.split('\n')[0], `koi-admin: error: ${complaint}`);
+    t.is(err.split('\n')[0], `${setup ? 'koi-setup' : 'koi-admin'}: error: ${complaint}`);
   }
   const bare = await koiAdmin([]);
   t.is(bare.exit, 2);

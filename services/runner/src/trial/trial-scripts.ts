@@ -88,6 +88,8 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       const longest = reason === 'lost-lease' ? lostLeaseTimes(config.timing).kill : timeout;
       const begun = performance.now();
       lastLine = '';
+      // The first script is the status that finds out whether a service runs that no koi-runner has started.
+      const unpromoted = runs === 0 && standing === undefined ? 'stopped' : 'standby';
       runs += 1;
       return new Promise<{ end: ScriptEnd; reported: ScriptReport; took: Duration }>((resolve) => {
         onEnded = (end, reported) => {
@@ -101,10 +103,10 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
           time: Math.min(timeout, longest),
           value: value ?? '',
           isTimeSet: isTimeoutSet(action, entry, scriptTimeouts(config)),
-          state: promoted ? ('master' as const) : ('standby' as const),
+          state: promoted ? 'master' : unpromoted,
           master: promoted ? node : undefined,
           members: electorHosts(electors).map(({ name, host }) => ({ name, address: host })),
-        };
+        } as const;
         runner.run({ run: runs, service: entry.name, action, timeout, environment });
       });
     },

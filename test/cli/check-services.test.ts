@@ -1,0 +1,62 @@
+// Tests what `koi-admin check-config` says about the files that settings name, and about services that are not live.
+import { chmodSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'ava';
+import { OwnHost } from '../setup/own-host.ts';
+import { koiAdmin } from './koi-admin.ts';
+
+const REDIS = 'agent: redis\npassword-file: HERE/secret\n';
+
+function check({ config }: OwnHost, ...words: readonly string[]) {
+  return koiAdmin(['check-config', config, ...words]);
+}
+
+for (const [files, complaint] of [
+  [{}, 'does not exist: create it, or correct the path'],
+  [{ secret: ' \n' }, 'is empty: write the password into it'],
+  [{ 'secret/file': 'x' }, 'is a directory, and must be a file'],
+] as const) {
+  test(`an error, with its line: the password file ${complaint}`, async (t) => {
+    const host = new OwnHost(t);
+    host.write('.', { ...files, 'services/10-cache/koi-service.yaml': REDIS });
+    const { exit, err } = await check(host);
+    t.is(exit, 1);
+    t.true(
+      err.includes(`koi-service.yaml:2:16: password-file: ${host.folder}/secret ${complaint}`),
+      err,
+    );
+  });
+}
+
+test('a password that everybody can read is only a warning', async (t) => {
+  const host = new OwnHost(t);
+  host.write('.', { secret: 'hush', 'services/10-cache/koi-service.yaml': REDIS });
+  t.notRegex((await check(host)).err, /secret/);
+  chmodSync(join(host.folder, 'secret'), 0o644);
+  const { exit, err } = await check(host);
+  t.is(exit, 0);
+  t.regex(err, /warning: .*every user can read the password in .*: chmod 600 /);
+});
+
+test('--services checks another directory instead of the live one', async (t) => {
+  const host = new OwnHost(t);
+  host.write('.', { 'services/10-cache/koi-service.yaml': REDIS, 'next/20-web': '#!/bin/sh\n' });
+  const next = ['--services', join(host.folder, 'next')];
+  const good = await check(host, ...next);
+  t.is(good.exit, 0, good.err);
+  t.regex(good.out, /^services: web$/m);
+  host.write('next', { '10-cache/koi-service.yaml': REDIS });
+  t.regex((await check(host, ...next)).err, /next\/10-cache\/koi-service\.yaml:2:16: /);
+  const missing = await check(host, '--services', join(host.folder, 'nothing'));
+  t.is(missing.exit, 1);
+  t.regex(missing.err, /--services .*nothing does not exist/);
+});
+
+test('--services refuses a service that koi would not run, which is otherwise a warning', async (t) => {
+  const host = new OwnHost(t);
+  host.write('services', { '20-web/promote': '#!/bin/sh\n' });
+  t.is((await check(host)).exit, 0);
+  const { exit, err } = await check(host, '--services', join(host.folder, 'services'));
+  t.is(exit, 1);
+  t.regex(err, /error: koi would not run web$/m);
+});

@@ -1,0 +1,107 @@
+// Tests the steps by which services get to a host: list-passwords, stage-services and take-services.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { type Files, OwnHost } from './own-host.ts';
+
+const OLD = '#!/bin/sh\necho old\n';
+const NEW = '#!/bin/sh\necho new\n';
+
+function stage(host: OwnHost, ...skipped: readonly string[]) {
+  const archive = execFileSync('tar', ['-c', '-C', join(host.folder, 'source'), '.']);
+  return host.setup(['stage-services', ...skipped], archive);
+}
+
+/** A host with some services, next to which others are staged. */
+function staged(t: ExecutionContext, live: Files, source: Files, ...skipped: readonly string[]) {
+  const host = new OwnHost(t);
+  host.write('services', live);
+  host.write('source', source);
+  t.like(stage(host, ...skipped), { exit: 0, err: '' });
+  t.deepEqual(host.read('services'), live, 'staging changes no service');
+  return host;
+}
+
+test('a service is added, and a changed one keeps the files of its host', (t) => {
+  const own = { '20-web/local.conf': 'own', '30-same/start': OLD };
+  const live = { ...own, '20-web/start': OLD, '20-web/promote': OLD };
+  const source = { '20-web/start': NEW, '30-same/start': OLD, 'shop.group/10-cart': NEW };
+  const host = staged(t, live, source);
+  const inode = () => statSync(join(host.folder, 'services/20-web')).ino;
+  const before = inode();
+  t.like(host.setup(['take-services']), {
+    exit: 0,
+    out: `changes 20-web, and keeps the old files in ${host.folder}/services.old\nadds shop.group/10-cart\n`,
+  });
+  t.deepEqual(host.read('services'), { ...own, ...source });
+  t.is(inode(), before, 'the directory of the service was never gone');
+  t.is(host.read('services.old')['20-web/promote'], OLD);
+  t.false(existsSync(join(host.folder, 'services.new')));
+  stage(host);
+  t.like(host.setup(['take-services']), { exit: 0, out: '' });
+});
+
+test('a service with another priority is renamed, and does not exist twice', (t) => {
+  const host = staged(t, { '20-web/start': OLD }, { '40-web/start': NEW });
+  t.is(host.setup(['take-services']).exit, 0);
+  t.deepEqual(host.read('services'), { '40-web/start': NEW });
+});
+
+test('only --delete removes a service, and a group with its last one', (t) => {
+  const live = { '20-web/start': OLD, 'shop.group/10-cart/start': OLD };
+  const host = staged(t, live, { '20-web/start': OLD });
+  t.regex(host.setup(['take-services']).out, /^leaves shop\.group\/10-cart, .* --delete removes/);
+  t.deepEqual(host.read('services'), live);
+  stage(host);
+  t.regex(host.setup(['take-services', '--delete']).out, /^removes shop\.group\/10-cart/);
+  t.deepEqual(host.read('services'), { '20-web/start': OLD });
+  t.false(existsSync(join(host.folder, 'services/shop.group')));
+  t.deepEqual(host.read('services.old'), { 'shop.group/10-cart/start': OLD });
+});
+
+test('a skipped service is neither added, changed nor removed', (t) => {
+  const live = { '20-web/start': OLD, '30-own/start': OLD };
+  const skipped = ['web', 'own', 'other'];
+  const host = staged(t, live, { '20-web/start': NEW, '40-other/start': NEW }, ...skipped);
+  t.like(host.setup(['take-services', '--delete', ...skipped]), { exit: 0, out: '' });
+  t.deepEqual(host.read('services'), live);
+});
+
+test('`disabled` is not copied, and stays on the host that has it', (t) => {
+  const live = { '20-web/start': OLD, '20-web/disabled': '' };
+  const host = staged(t, live, { '20-web/start': NEW, '30-db/start': NEW, '30-db/disabled': '' });
+  t.is(host.setup(['take-services']).exit, 0);
+  t.deepEqual(host.read('services'), { ...live, '20-web/start': NEW, '30-db/start': NEW });
+});
+
+test('a broken archive, a link to nothing and a missing stage are refused', (t) => {
+  const host = new OwnHost(t);
+  t.regex(host.setup(['take-services']).err, /services\.new does not exist: nothing was copied/);
+  t.regex(host.setup(['stage-services'], 'x'.repeat(2_000)).err, /error: tar has failed/);
+  mkdirSync(join(host.folder, 'source'));
+  symlinkSync(join(host.folder, 'nothing'), join(host.folder, 'source/20-web'));
+  const { exit, err } = stage(host);
+  t.is(exit, 1);
+  t.regex(err, /20-web is a link to something that this host does not have/);
+});
+
+test('list-passwords names the password files that a copy of the directory would lack', (t) => {
+  const host = new OwnHost(t);
+  const redis = (file: string) => `agent: redis\npassword-file: HERE/${file}\n`;
+  host.write('.', { 'one.password': 'first', 'two.password': 'second', 'web.env': 'A=b' });
+  host.write('services', {
+    '10-one/koi-service.yaml': redis('one.password'),
+    'shop.group/10-two/koi-service.yaml': redis('two.password'),
+    '20-inside/koi-service.yaml': redis('services/20-inside/password'),
+    '20-inside/password': 'third',
+    '30-missing/koi-service.yaml': redis('missing'),
+    '40-wrong/koi-service.yaml': 'agent: nobody\n',
+    '50-web/koi-service.yaml':
+      'agent: command\ncommand: [/bin/true]\nenvironment-file: HERE/web.env\n',
+  });
+  const out = `${host.folder}/one.password\n${host.folder}/two.password\n`;
+  t.like(host.setup(['list-passwords']), { exit: 0, out, err: '' });
+  t.like(host.setup(['list-passwords', `${host.folder}/services/`]), { exit: 0, out });
+  t.is(host.setup(['list-passwords', `${host.folder}/nothing`]).exit, 1);
+});
