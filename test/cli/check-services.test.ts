@@ -2,12 +2,12 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { OwnHost } from '../setup/own-host.ts';
+import { HostDirectory } from '../setup/host-directory.ts';
 import { koiAdmin } from './koi-admin.ts';
 
 const REDIS = 'agent: redis\npassword-file: HERE/secret\n';
 
-function check({ config }: OwnHost, ...words: readonly string[]) {
+function check({ config }: HostDirectory, ...words: readonly string[]) {
   return koiAdmin(['check-config', config, ...words]);
 }
 
@@ -17,7 +17,7 @@ for (const [files, complaint] of [
   [{ 'secret/file': 'x' }, 'is a directory, and must be a file'],
 ] as const) {
   test(`an error, with its line: the password file ${complaint}`, async (t) => {
-    const host = new OwnHost(t);
+    const host = new HostDirectory(t);
     host.write('.', { ...files, 'services/10-cache/koi-service.yaml': REDIS });
     const { exit, err } = await check(host);
     t.is(exit, 1);
@@ -29,7 +29,7 @@ for (const [files, complaint] of [
 }
 
 test('a password that everybody can read is only a warning', async (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   host.write('.', { secret: 'hush', 'services/10-cache/koi-service.yaml': REDIS });
   t.notRegex((await check(host)).err, /secret/);
   chmodSync(join(host.folder, 'secret'), 0o644);
@@ -39,7 +39,7 @@ test('a password that everybody can read is only a warning', async (t) => {
 });
 
 test('--services checks another directory instead of the live one', async (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   host.write('.', { 'services/10-cache/koi-service.yaml': REDIS, 'next/20-web': '#!/bin/sh\n' });
   const next = ['--services', join(host.folder, 'next')];
   const good = await check(host, ...next);
@@ -53,8 +53,8 @@ test('--services checks another directory instead of the live one', async (t) =>
 });
 
 test('--services refuses a service that koi would not run, which is otherwise a warning', async (t) => {
-  const host = new OwnHost(t);
-  host.write('services', { '20-web/promote': '#!/bin/sh\n' });
+  const host = new HostDirectory(t);
+  host.write('services', { '20-web/koi-service.yml': 'agent: command\n' });
   t.is((await check(host)).exit, 0);
   const { exit, err } = await check(host, '--services', join(host.folder, 'services'));
   t.is(exit, 1);

@@ -13,7 +13,7 @@ import {
 for (const command of [...COMMANDS, ...SETUP_COMMANDS]) {
   const name = nameOf(command);
   const setup = SETUP_COMMANDS.includes(command);
-  test(`${setup ? 'koi-setup' : 'koi-admin'} ${name}: the help has a summary, all options, and valid examples`, async (t) => {
+  test(`${setup ? 'koi-setup ' : ''}${name}: the help has a summary, all options, and valid examples`, async (t) => {
     const { exit, out, err } = await koiAdmin([...name.split(' '), '--help'], { setup });
     t.deepEqual([exit, err], [0, '']);
     t.is(textAbove(out), command.description());

@@ -1,4 +1,5 @@
 // Tests `koi-setup pki` with real files: their content and modes, the output, and that no file is overwritten.
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

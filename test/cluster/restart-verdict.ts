@@ -1,8 +1,8 @@
 // Judges one round of a restart trial by the scripts that ran. Which scripts had to run on each host follows
 // from the requests, the moment of the kill, and whether the lease lasted. Everything else is a fault.
 import type { Instant } from '@koi/lib/base/time';
+import { type Inside, trialServices } from './kill-plan.ts';
 import type { LogLine } from './promotion-log.ts';
-import { type Inside, trialServices } from './restart-plan.ts';
 
 /** The events of a round. */
 export interface Round {

@@ -2,8 +2,8 @@
 // that leaves a daemon running. The daemon's process shows whether it was restarted.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type PlannedKill, type TrialService, trialServices } from './kill-plan.ts';
 import { writeLoggedScript } from './logged-script.ts';
-import { type PlannedKill, type TrialService, trialServices } from './restart-plan.ts';
 import { actions, type ServiceAction, type ServiceFolder } from './service-folder.ts';
 
 /** Writes `10-store` and `20-daemon`. */

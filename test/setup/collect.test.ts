@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { OwnHost } from './own-host.ts';
+import { HostDirectory } from './host-directory.ts';
 
 test('the archive has settings and logs, but no passwords, keys or scripts', (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   host.write('.', {
     'redis.password': 'first-hush\n',
     'web.env': 'LICENCE=second-hush\n',

@@ -9,7 +9,7 @@ import { charterOf } from '../../services/elector/src/core/elector-core.fixture.
 import { SKIPPED_TERMS } from '../../services/elector/src/core/leadership/lost-majority.ts';
 import { RECORD_FILE, readRecord, writeRecord } from '../../services/elector/src/io/record-file.ts';
 import { builtPrograms } from '../cluster/built-programs.ts';
-import { OwnHost } from './own-host.ts';
+import { HostDirectory } from './host-directory.ts';
 
 const CONFIG = `cluster: shop
 name: a
@@ -23,7 +23,7 @@ elector: { stateDirectory: state }
 
 /** The stopped elector a of three. */
 async function survivor(t: ExecutionContext, hasCharter = true) {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   host.write('.', { 'koi.yaml': CONFIG });
   const state = join(host.folder, 'state');
   mkdirSync(state, { mode: 0o700 });

@@ -3,19 +3,19 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { type Files, OwnHost } from './own-host.ts';
+import { type Files, HostDirectory } from './host-directory.ts';
 
 const OLD = '#!/bin/sh\necho old\n';
 const NEW = '#!/bin/sh\necho new\n';
 
-function stage(host: OwnHost, ...skipped: readonly string[]) {
+function stage(host: HostDirectory, ...skipped: readonly string[]) {
   const archive = execFileSync('tar', ['-c', '-C', join(host.folder, 'source'), '.']);
   return host.setup(['stage-services', ...skipped], archive);
 }
 
 /** A host with some services, next to which others are staged. */
 function staged(t: ExecutionContext, live: Files, source: Files, ...skipped: readonly string[]) {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   host.write('services', live);
   host.write('source', source);
   t.like(stage(host, ...skipped), { exit: 0, err: '' });
@@ -76,7 +76,7 @@ test('`disabled` is not copied, and stays on the host that has it', (t) => {
 });
 
 test('a broken archive, a link to nothing and a missing stage are refused', (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   t.regex(host.setup(['take-services']).err, /services\.new does not exist: nothing was copied/);
   t.regex(host.setup(['stage-services'], 'x'.repeat(2_000)).err, /error: tar has failed/);
   mkdirSync(join(host.folder, 'source'));
@@ -87,7 +87,7 @@ test('a broken archive, a link to nothing and a missing stage are refused', (t) 
 });
 
 test('list-passwords names the password files that a copy of the directory would lack', (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   const redis = (file: string) => `agent: redis\npassword-file: HERE/${file}\n`;
   host.write('.', { 'one.password': 'first', 'two.password': 'second', 'web.env': 'A=b' });
   host.write('services', {

@@ -1,7 +1,7 @@
 // Tests that `koi-setup write-electors` replaces the elector list in koi.yaml, and nothing else.
 import { chmodSync, statSync } from 'node:fs';
 import test from 'ava';
-import { OwnHost } from './own-host.ts';
+import { HostDirectory } from './host-directory.ts';
 
 const WORDS = ['write-electors', 'a=10.0.0.1:42012,3', 'd=[fd00::4]:42013,-1'];
 const A = '{ name: a, address: "10.0.0.1:42012", priority: 3 }';
@@ -30,7 +30,7 @@ for (const [style, before, after] of [
   ],
 ] as const) {
   test(`comments, layout and mode stay: ${style}`, (t) => {
-    const host = new OwnHost(t);
+    const host = new HostDirectory(t);
     host.write('.', { 'koi.yaml': HEAD + before });
     chmodSync(host.config, 0o640);
     t.like(host.setup(WORDS), { exit: 0, err: '' });
@@ -40,7 +40,7 @@ for (const [style, before, after] of [
 }
 
 test('a list that the daemons would refuse is not written', (t) => {
-  const host = new OwnHost(t);
+  const host = new HostDirectory(t);
   const before = host.read('.');
   t.is(host.setup(['write-electors', 'a=127.0.0.1:1,2', 'a=127.0.0.1:2,1']).exit, 1);
   t.is(host.setup(['write-electors', 'a=127.0.0.1:1']).exit, 2);

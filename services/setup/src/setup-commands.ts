@@ -133,7 +133,7 @@ type the command comes last.`)
     .option('--since <time>', 'logs since then, as for journalctl (default: -24h)')
     .addOptions([...REACH, DRY_RUN])
     .examples('report', 'report --since -3d --to /tmp/report.tar.gz')
-    .runs(() => import('./commands/report.ts'));
+    .runs(() => import('./commands/pack-report.ts'));
 }
 
 /** The steps that the other commands let a host take on its own files. */

@@ -1,7 +1,7 @@
 // Tests the plans for the restart trial: the promised shares are exact for any seed, and a seed always gives
 // the same plan.
 import test from 'ava';
-import { drawPlan } from './restart-plan.ts';
+import { drawPlan } from './kill-plan.ts';
 
 for (const kills of [20, 100, 1_000]) {
   test(`of ${kills} kills half hit the master, a third outlast the lease, a fifth come during a script`, (t) => {

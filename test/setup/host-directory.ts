@@ -16,7 +16,7 @@ runner: { servicesDirectory: services }
 /** Texts by the paths of their files. */
 export type Files = Readonly<Record<string, string>>;
 
-export class OwnHost {
+export class HostDirectory {
   readonly folder = mkdtempSync(join(tmpdir(), 'koi-own-host-'));
   readonly config = join(this.folder, 'koi.yaml');
 
