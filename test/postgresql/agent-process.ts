@@ -110,6 +110,14 @@ test('a stopped service has no process, until somebody starts its server', async
   t.not(serverOf(trial, b), byHand);
 });
 
+test('a stopped service has no process after its server had to be killed', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  signalProcess(serverOf(trial, b), 'SIGSTOP');
+  t.regex(trial.run(b, 'stop', { KOI_REASON: 'failure' }).said, /koi kills it/);
+  t.is(trial.run(b, 'status').code, 92);
+  t.is(readFileSync(`${trial.recordOf(b)}.link/agent`, 'utf8'), '');
+});
+
 test('a copy reports how far it has got', async (t) => {
   const { trial, a, b } = await settledTrial(t);
   trial.kill(b);

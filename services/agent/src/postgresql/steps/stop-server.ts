@@ -76,6 +76,8 @@ export async function stopServer(
     if (!isGone() && (await isDown())) return;
   }
   await killServer(instance, task);
+  // The stub takes the file for a running server, and would start the agent for each status.
+  if (instance.postmaster === undefined) await removePidFile(instance);
 }
 
 /** A killed server leaves its number next to its data. Another process may have that number by now. */
