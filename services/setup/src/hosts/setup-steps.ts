@@ -4,13 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { printAnswer } from '@koi/lib/terminal/answer';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { liveLine } from '@koi/lib/terminal/live-line';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
-import { runLine } from './shell-host.ts';
+import { runLine, type Said } from './shell-host.ts';
 
 const WAIT_MAX: Duration = 600_000;
 const LOOK_EVERY: Duration = 300;
+
+/** After electors have restarted, the one with the highest priority takes over again, and nobody leads for a moment. */
+const ELECTION_MAX: Duration = 20_000;
 
 const AGAIN = 'correct the cause, and type the same command again: it continues';
 
@@ -41,7 +44,7 @@ export async function takeSteps(
     if (options.dryRun) continue;
     if ('awaited' in step) await wait(session, step.awaited, options.timeout ?? WAIT_MAX);
     if (line === undefined) continue;
-    const { succeeded, out, errors } = await runLine(line);
+    const { succeeded, out, errors } = await runPatiently(line);
     const said = (errors || out).split('\n').filter(Boolean).slice(-20);
     if (!succeeded)
       throw refused(
@@ -60,6 +63,17 @@ export async function takeSteps(
         0,
       );
   }
+}
+
+/** Repeats a line while koi-admin says that nobody leads. It has changed nothing then. */
+async function runPatiently(line: string): Promise<Said> {
+  const deadline = performance.now() + ELECTION_MAX;
+  let said = await runLine(line);
+  while (said.code === EXIT.UNREACHABLE && performance.now() < deadline) {
+    await sleep(LOOK_EVERY);
+    said = await runLine(line);
+  }
+  return said;
 }
 
 async function wait(

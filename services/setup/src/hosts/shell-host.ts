@@ -21,6 +21,8 @@ export interface Host {
 
 export interface Said {
   readonly succeeded: boolean;
+  /** Null: a signal has ended it. */
+  readonly code: number | null;
   readonly out: string;
   readonly errors: string;
 }
@@ -80,6 +82,7 @@ export async function runLine(line: string, limit?: Duration): Promise<Said> {
   ]);
   return {
     succeeded: code === 0,
+    code,
     out,
     errors: signal === null ? errors.trim() : `${errors}no answer in time`.trim(),
   };
