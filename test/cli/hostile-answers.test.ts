@@ -12,6 +12,7 @@ import {
   WatchClusterResponseSchema,
   WatchEventsResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   GetLocalResponseSchema,
   ReloadResponseSchema,
@@ -63,11 +64,17 @@ function answersOf(filling: Filling): Answers {
   };
 }
 
+/** The options without which a command would wait for a person, or for the cluster. */
+const WITHOUT_WAITING: Readonly<Record<string, readonly string[]>> = {
+  'confirm-down': ['--yes'],
+  restart: ['--no-wait'],
+};
+
 /** Every command that calls a daemon, with its arguments. */
 function lineOf(command: KoiCommand): readonly string[] {
   const name = command.name();
   const words = argumentsFor(command, 'a');
-  return [name, ...words, ...(name === 'confirm-down' ? ['--yes'] : [])];
+  return [name, ...words, ...(WITHOUT_WAITING[name] ?? [])];
 }
 
 const STREAMING = ['watch', 'check-config', 'completion'];
@@ -126,6 +133,22 @@ for (const filling of FILLINGS) {
     assertHarmless(t, screen.written, 'the window');
   });
 }
+
+test('a restart that is followed prints no control characters', async (t) => {
+  const view = (step: RestartStep, failure = '') => {
+    const restart = { number: 1n, step, left: [HARM], done: [HARM], group: HARM, failure };
+    const runners = [{ name: `idle${HARM}` }];
+    return { cluster: { revision: 12n, leader: 'a', master: HARM, runners, restart } };
+  };
+  const fake = await startFake(t, { cluster: view(RestartStep.STOP) });
+  fake.views.write(view(RestartStep.STOP));
+  const run = startKoiAdmin(['restart', '--elector', fake.address], { colour: true });
+  await run.until('stopping');
+  fake.views.write(view(RestartStep.OVER, HARM));
+  const { exit, out, err } = await run.result;
+  t.is(exit, 1);
+  assertHarmless(t, out + err, 'restart');
+});
 
 test('events --follow and --wait print no control characters', async (t) => {
   const filling = FILLINGS[0] ?? { enums: 'known', times: 'sane' };

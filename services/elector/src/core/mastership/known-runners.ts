@@ -6,15 +6,11 @@ import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 export function reviewRunners(dependencies: MastershipDependencies, now: Instant): void {
   const { options, roster, timeline } = dependencies;
   const { draft } = dependencies.replication;
-  const wasRemoved = (name: string) =>
-    draft.decisions.some(({ rule, subject }) => rule === 'forget' && subject === name);
   const unknown = roster
     .all()
     .filter((entry) => entry.report !== undefined && !draft.runners.includes(entry.name))
     // If an earlier leader forgot a runner, an old report does not bring it back.
     .filter((entry) => now < entry.heardAt + options.forgetAfter)
-    // Nor does it after `koi-admin forget`. The report outlives that in an open stream, or at another elector.
-    .filter((entry) => roster.heard(entry, now) || !wasRemoved(entry.name))
     .map((entry) => entry.name);
   const forgotten = draft.runners.filter((name) => now >= forgetAt(name, dependencies));
   if (unknown.length === 0 && forgotten.length === 0) return;
