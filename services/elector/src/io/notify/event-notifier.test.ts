@@ -20,11 +20,12 @@ const charter = () => ({ events: [event(1)] as Decision[], notified: 1 as number
 function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, notify: Notify) {
   const changes = createChangeSignal();
   const warned: string[] = [];
+  let setting: Notify | undefined = notify;
   const notifier = createEventNotifier({
     cluster: 'shop',
     changes,
     retryAfter: [10, 10],
-    notify: () => notify,
+    notify: () => setting,
     core: kept,
     keep: (number) => {
       kept.notified = Math.max(number, kept.notified ?? 0);
@@ -42,6 +43,9 @@ function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, notify: Not
     notifier,
     warned,
     end,
+    reconfigure(to: Notify | undefined) {
+      setting = to;
+    },
     happens(...events: readonly Decision[]) {
       kept.events.push(...events);
       changes.raise();
@@ -135,6 +139,8 @@ test('a failed delivery is retried, then given up with a reason that contains no
   const reason = 'the web server answered 500';
   t.deepEqual(leader.warned, [`notify failed for event 3 (shop: event 3): ${reason}`]);
   t.deepEqual(leader.notifier.warnings(), [`notify does not work: ${reason}`]);
+  leader.reconfigure(undefined);
+  t.deepEqual(leader.notifier.warnings(), []);
 });
 
 test('earlier events are not reported when `notify` is set', async (t) => {

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { ChangeSignal } from '@koi/lib/base/change-signal';
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { Notify } from '@koi/lib/config/config';
 import type { Log } from '@koi/lib/log/log';
@@ -38,6 +39,8 @@ export function createEventNotifier(options: EventNotifierOptions) {
   /** The last event that was examined. Undefined while this elector does not lead. */
   let last: number | undefined;
   let lastFailure = '';
+  /** The setting with which that failed. It says nothing about another one. */
+  let failedWith: Notify | undefined;
   let failed = 0;
 
   function readEvents(signal: AbortSignal): void {
@@ -80,6 +83,7 @@ export function createEventNotifier(options: EventNotifierOptions) {
         return;
       } catch (error) {
         lastFailure = messageOf(error);
+        failedWith = to;
       }
       if (wait !== undefined) await delay(wait, undefined, { signal, ref: false }).catch(() => {});
     }
@@ -92,7 +96,10 @@ export function createEventNotifier(options: EventNotifierOptions) {
     /** How many notifications were given up. */
     failed: () => failed,
     /** Shown by `koi-admin get-cluster`. */
-    warnings: () => (lastFailure === '' ? [] : [`notify does not work: ${lastFailure}`]),
+    warnings: () =>
+      lastFailure === '' || !deepEqual(failedWith, notify())
+        ? []
+        : [`notify does not work: ${lastFailure}`],
     async run(signal: AbortSignal): Promise<void> {
       for await (const _change of changes.watch(signal)) readEvents(signal);
     },
