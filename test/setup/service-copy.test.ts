@@ -105,3 +105,16 @@ test('list-passwords names the password files that a copy of the directory would
   t.like(host.setup(['list-passwords', `${host.folder}/services/`]), { exit: 0, out });
   t.is(host.setup(['list-passwords', `${host.folder}/nothing`]).exit, 1);
 });
+
+test('list-services refuses one service or group, which is no services directory', (t) => {
+  const host = new HostDirectory(t);
+  host.write('source', { '20-web/start': NEW, 'shop.group/30-db/koi-service.yaml': '{}' });
+  const list = (path: string) => host.setup(['list-services', join(host.folder, path)]);
+  t.like(list('source'), { exit: 0, out: 'web\ndb\n' });
+  for (const path of ['20-web', 'shop.group', 'shop.group/30-db'])
+    t.regex(
+      list(`source/${path}`).err,
+      /is one (service|group), and not a services directory/,
+      path,
+    );
+});

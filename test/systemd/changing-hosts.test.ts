@@ -130,7 +130,11 @@ here('a service that fails on the first standby goes no further, and hurts nothi
     await type('a', 'koi-admin get-cluster --check'),
     /^READY.*b differs from the master a: the master lacks job/,
   );
-  t.regex(await type('a', 'koi-setup copy-services --delete'), /removes 40-job/);
+  t.regex(
+    (await attempt('a', 'koi-setup copy-services --delete')).err,
+    /needs --yes\n.*removes job on b\n$/,
+  );
+  t.regex(await type('a', 'koi-setup copy-services --delete --yes'), /removes 40-job/);
   t.deepEqual(await view(), before);
   await loseNothing(t, since);
 });
@@ -138,6 +142,12 @@ here('a service that fails on the first standby goes no further, and hurts nothi
 here('two hosts are added, also after an interruption, and the master stays', async (t) => {
   t.timeout(600_000);
   const [since, before] = [performance.now(), await view()];
+  await type('c', "sed -i 's/Lease: 4s/Lease: 5s/' /etc/koi/koi.yaml");
+  t.regex(
+    (await attempt('a', 'koi-setup add-host d --vote --package koi.deb')).err,
+    /timing\.masterLease in koi\.yaml differs between a and c/,
+  );
+  await type('c', "sed -i 's/Lease: 5s/Lease: 4s/' /etc/koi/koi.yaml");
   const lines = await type('a', 'koi-setup add-host d --vote --package koi.deb --dry-run');
   t.regex(lines, /^# restarts koi-elector on b\nssh root@b 'systemctl restart koi-elector'$/m);
   t.is((await attempt('d', 'test -e /etc/koi')).code, 1);

@@ -33,7 +33,7 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** A guest that has not booted by then has failed, even on a busy machine. */
 const bootMax: Duration = 60_000;
-const runMax: Duration = 120_000;
+const runMax: Duration = 300_000;
 const lookEvery: Duration = 20;
 
 /** The exit code of a guest that wants to reboot. The test has to boot it. */

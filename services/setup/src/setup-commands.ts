@@ -110,6 +110,7 @@ function addChores(program: KoiCommand): void {
     .description("copy this host's services to the others, the master last")
     .option('--from <directory>', 'copy these instead, to this host too')
     .option('--delete', 'also remove the services that are not among them')
+    .option('--yes', 'do not ask before services are removed')
     .addOptions(STEPS)
     .details(`
 Each host checks the services before any of them goes live. Services that
@@ -140,6 +141,7 @@ type the command comes last.`)
 function addOwnHost(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
   hidden('write-electors <elector...>').runs(() => import('./own-host/write-electors.ts'));
+  hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));
   hidden('list-passwords [directory]').runs(() => import('./own-host/password-files.ts'));
   hidden('stage-services [skipped...]').runs(() => import('./own-host/stage-services.ts'));
   hidden('take-services [skipped...]')

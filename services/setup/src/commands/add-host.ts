@@ -9,6 +9,8 @@ import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
   isHeard,
+  isSameList,
+  type List,
   ledCluster,
   requireReach,
   type Survey,
@@ -20,8 +22,6 @@ import {
   changeList,
   dropNotes,
   endMaintenance,
-  isSameList,
-  type List,
   restart,
   unfinishedChange,
   writeList,
@@ -124,7 +124,13 @@ async function meet(
   const host = await hostAt(name, hostOf(address ?? listed?.address), user);
   const facts = await factsOf(host);
   if (typeof facts === 'string')
-    throw refused(facts, `root needs to log in by ssh. For another address, write ${name}=ADDRESS`);
+    throw refused(
+      facts,
+      `root needs to log in by ssh. For another address, write ${name}=ADDRESS`,
+      ...(via.config.electors.every((one) => one.name !== name)
+        ? []
+        : [`if it is gone for good, type \`koi-setup remove-host ${name}\``]),
+    );
   if (facts.setup === '' && options.package === undefined)
     throw refused(`${name} does not have this release of koi`, 'install it with --package');
   const { config, trusted, certificate } = facts;

@@ -5,6 +5,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
@@ -16,7 +17,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { troubleOn, waitFor } from '../hosts/host-readiness.ts';
-import { sourceAt, stageOn, takeOn } from '../hosts/service-copy.ts';
+import { sourceAt, stageOn, surplusOf, takeOn } from '../hosts/service-copy.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
 
@@ -29,6 +30,7 @@ const CHECKS = [PROBATION_CHECK, 'addresses'];
 interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;
   readonly from?: string;
+  readonly yes?: boolean;
 }
 
 export const run: Run<CopyOptions> = async (session, _, options) => {
@@ -55,7 +57,14 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
         (member !== via || source.directory !== via.config.runner.servicesDirectory),
     )
     .toSorted((one, other) => roles(one) - roles(other));
+  const risks = (options.delete ? targets : []).flatMap((host) => {
+    const names = surplusOf(host, source, cluster).join(', ');
+    return names === '' ? [] : `--delete stops and removes ${names} on ${host.name}`;
+  });
+  const asks = risks.length > 0 && !options.yes && !options.dryRun;
+  if (asks) await confirmByTyping(session, { word: 'delete', needs: '--delete', risks });
   const steps = [
+    ...(asks ? [] : risks.map((title) => ({ title }))),
     ...[...absent]
       .filter(([name]) => isRunner(name))
       .map(([name, why]) => ({ title: `leaves out ${name}: ${why}` })),

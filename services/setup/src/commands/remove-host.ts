@@ -6,6 +6,7 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   isHeard,
+  isSameList,
   ledCluster,
   type Member,
   requireReach,
@@ -18,7 +19,6 @@ import {
   changeList,
   dropNotes,
   endMaintenance,
-  isSameList,
   noteChange,
   type Unfinished,
   unfinishedChange,

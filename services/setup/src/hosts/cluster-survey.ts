@@ -3,7 +3,8 @@ import { fromJsonString } from '@bufbuild/protobuf';
 import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import type { Config } from '@koi/lib/config/config';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Config, ElectorEntry } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE, configFile } from '@koi/lib/terminal/config-choice';
@@ -129,8 +130,31 @@ export function isHeard(
   return daemon === undefined ? elector || runner : { elector, runner }[daemon];
 }
 
-/** Throws unless somebody leads. */
-export function ledCluster({ cluster }: Survey): Cluster {
+export type List = readonly ElectorEntry[];
+
+export function isSameList(one: List, other: List): boolean {
+  const sorted = (list: List) => list.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return deepEqual(sorted(one), sorted(other));
+}
+
+/** Throws if this host has missed a change of the elector list, and so cannot speak for the cluster. */
+function requirePresentList({ via, members }: Survey): void {
+  const sharing = ({ config }: Member) =>
+    members.filter((one) => isSameList(one.config.electors, config.electors));
+  const model = members.find((one) => sharing(one).length > sharing(via).length);
+  if (model === undefined) return;
+  throw refused(
+    `${via.name} has another elector list than ${sharing(model)
+      .map(({ name }) => name)
+      .join(', ')}`,
+    `\`koi-setup add-host ${via.name} --via ${model.name}\` gives it theirs`,
+  );
+}
+
+/** Throws unless somebody leads, and this host has the list of the others. */
+export function ledCluster(seen: Survey): Cluster {
+  requirePresentList(seen);
+  const { cluster } = seen;
   if (cluster !== undefined && cluster.leader !== '') return cluster;
   throw refused(
     'nobody leads',

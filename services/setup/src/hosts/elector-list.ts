@@ -1,16 +1,19 @@
 // Plans a change of the elector list by one elector (P1). Meanwhile nobody may lead for a moment, so it happens in
 // maintenance, where that ends no lease.
-import { deepEqual } from '@koi/lib/base/deep-equal';
-import type { ElectorEntry } from '@koi/lib/config/config';
-import { majorityOf } from '@koi/lib/config/timing-rules';
+import type { Duration } from '@koi/lib/base/time';
+import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
+import { majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Member, Survey } from './cluster-survey.ts';
+import { isSameList, type List, type Member, type Survey } from './cluster-survey.ts';
 import { runs, UNFINISHED } from './host-facts.ts';
 import { waitFor, whyNoVote } from './host-readiness.ts';
 import type { Step } from './setup-steps.ts';
 import { ask, type Host, words } from './shell-host.ts';
 
-export type List = readonly ElectorEntry[];
+/** There is no failover during this wait, and a host that works needs a second. */
+const JOINS_WITHIN: Duration = 60_000;
+
+const NO_FAILOVER = 'maintenance is on until this change is complete, so there is no failover';
 
 /** What a command has noted when it began a change. */
 export interface Unfinished {
@@ -33,6 +36,7 @@ export function unfinishedChange({ members }: Survey, hosts: string): Unfinished
   throw refused(
     `another change is not complete: ${command}`,
     `type that command again first. ${UNFINISHED} on ${holder.name} notes it`,
+    `if ${about} is gone for good, \`koi-setup remove-host ${about}\` ends the change`,
   );
 }
 
@@ -54,11 +58,6 @@ export function dropNotes({ members, via }: Survey): readonly Step[] {
       title: `removes the note on ${member.name}`,
       line: member.run(`rm -f ${UNFINISHED}`),
     }));
-}
-
-export function isSameList(one: List, other: List): boolean {
-  const sorted = (list: List) => list.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  return deepEqual(sorted(one), sorted(other));
 }
 
 export function writeList(host: Host, list: List): Step {
@@ -89,20 +88,14 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     .filter(votes)
     .toSorted((a, b) => Number(a.name === cluster?.leader) - Number(b.name === cluster?.leader));
   const joining = subject && votes(subject.host) ? [subject.host] : [];
+  requireSameTimes(via, members);
   requireSafe(members, wanted, voters.length + joining.length);
   const runners = [
     ...members.filter(({ facts }) => runs(facts, 'runner')),
     ...(subject?.runsServices ? [subject.host] : []),
   ];
   const names = [...voters, ...joining].map(({ name }) => name);
-  return [
-    ...[...absent].map(([name, why]) => ({
-      title: `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
-    })),
-    noteChange(via, note),
-    ...(cluster?.maintenance
-      ? []
-      : [{ title: 'turns maintenance on', line: via.run('koi-admin maintenance on --wait') }]),
+  const inMaintenance: readonly Step[] = [
     ...[...members, ...(subject ? [subject.host] : [])].map((host) => writeList(host, wanted)),
     ...joining.flatMap(startElector),
     ...voters.map((host) => restart(host, 'elector')),
@@ -115,6 +108,16 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     }),
     ...runners.map((host) => restart(host, 'runner')),
   ];
+  return [
+    ...[...absent].map(([name, why]) => ({
+      title: `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
+    })),
+    noteChange(via, note),
+    ...(cluster?.maintenance
+      ? []
+      : [{ title: 'turns maintenance on', line: via.run('koi-admin maintenance on --wait') }]),
+    ...inMaintenance.map((step) => ({ ...step, leaves: NO_FAILOVER })),
+  ];
 }
 
 export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished): Step {
@@ -125,19 +128,33 @@ export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished
 
 /** It comes before any other restart, so that the new majority has the charter. */
 function startElector(host: Host): readonly Step[] {
+  const wayBack = `\`koi-setup remove-host ${host.name}\` gives it up, and ends maintenance`;
   const awaited = async () => {
     const { out } = await ask(host, 'koi-admin local -o json');
     return /"charterTerm":"[1-9]/.test(out)
       ? undefined
-      : `${host.name} has no charter yet: the hosts must reach each other's port`;
+      : `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`;
   };
   return [
     {
       title: `starts koi-elector on ${host.name}`,
       line: host.run('systemctl enable koi-elector && systemctl restart koi-elector'),
     },
-    { title: `waits until ${host.name} has the cluster's state`, awaited },
+    { title: `waits until ${host.name} has the cluster's state`, awaited, limit: JOINS_WITHIN },
   ];
+}
+
+/** The restarts would put an edited file in force, and electors with other times do not vote for each other. */
+function requireSameTimes(via: Member, members: readonly Member[]): void {
+  const keys = Object.keys(PRESETS.default) as (keyof ProtocolTimes)[];
+  for (const { name, config } of members) {
+    const key = keys.find((one) => config.timing[one] !== via.config.timing[one]);
+    if (key === undefined) continue;
+    throw refused(
+      `timing.${key} in koi.yaml differs between ${via.name} and ${name}`,
+      'make it the same on all hosts first',
+    );
+  }
 }
 
 function requireSafe(members: readonly Member[], wanted: List, reached: number): void {

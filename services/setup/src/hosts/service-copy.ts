@@ -1,14 +1,16 @@
 // Plans the way of services to a host: they are put next to its services directory, checked there, and then moved in.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { stageOf } from '../own-host/stage-services.ts';
-import type { Member } from './cluster-survey.ts';
+import { groupsIn, type Member } from './cluster-survey.ts';
 import type { Step } from './setup-steps.ts';
 import { ask, type Host, words } from './shell-host.ts';
 
 export interface ServiceSource {
   readonly host: Member;
   readonly directory: string;
+  readonly services: readonly string[];
   /** The files outside of it that have passwords, which are the same on all hosts. */
   readonly passwords: readonly string[];
 }
@@ -17,32 +19,42 @@ export async function sourceAt(
   host: Member,
   directory = host.config.runner.servicesDirectory,
 ): Promise<ServiceSource> {
-  const { succeeded, out, errors } = await ask(
-    host,
-    words('koi-setup', 'list-passwords', directory),
-  );
-  if (!succeeded)
-    throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
-  return { host, directory, passwords: out.split('\n').filter((path) => path.startsWith('/')) };
+  const list = async (command: string) => {
+    const { succeeded, out, errors } = await ask(host, words('koi-setup', command, directory));
+    if (!succeeded)
+      throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
+    return out.split('\n').filter(Boolean);
+  };
+  const services = await list('list-services');
+  const passwords = (await list('list-passwords')).filter((path) => path.startsWith('/'));
+  return { host, directory, services, passwords };
+}
+
+/** The services that a host has by its last report, and would lose by a copy with --delete. */
+export function surplusOf(
+  host: Member,
+  source: ServiceSource,
+  cluster: Cluster,
+): readonly string[] {
+  const kept = [...source.services, ...skippedOn(host.name, host.config, source)];
+  return groupsIn(cluster)
+    .flatMap(({ runners }) => runners.find(({ name }) => name === host.name)?.services ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !kept.includes(name));
 }
 
 /** The services in which one of the two hosts differs on purpose. */
-function skippedBetween(...configs: readonly Config[]): readonly string[] {
-  return [
-    ...new Set(
-      configs.flatMap(({ runner }) => runner.differs.map((entry) => entry.replace(/\..*/, ''))),
-    ),
-  ];
+function skippedOn(name: string, config: Config, { host }: ServiceSource): readonly string[] {
+  if (name === host.name) return [];
+  const entries = [...config.runner.differs, ...host.config.runner.differs];
+  return [...new Set(entries.map((entry) => entry.replace(/\..*/, '')))];
 }
 
 /** These steps change nothing that runs. */
-export function stageOn(
-  host: Host,
-  config: Config,
-  { host: source, directory, passwords }: ServiceSource,
-): readonly Step[] {
+export function stageOn(host: Host, config: Config, from: ServiceSource): readonly Step[] {
+  const { host: source, directory, passwords } = from;
   const { name } = host;
-  const skipped = name === source.name ? [] : skippedBetween(config, source.config);
+  const skipped = skippedOn(name, config, from);
   const pack = source.run(words('tar', '-c', '-C', directory, '.'));
   const packPasswords = source.run(
     words('tar', '-c', '-h', '-C', '/', '--', ...passwords.map((path) => path.slice(1))),
@@ -71,7 +83,7 @@ export function stageOn(
 }
 
 export function takeOn(host: Host, config: Config, source: ServiceSource, deletes: boolean): Step {
-  const skipped = host.name === source.host.name ? [] : skippedBetween(config, source.host.config);
+  const skipped = skippedOn(host.name, config, source);
   const line = words('koi-setup', 'take-services', ...(deletes ? ['--delete'] : []), ...skipped);
   return { title: `puts them in place on ${host.name}`, line: host.run(line), shows: true };
 }

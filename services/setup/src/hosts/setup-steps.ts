@@ -17,11 +17,18 @@ const ELECTION_MAX: Duration = 20_000;
 
 const AGAIN = 'correct the cause, and type the same command again: it continues';
 
-export type Step =
+/** `leaves`: what people have to know about the cluster if this step fails. */
+export type Step = Work & { readonly leaves?: string };
+
+type Work =
   /** `title`: what it does, such as "starts koi on a". `shows`: its output is for people. */
   | { readonly title: string; readonly line: string; readonly shows?: boolean }
   /** `awaited` returns what is still missing, or undefined. It throws if that will never come. */
-  | { readonly title: string; readonly awaited: () => Promise<string | undefined> }
+  | {
+      readonly title: string;
+      readonly awaited: () => Promise<string | undefined>;
+      readonly limit?: Duration;
+    }
   /** Only a remark. */
   | { readonly title: string };
 
@@ -42,7 +49,9 @@ export async function takeSteps(
       : [step.title];
     printAnswer(session, { step: step.title, command: line ?? null }, page, 0);
     if (options.dryRun) continue;
-    if ('awaited' in step) await wait(session, step.awaited, options.timeout ?? WAIT_MAX);
+    const hints = step.leaves === undefined ? [AGAIN] : [step.leaves, AGAIN];
+    if ('awaited' in step)
+      await wait(session, step.awaited, options.timeout ?? step.limit ?? WAIT_MAX, hints);
     if (line === undefined) continue;
     const { succeeded, out, errors } = await runPatiently(line);
     const said = (errors || out).split('\n').filter(Boolean).slice(-20);
@@ -50,7 +59,7 @@ export async function takeSteps(
       throw refused(
         [...said, `this step has failed: ${step.title}`].join('\n'),
         `the command was: ${line}`,
-        AGAIN,
+        ...hints,
       );
     if ('shows' in step && out !== '')
       printAnswer(
@@ -80,6 +89,7 @@ async function wait(
   session: CommandRun,
   awaited: () => Promise<string | undefined>,
   limit: Duration,
+  hints: readonly string[],
 ): Promise<void> {
   const live = liveLine(session);
   const deadline = performance.now() + limit;
@@ -89,7 +99,7 @@ async function wait(
         throw refused(
           `after ${writeDuration(limit)}: ${missing}`,
           '`koi-admin why` may show the cause',
-          AGAIN,
+          ...hints,
         );
       }
       live.show(`  ${missing}`);

@@ -28,6 +28,8 @@ test('what looks like a secret is hidden without a file', (t) => {
     'db-password: X\n',
     '{"secret":X,"user":"koi"}',
     'Authorization: Bearer X',
+    'command: [curl, -u, admin:X, there]',
+    'mysql -uroot -pX shop',
     '-----BEGIN EC PRIVATE KEY-----X-----END EC PRIVATE KEY-----',
   ]) {
     const hidden = form.replace('X', '(hidden)');

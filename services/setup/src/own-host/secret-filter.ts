@@ -18,6 +18,9 @@ const PATTERNS = [
   new RegExp(String.raw`(--${SECRET_NAME}["']?,?\s+(?:-\s+)?)${VALUE}`, 'gi'),
   // In YAML and JSON. Fewer names count here, since `key:` in koi.yaml names a file.
   new RegExp(String.raw`(\b${SECRET_WORD}\\?["']?:[ \t]*)${VALUE}`, 'gi'),
+  // As curl and the clients of MariaDB and MySQL take them.
+  /((?:^|[\s"'[,])(?:-u|--user)["',\s]+(?:-\s+)?[\w.@-]+:)[^\s"',\]]+/g,
+  /(\b(?:mysql|mariadb)[^\n]{0,200}?[\s"',]-p)[^\s"',\]]+/g,
   /(\b(?:bearer|authorization:\s*basic)\s+)[\w.~+/=-]+/gi,
   /(\b(?:password|identified by)\s+)'[^'\n]*'/gi,
 ];
