@@ -177,6 +177,21 @@ test('recorded: an elector that is no longer heard, and one with a lasting probl
   );
 });
 
+test('recorded: an elector that is heard, but cannot be reached', (t) => {
+  const driver = led();
+  const told = () => changes(driver).filter((change) => change.startsWith('elector'));
+  goOn(driver, FROM, SOON);
+  driver.step({ kind: 'peer-lost', peer: 'c' }, SOON + 10);
+  goOn(driver, SOON + 50, SOON + 4_000);
+  t.deepEqual(told(), [], 'it may have restarted');
+  goOn(driver, SOON + 4_050, SOON + 12_000);
+  t.regex(told().join(), /^elector-problem: elector c: a cannot reach it at \S+$/);
+  driver.step({ kind: 'peer-connected', peer: 'c' }, SOON + 12_010);
+  driver.hear('c', { kind: 'welcome', digest: 'same', charter: undefined }, SOON + 12_010);
+  goOn(driver, SOON + 12_050, SOON + 18_000);
+  t.is(told().at(-1), 'elector-well: elector c takes part again');
+});
+
 test('recorded: a lasting problem of an elector, and its end', (t) => {
   const driver = led();
   const introduce = (digest: string, now: number) =>

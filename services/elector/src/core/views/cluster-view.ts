@@ -75,6 +75,8 @@ function viewElector({ name, address, priority }: ListedElector, source: ViewSou
 function peerProblem(peer: ReturnType<Peers['find']>, source: ViewSource): string {
   if (peer === undefined || peer.digest === undefined) return '';
   if (!source.peers.agrees(peer)) return 'its elector list or protocol times differ';
+  if (peer.isUnreachable)
+    return `${source.options.name} cannot reach it at ${peer.listed?.address}`;
   if (!peer.hasCharter && source.voter.charter !== undefined) return 'it has no charter yet';
   return '';
 }
