@@ -60,7 +60,9 @@ async function restart(...words: readonly string[]): Promise<readonly string[]> 
   const elector = `unix:${cluster.socket('a', 'elector')}`;
   const { exit, out, err } = await koiAdmin(['restart', ...words, '--elector', elector]);
   if (exit !== 0) throw new Error(`${out}${err}`);
-  return [...out.matchAll(/^(?:stopping|promoting) \w+/gm)].map(([step]) => step);
+  return [...out.matchAll(/^(?:stopping|another host takes over from) \w+/gm)].map(
+    ([step]) => step,
+  );
 }
 
 test('new settings and a new release are applied with a single switchover', async (t) => {
@@ -78,7 +80,7 @@ test('new settings and a new release are applied with a single switchover', asyn
     steps,
     [one, other]
       .map((host) => `stopping ${host}`)
-      .concat(`promoting ${next}`, `stopping ${master}`),
+      .concat(`another host takes over from ${master}`, `stopping ${master}`),
   );
   await writer.untilWrites(performance.now(), patience);
   t.log(`${Math.round(writer.gapSince(moment))} ms without a confirmed row`);

@@ -78,6 +78,11 @@ test.before('install', async (t) => {
   await type('a', 'koi-setup init a b c --package koi.deb');
 });
 
+test.afterEach.always('explain', async (t) => {
+  if (t.passed) return;
+  for (const host of ['b', 'e']) t.log((await attempt(host, 'koi-admin events | tail -n 40')).out);
+});
+
 test.after.always('remove', async () => {
   writer?.end();
   await cluster?.close();
@@ -191,6 +196,9 @@ here(
 here('all hosts are rebooted with one switchover, which is no failure', async (t) => {
   t.timeout(600_000);
   const [since, before] = [performance.now(), await view()];
+  await type('f', 'systemctl disable koi-runner');
+  t.regex((await attempt('a', 'koi-setup reboot --via d')).err, /koi-runner would not start on f/);
+  await type('f', 'systemctl enable koi-runner');
   const boots = ['d', 'e', 'f'].map(async (name) => {
     t.is(await cluster.guest(name).ended, REBOOTED);
     await cluster.switchOn(name);
@@ -270,6 +278,7 @@ here('one host goes on without the others, which cannot lead when they come back
     (await attempt('d', 'koi-setup continue-without e f --yes')).err,
     /e is heard, so it is not lost/,
   );
+  await type('d', 'koi-admin maintenance on --wait');
   await Promise.all([cluster.cutPower('e'), cluster.cutPower('f')]);
   const refusal = await cluster.untilTrue('nobody leads', async () => {
     const { err } = await attempt('d', 'koi-admin promote d');
@@ -280,6 +289,8 @@ here('one host goes on without the others, which cannot lead when they come back
     (await attempt('d', 'koi-setup continue-without e f')).err,
     /needs --yes\n.*two masters[\s\S]*commits of postgresql/,
   );
+  t.regex((await attempt('d', 'koi-setup continue-without e f --yes')).err, /maintenance was on/);
+  await type('d', 'koi-admin maintenance off --no-wait');
   await type('d', 'koi-setup continue-without e f --yes');
   const after = await view();
   t.like(after, { master: 'd', electors: 'd', runners: 'd' });

@@ -126,7 +126,8 @@ async function meet(
   if (typeof facts === 'string')
     throw refused(
       facts,
-      `root needs to log in by ssh. For another address, write ${name}=ADDRESS`,
+      `ssh ${user}@${host.destination} must work without a question`,
+      `for another address, write ${name}=ADDRESS`,
       ...(via.config.electors.every((one) => one.name !== name)
         ? []
         : [`if it is gone for good, type \`koi-setup remove-host ${name}\``]),

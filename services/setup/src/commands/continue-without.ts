@@ -44,7 +44,6 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
   const wanted = via.config.electors.filter(({ name }) => !lost.includes(name));
   const voters = members.filter(({ name }) => wanted.some((one) => one.name === name));
   if (lost.includes(via.name)) throw misused(`${via.name} is not lost: it takes this command`);
-  if (!continues) requireLost(seen, lost);
   requireReach(seen);
   const silent = wanted.find(({ name }) => !voters.some((one) => one.name === name));
   if (silent !== undefined)
@@ -52,6 +51,7 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
       seen.absent.get(silent.name) ?? '',
       `repair ${silent.name}, or name it as lost, too`,
     );
+  if (!continues) requireLost(seen, lost);
   if (wanted.length === 0)
     throw refused('no elector would be left', 'set up a new cluster with `koi-setup init`');
   const risks = risksOf(lost, seen.cluster);
@@ -75,8 +75,8 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
     waitFor(via, 'waits for a leader', (now) =>
       survivors.map((name) => whyNoVote(now, name)).find(Boolean),
     ),
-    ...dropNotes(seen),
     electMaster(via, lost),
+    ...dropNotes(seen),
     {
       title: 'forgets the lost hosts',
       line: via.run(`${lost.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
@@ -139,7 +139,7 @@ function electMaster(via: Member, lost: readonly string[]): Step {
     if (cluster.maintenance)
       throw refused(
         'maintenance was on, so nobody is elected',
-        '`koi-admin maintenance off` ends it, and `koi-admin why` shows what is next',
+        '`koi-admin maintenance off` ends it: then type this command again',
       );
     for (const { master, manual, target, waiting, runners, replicated, option } of groupsIn(
       cluster,
@@ -154,8 +154,12 @@ function electMaster(via: Member, lost: readonly string[]): Step {
         services?.every((one) => one.state === ServiceState.PROMOTED || one.onProbation)
       )
         continue;
+      const isPatient = performance.now() < patientUntil;
+      // A master that died in maintenance is never counted out by the clock.
+      if (lost.includes(master) && !isPatient)
+        await ask(via, words('koi-admin', 'confirm-down', master, ...option, '--yes'));
       const set = replicated.find(({ inSync }) => inSync.some((name) => lost.includes(name)));
-      if (set === undefined || master !== '' || target !== '' || performance.now() < patientUntil)
+      if (set === undefined || master !== '' || target !== '' || isPatient)
         return waiting || 'nobody is master yet';
       const dataOf = (runner: (typeof heard)[number]) =>
         runner.services.find(({ name }) => name === set.service)?.data ?? '';

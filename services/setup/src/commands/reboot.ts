@@ -69,6 +69,14 @@ function requireSafe(
       'add a vote first',
     );
   }
+  for (const { name, facts } of due) {
+    const unit = facts.units.split('\n').find((one) => !facts.enabled.includes(one));
+    if (unit === undefined) continue;
+    throw refused(
+      `koi-${unit} would not start on ${name}`,
+      `type \`systemctl enable koi-${unit}\` there`,
+    );
+  }
   const runners = groupsIn(cluster).flatMap((group) =>
     group.runners.filter(({ name }) => due.some((one) => one.name === name)),
   );

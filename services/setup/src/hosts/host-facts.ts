@@ -25,6 +25,7 @@ const QUESTIONS = {
   unfinished: `cat ${UNFINISHED}`,
   rebootDue: `ls ${REBOOT_DUE}`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
+  enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
 
 /** No file has this byte. It also separates the answers from what a login prints. */
@@ -41,7 +42,8 @@ export async function factsOf(host: Host): Promise<Facts | string> {
     (question) => `printf '\\000'; { ${question}; } 2>/dev/null`,
   );
   const { succeeded, out, errors } = await ask(host, `${line.join('; ')}; true`);
-  if (!succeeded) return `cannot log in to ${host.name}: ${errors.split('\n').at(-1)}`;
+  const place = ['', host.name].includes(host.destination) ? '' : ` at ${host.destination}`;
+  if (!succeeded) return `cannot log in to ${host.name}${place}: ${errors.split('\n').at(-1)}`;
   const answers = out.split(SEPARATOR).slice(1);
   const entries = Object.keys(QUESTIONS).map((key, index) => [key, answers[index]?.trim() ?? '']);
   const found: Record<keyof typeof QUESTIONS, string> = Object.fromEntries(entries);
