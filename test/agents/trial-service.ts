@@ -120,7 +120,8 @@ export class TrialService {
   /** Removes all files. Processes are not ended. */
   remove(): void {
     rmSync(this.folder, { recursive: true, force: true });
-    rmSync(this.memory, { recursive: true, force: true });
+    for (const file of [this.memory, `${this.memory}.password`])
+      rmSync(file, { recursive: true, force: true });
   }
 }
 

@@ -1,12 +1,13 @@
 // Tests the agent `virtual-ip` on a network of its own: addresses appear and disappear with the role, neighbours
 // learn of it without asking, and an address that another host uses is never taken.
 
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
-import { type Settings, TrialService } from './trial-service.ts';
+import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
 
 const test = skipIfMissing(anyTest.serial, missingNetwork());
 
@@ -39,6 +40,13 @@ function open(t: ExecutionContext, host: string, settings: Settings = {}): Trial
 function held(host: string, of: readonly string[] = bare): readonly string[] {
   const shown = network.run(host, 'ip', '-o', 'address', 'show', 'dev', 'eth0');
   return of.filter((address) => shown.includes(` ${address}/`));
+}
+
+/** Runs a status, and returns its exit code with the checks that it reports. */
+function checked(service: TrialService, changes: Readonly<Record<string, string>>) {
+  const file = join(service.tell, 'health');
+  writeFileSync(file, '');
+  return { code: service.run('status', changes).code, checks: readFileSync(file, 'utf8') };
 }
 
 /** Changes a network setting of a host's kernel. */
@@ -144,11 +152,14 @@ test("a host's own address stays where it is", (t) => {
   ] as const) {
     const service = open(t, 'a', { addresses: [address] });
     const before = network.run('a', 'ip', '-br', 'address', 'show', 'dev', 'eth0');
-    for (const [action, code] of Object.entries({ start: 1, status: 1, promote: 94 })) {
+    for (const [action, code] of Object.entries({ start: 1, promote: 94 })) {
       const ended = service.run(action, changes);
       t.is(ended.code, code, `${action} ${address}`);
       t.regex(ended.said, sentence);
     }
+    const { code, checks } = checked(service, changes);
+    t.is(code, 93);
+    t.regex(checks, /addresses failed .* choose an address that no host has/);
     for (const action of ['demote', 'stop']) t.is(service.run(action, changes).code, 0);
     t.is(network.run('a', 'ip', '-br', 'address', 'show', 'dev', 'eth0'), before);
   }
@@ -200,4 +211,59 @@ test('addresses are removed even if the configuration has changed meanwhile', (t
   const { code, said } = changed.run('start');
   t.is(code, 1);
   t.regex(said, /this host has no interface eth9: koi-service\.yaml names it$/);
+});
+
+test("the master's status adds and removes addresses, and leaves the others alone", async (t) => {
+  const [kept, dropped, added] = addresses;
+  const before = open(t, 'a', { addresses: [kept, dropped] });
+  t.is(before.runPromoted('promote').code, 0);
+  // An address that is removed and added again would lose this.
+  network.run(
+    'a',
+    'ip',
+    'address',
+    'change',
+    kept,
+    'dev',
+    'eth0',
+    'valid_lft',
+    '3000',
+    'preferred_lft',
+    '3000',
+  );
+  const [, , address = ''] = bare;
+  const elsewhere = ['lladdr', '02:00:00:00:00:01', 'dev', 'eth0', 'nud', 'reachable'];
+  network.run('neighbour', 'ip', 'neigh', 'replace', address, ...elsewhere);
+  const changed = before.with({ addresses: [kept, added] });
+  t.is(changed.runPromoted('status').code, 90);
+  t.deepEqual(held('a'), [bare[0], address]);
+  t.regex(network.run('a', 'ip', '-o', 'address', 'show', 'to', kept), /valid_lft \d+sec/);
+  await untilFollowed(t, 'a', [address]);
+  t.deepEqual(changed.runPromoted('status'), { code: 90, said: '' });
+  t.is(before.runPromoted('demote').code, 0);
+  t.deepEqual(held('a'), []);
+});
+
+test('new settings that cannot be applied take no address away', (t) => {
+  const before = open(t, 'a');
+  t.is(before.runPromoted('promote').code, 0);
+  for (const [settings, cause] of [
+    [{ interface: 'eth9' }, /eth9 does not exist/],
+    [{ addresses: ['192.0.2.30/32', '192.0.2.2/32'] }, /192\.0\.2\.2\/32 is taken/],
+    [{ addresses: ['192.0.2.1/24'] }, /eth0 has 192\.0\.2\.1\/24 already/],
+  ] as const) {
+    const { code, checks } = checked(before.with(settings), ON_MASTER);
+    t.is(code, 90);
+    t.regex(checks, cause);
+    t.deepEqual(held('a', [...bare, '192.0.2.30']), bare);
+  }
+});
+
+test('a status adds no address after the lease has ended', (t) => {
+  const before = open(t, 'a', { addresses: [addresses[0]] });
+  t.is(before.runPromoted('promote').code, 0);
+  writeFileSync(join(before.folder, 'lease'), '1 1 0\n');
+  const changed = before.with({ addresses });
+  t.is(changed.runPromoted('status', { KOI_LEASE: before.folder }).code, 90);
+  t.deepEqual(held('a'), [bare[0]]);
 });

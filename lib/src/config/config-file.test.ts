@@ -36,6 +36,7 @@ test('the shortest file gets every default', (t) => {
       mode: 'active',
       priority: 0,
       groups: {},
+      differs: [],
       servicesDirectory: '/etc/koi/services',
       workingDirectory: '/etc/koi/services',
       stateDirectory: '/run/koi',

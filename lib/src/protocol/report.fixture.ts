@@ -1,5 +1,5 @@
 // A typical report and a typical assignment, for tests that change some of their fields.
-import type { Assignment, Report } from './report.ts';
+import type { Assignment, Report, ServiceReport } from './report.ts';
 
 /** The report of a standby. */
 export function reportOf(number: number, part: Partial<Report> = {}): Report {
@@ -25,6 +25,12 @@ export function reportOf(number: number, part: Partial<Report> = {}): Report {
     unanswered: 0,
     ...part,
   };
+}
+
+/** The report of a service on a standby. */
+export function serviceReportOf(name: string, part: Partial<ServiceReport> = {}): ServiceReport {
+  const idle = { action: '', processId: 0, failure: '' };
+  return { name, priority: undefined, state: 'started', promotable: true, ...idle, ...part };
 }
 
 /** The answer of a leader that wants nothing new. */

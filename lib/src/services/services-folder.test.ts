@@ -57,6 +57,23 @@ for (const [entry, ignored] of [
   });
 }
 
+for (const [file, hasScripts, isNamed] of [
+  ['koi-service.yml', false, true],
+  ['koi_service.yaml', true, true],
+  ['service.yaml', false, true],
+  ['compose.yaml', true, false],
+  ['koi-service.sh', true, false],
+] as const) {
+  test(`${file} is ${isNamed ? '' : 'not '}taken for a misnamed koi-service.yaml`, async (t) => {
+    const { directory, read, script } = await openFolder(t);
+    await mkdir(join(directory, 'web'));
+    await writeFile(join(directory, 'web', file), '');
+    if (hasScripts) await script('web/start');
+    const remark = `${join(directory, 'web', file)} is not read: rename it to koi-service.yaml`;
+    t.is((await read())[0]?.remark, isNamed ? remark : undefined);
+  });
+}
+
 test('a service that is also in a group is promoted in neither place', async (t) => {
   const { directory, read, script } = await openFolder(t);
   await mkdir(join(directory, 'web.group'));

@@ -41,6 +41,23 @@ test('a file may set nothing, and still allows more scripts', async (t) => {
   t.deepEqual(await read(t, '# agent: proxy\nstatus:\n'), nothing);
 });
 
+test('a digest follows the value of its setting, and is too short to reveal it', async (t) => {
+  const digestsOf = async (lines: string) => (await read(t, `agent: proxy\n${lines}`)).digests;
+  const digests = await digestsOf('unit: secret\n');
+  t.regex(digests ?? '', /^agent=[0-9a-f]{4} unit=[0-9a-f]{4}$/);
+  t.is(await digestsOf('# A comment.\nworkers: 4\nunit: "secret"\n'), digests);
+  t.not(await digestsOf('unit: other\n'), digests);
+});
+
+test('an agent says which settings need a restart, and when its standby is idle', async (t) => {
+  const proxy = `${PROXY.replace('required:', 'restart: true, $&')}idle-standby: { mode: tcp }\n`;
+  const agents = makeAgents(t, { proxy });
+  const found = await read(t, 'agent: proxy\nunit: a\n', agents);
+  t.deepEqual(found.restart, { unit: 'KOI_SET_UNIT' });
+  t.false(found.isIdleStandby);
+  t.true((await read(t, 'agent: proxy\nunit: a\nmode: tcp\n', agents)).isIdleStandby);
+});
+
 test('each setting is a text, and a missing one has its default', async (t) => {
   const agents = makeAgents(t);
   const found = await read(t, 'agent: proxy\nunit: proxy.service\n', agents);

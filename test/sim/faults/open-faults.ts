@@ -17,6 +17,8 @@ export class OpenFaults {
   /** How often an administrator has done something to a database, and when last. */
   acts = 0;
   actedAt = 0;
+  /** Until when a database may have no agent that watches it. */
+  unwatchedUntil = 0;
   /** Number of faults applied. */
   strikes = 0;
   /** Number of faults that affected a message, a process, a write, a script or the reading of a clock. */

@@ -1,6 +1,6 @@
 // Checks that READY is true. Whenever the leader has said so for some seconds, since the last fault and the last act of
 // an administrator, one host or server fails. Then a primary must take writes in time. Mistakes that nobody has
-// corrected yet stay as they are meanwhile.
+// corrected yet stay as they are meanwhile. After an agent was killed, those seconds begin when its rest is over.
 import { failover } from '@koi/lib/config/timing-rules';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ServerCluster } from '../database/server-cluster.ts';
@@ -47,7 +47,12 @@ export class ReadyTrials {
     servers.after(LOOKS_EVERY, () => this.#look(servers));
     const isDisturbed = faults.isHeld || servers.isAnyHanging || faults.quietSince === sim.now;
     if (isDisturbed || leaders[0]?.view()?.blocked.length !== 0) this.#notReadyAt = sim.now;
-    const since = Math.max(this.#notReadyAt, faults.quietSince, faults.actedAt);
+    const since = Math.max(
+      this.#notReadyAt,
+      faults.quietSince,
+      faults.actedAt,
+      faults.unwatchedUntil,
+    );
     if (sim.now >= since + READY_FOR * servers.scale) this.#strike(servers);
   }
 

@@ -1,5 +1,7 @@
 // Faults of the replicated database: lost disks, and the mistakes of an administrator.
+
 import { positionText } from '../../../services/agent/src/core/facts/position.ts';
+import { REST } from '../../../services/agent/src/core/rules/readiness.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { DATABASE } from '../database/sim-database.ts';
 import type { SimServer } from '../database/sim-server.ts';
@@ -159,11 +161,13 @@ export function connectImpostor(storm: Storm): void {
   });
 }
 
-/** The agent's process dies between two calls. */
+/** The agent's process dies between two calls. Only the next status starts another one, and that may rest. */
 export function killAgent(storm: Storm): void {
-  const database = storm.cluster.servers?.named(runningServer(storm)?.name);
-  if (database === undefined || database.isCalled) return;
+  const { servers } = storm.cluster;
+  const database = servers?.named(runningServer(storm)?.name);
+  if (servers === undefined || database === undefined || database.isCalled) return;
   storm.say(`the agent of ${database.server.name} is killed`);
   storm.felt();
+  storm.noteUnwatched(REST * servers.scale);
   database.endAgent();
 }

@@ -75,6 +75,11 @@ export class Storm {
     this.#openFaults.actedAt = this.cluster.sim.now;
   }
 
+  /** Notes that koi may see no change of a database for this long. */
+  noteUnwatched(duration: number): void {
+    this.#openFaults.unwatchedUntil = this.cluster.sim.now + duration;
+  }
+
   /** Registers an administrator's mistake: `correct` ends it after `delay`, or earlier if the storm ends. */
   untilCorrected(delay: number, correct: () => void): void {
     this.#openFaults.untilCorrected(delay, correct);

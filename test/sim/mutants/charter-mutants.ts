@@ -5,7 +5,7 @@ const CORE = 'services/elector/src/core';
 
 const voter = editorOf(`${CORE}/leadership/voter.ts`);
 const replication = editorOf(`${CORE}/choice/replication.ts`);
-const commands = editorOf(`${CORE}/mastership/commands.ts`);
+const verdicts = editorOf(`${CORE}/mastership/order-verdicts.ts`);
 
 export const CHARTER_MUTANTS: readonly Mutant[] = [
   {
@@ -178,7 +178,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'demote clears the master',
     rule: '2',
     edits: [
-      commands(
+      verdicts(
         'return change({ manual: true, target: undefined }, charter',
         'return change({ manual: true, target: undefined, master: undefined }, charter',
       ),
@@ -190,7 +190,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'stop clears the master',
     rule: '2',
     edits: [
-      commands(
+      verdicts(
         'return change({ stopped }, runner',
         'return change({ stopped, master: undefined }, runner',
       ),
@@ -202,7 +202,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'promote clears the master',
     rule: '2',
     edits: [
-      commands(
+      verdicts(
         'return change({ target: runner, manual: false, inSync }, runner',
         'return change({ target: runner, manual: false, inSync, master: undefined }, runner',
       ),

@@ -7,6 +7,7 @@ const CORE = 'services/elector/src/core';
 const voter = editorOf(`${CORE}/leadership/voter.ts`);
 const lease = editorOf(`${CORE}/leadership/lease.ts`);
 const leadership = editorOf(`${CORE}/leadership/leadership.ts`);
+const lostMajority = editorOf(`${CORE}/leadership/lost-majority.ts`);
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
@@ -14,6 +15,20 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P1',
     edits: [voter('return added + removed > LIST_DIFFERENCE_MAX;', 'return false;')],
     trap: { scenario: 'the-list-changes-by-two' },
+    promise: 'at most one valid leader lease',
+  },
+  {
+    name: 'the survivors of a lost majority skip no epochs',
+    rule: 'P12',
+    edits: [lostMajority('newestEpoch(charter) + SKIPPED_EPOCHS,', 'newestEpoch(charter),')],
+    trap: { scenario: 'a-lost-majority-comes-back' },
+    promise: 'epochs of different holders rise',
+  },
+  {
+    name: 'electors that were given up ignore the charter that a survivor shows',
+    rule: 'P12',
+    edits: [voter('newestOf([this.charter, ...shown])?.electors;', 'this.charter?.electors;')],
+    trap: { scenario: 'a-lost-majority-comes-back' },
     promise: 'at most one valid leader lease',
   },
   {

@@ -54,7 +54,8 @@ function storyOf(seed: number): string {
     `start ${named('e', left)}`,
     'run 10 s',
   ];
-  return `must hold: somebody leads at the end; somebody is master at the end\n# Seed ${seed}.\n\n${lines.join('\n')}\n----\n`;
+  const promises = 'must hold: somebody leads at the end; somebody is master at the end';
+  return `${promises}\n# Seed ${seed}.\n\n${lines.join('\n')}\n----\n`;
 }
 
 test('the electors that were given up neither lead nor disturb, whenever they come back', (t) => {

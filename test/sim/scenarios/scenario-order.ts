@@ -11,12 +11,15 @@ export function commandOf(text: string): Command | undefined {
     return argument === 'on' || argument === 'off' ? { kind, on: argument === 'on' } : undefined;
   }
   if (kind === 'recover' || kind === 'reconfigure') return { kind, runner: argument };
-  if (kind === 'demote' || kind === 'elect') return argument === undefined ? { kind } : undefined;
+  if (kind === 'restart') return { kind, runners: argument === undefined ? [] : [argument] };
+  if (kind === 'demote' || kind === 'elect' || kind === 'cancel-restart')
+    return argument === undefined ? { kind } : undefined;
   if (argument === undefined) return undefined;
   switch (kind) {
     case 'promote':
     case 'start':
     case 'stop':
+    case 'forget':
     case 'confirm-down':
       return { kind, runner: argument };
     default:

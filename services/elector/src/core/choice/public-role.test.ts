@@ -1,6 +1,6 @@
 // M12: tests when an elector tells clients that a host is master, and until when.
-import type { Report } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import type { Report, ServiceReport } from '@koi/lib/protocol/report';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { Driver, optionsFor, TIMES } from '../elector-core.fixture.ts';
 import { CALLED_HEARTBEATS } from './public-role.ts';
@@ -70,4 +70,16 @@ test('a standby is called a backup while it reports', (t) => {
   t.is(publicRoles.of('r', 799), 'backup');
   t.is(publicRoles.of('r', 800), 'none');
   t.is(told({ state: 'live' }, 200).core.publicRolesOf('').of('r', 300), 'none');
+});
+
+test('a service that is new or leaves does not keep a host from being called master', (t) => {
+  const calledWith = (part: Partial<ServiceReport>) => {
+    const services = [serviceReportOf('db', { state: 'promoted' }), serviceReportOf('web', part)];
+    return told({ ...MASTER, services }, 800)
+      .core.publicRolesOf('')
+      .master(800);
+  };
+  t.is(calledWith({ onProbation: true }), 'r');
+  t.is(calledWith({ removed: true }), 'r');
+  t.is(calledWith({}), undefined);
 });

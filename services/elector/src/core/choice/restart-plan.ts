@@ -1,7 +1,7 @@
 // Plans a rolling restart: which hosts in which order, who takes over from a master, and when a host is back.
 import {
+  awaitedServices,
   isComplete,
-  PROBATION_CHECK,
   type Report,
   type ServiceState,
 } from '@koi/lib/protocol/report';
@@ -74,7 +74,8 @@ function describeLastHost(master: string, input: RuleInput): string {
   );
   const [stop, start] = ['stop', 'start'].map((order) => commandFor(charter, `${order} ${master}`));
   const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
-  return `${prefixOf(input)}no other host could take over from ${master}${why}: ${stop} and ${start} restart it without one`;
+  const remedy = `${stop} and ${start} restart it without one`;
+  return `${prefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
 }
 
 /** Who takes over from the master: if possible, a host without a failed check that is restarted already. */
@@ -112,10 +113,7 @@ export function isDown(host: string, input: RuleInput): boolean {
 export function isReady(host: string, input: RuleInput): boolean {
   const report = heardReport(host, input);
   if (report?.state !== 'standby' && report?.state !== 'master') return false;
-  return report.services.every(
-    ({ state, checks }) =>
-      UP.includes(state) || checks?.some(({ name }) => name === PROBATION_CHECK),
-  );
+  return awaitedServices(report.services).every(({ state }) => UP.includes(state));
 }
 
 /** Why a host has failed. Undefined if it has not. */

@@ -32,7 +32,7 @@ export function lackedServices(host: Report, model: Report): readonly string[] {
     .map(({ name }) => name);
 }
 
-/** The services that people would miss if a host took over from `model`: it lacks them, or they have never worked there. */
+/** The services that people would miss if a host took over from `model`: absent ones, and those that never worked. */
 export function missedServices(host: Report, model: Report | undefined): readonly string[] {
   if (model === undefined) return [];
   const working = host.services.filter(

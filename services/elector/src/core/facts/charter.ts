@@ -188,3 +188,9 @@ export function foundingCharter(): Charter {
     decisions: [],
   };
 }
+
+/** Whether an administrator has removed a runner, which has not come back since. */
+export function isRemoved(runner: string, { runners, decisions }: Charter): boolean {
+  if (runners.includes(runner)) return false;
+  return decisions.some(({ rule, subject }) => rule === 'forget' && subject === runner);
+}

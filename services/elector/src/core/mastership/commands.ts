@@ -138,8 +138,6 @@ export class PendingOrders {
       }
       case 'change': {
         const { change, subject, rule } = verdict;
-        // Otherwise its last report would bring it back.
-        if (rule === 'forget') mastership.selection.ruleInput(now).roster.forget(subject);
         const text = signed(verdict.text, orderedBy);
         mastership.timeline.propose(change, { subject, rule, text }, now, (charter) => {
           this.#outputs.log('info', text);

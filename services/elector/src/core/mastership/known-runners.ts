@@ -1,13 +1,19 @@
 // Keeps the charter's list of runners: adds new ones, and removes those that have been silent for long.
 import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+import type { RosterEntry } from '../choice/roster.ts';
+import { isRemoved } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
 export function reviewRunners(dependencies: MastershipDependencies, now: Instant): void {
   const { options, roster, timeline } = dependencies;
   const { draft } = dependencies.replication;
+  // Each elector has the last report of a removed runner, and its stream may be open still.
+  const isGone = (entry: RosterEntry) => isRemoved(entry.name, draft) && !roster.heard(entry, now);
+  for (const { name } of roster.all().filter(isGone)) roster.forget(name);
   const unknown = roster
     .all()
+    .filter((entry) => !isGone(entry))
     .filter((entry) => entry.report !== undefined && !draft.runners.includes(entry.name))
     // If an earlier leader forgot a runner, an old report does not bring it back.
     .filter((entry) => now < entry.heardAt + options.forgetAfter)

@@ -209,7 +209,8 @@ export function judgeRestart(
     const isSame =
       running.group === group &&
       (named.length === 0 ? running.reviews : named.every((name) => running.left.includes(name)));
-    const text = `another rolling restart runs, with ${running.left.join(', ') || 'no host'} left: wait for its end, or cancel it`;
+    const left = running.left.join(', ') || 'no host';
+    const text = `another rolling restart runs, with ${left} left: wait for its end, or cancel it`;
     return isSame ? HOLDS : refused('RESTART_REFUSED', text);
   }
   const scope = restarts.scopeOf(group, now);

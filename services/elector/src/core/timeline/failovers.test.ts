@@ -113,6 +113,17 @@ const CASES: readonly {
     ],
   },
   {
+    title: "the master's host shuts down in order",
+    lines: [
+      ...BEGUN,
+      [60_000, 'stopped', 'b', 1],
+      [60_100, 'released', 'b', 1],
+      [60_100, 'only-one', 'c', 2],
+      [60_400, 'promoted', 'c', 2],
+    ],
+    groups: [FIRST, { from: 'b', to: 'c', planned: true }],
+  },
+  {
     title: 'the leader dies with it, and another elector leads',
     lines: [
       ...BEGUN,

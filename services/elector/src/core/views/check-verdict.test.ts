@@ -67,7 +67,8 @@ class Led {
 }
 
 test('BLOCKED: checks of the master have failed', (t) => {
-  t.deepEqual(new Led({ r: having('failed', ['disk', 'login']), s: {}, u: {} }).blocked, [
+  const healthy = having('failed', []);
+  t.deepEqual(new Led({ r: having('failed', ['disk', 'login']), s: healthy, u: healthy }).blocked, [
     `the master r: ${DISK} (also failed: login)`,
   ]);
 });

@@ -6,7 +6,7 @@ import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
 import { viewService } from '@koi/lib/protocol/service-view';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
-import { type Charter, foundingCharter } from '../facts/charter.ts';
+import { type Charter, foundingCharter, isRemoved } from '../facts/charter.ts';
 import type { ListedElector } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type {
@@ -26,7 +26,7 @@ export function describeCluster(source: ViewSource): ClusterView {
   const { revision, master, epoch, maintenance, manual, target, decisions } = charter;
   const { text: waiting = '', until = NEVER } = source.mastership?.waiting ?? {};
   const electors = viewElectors(source);
-  const known = source.roster.all();
+  const known = source.roster.all().filter(({ name }) => !isRemoved(name, charter));
   const names = new Set([...charter.runners, ...known.map(({ name }) => name)]);
   const failures = known.flatMap(({ name: runner, report }) =>
     (report?.failures ?? []).map((failure) => ({ runner, ...failure })),

@@ -64,7 +64,8 @@ function disabledEverywhere(active: readonly ReportedEntry[]): readonly string[]
     report.services.filter((one) => one.disabled).map(({ name }) => name),
   );
   if (active.length === 0 || disabled.some((names) => names.length === 0)) return [];
-  const cause = `the file "disabled" of ${[...new Set(disabled.flat())].join(', ')} keeps all services down on every host`;
+  const services = [...new Set(disabled.flat())].join(', ');
+  const cause = `the file "disabled" of ${services} keeps all services down on every host`;
   return [`${cause}: remove it. To retire one service, remove its directory instead`];
 }
 
@@ -73,7 +74,8 @@ export function clockWarnings(source: ViewSource): readonly string[] {
   return heardRunners(source).flatMap(({ name, heardAt, report: { reportTime } }) => {
     const ahead = reportTime === undefined ? 0 : reportTime - (wall + heardAt - now);
     if (Math.abs(ahead) < CLOCK_ERROR_MAX) return [];
-    const error = `${describeDuration(Math.round(Math.abs(ahead) / 1_000) * 1_000)} ${ahead > 0 ? 'ahead of' : 'behind'}`;
-    return `the clock of ${name} is ${error} that of ${options.name}: logs and certificates need the right time, so start NTP`;
+    const amount = describeDuration(Math.round(Math.abs(ahead) / 1_000) * 1_000);
+    const error = `${amount} ${ahead > 0 ? 'ahead of' : 'behind'} that of ${options.name}`;
+    return `the clock of ${name} is ${error}: logs and certificates need the right time, so start NTP`;
   });
 }

@@ -66,6 +66,6 @@ test('a lost lease is among what a runner has to tell, by its name', (t) => {
   const { runners } = clusterToWire('shop', view);
   const [failure] = runners[0]?.failures ?? [];
   const { failureTime, $typeName: _, ...told } = failure ?? { $typeName: '' };
-  t.deepEqual(told, { runner: 'r', service: '', action: 'lease', text: lost.text });
+  t.deepEqual(told, { runner: 'r', service: '', action: 'lease', text: lost.text, output: '' });
   t.is(failureTime?.seconds, 5n);
 });

@@ -189,6 +189,7 @@ test('scripts get a clean environment', async (t) => {
     'KOI_IN_SYNC_NUMBER=',
     'KOI_IS_PROMOTED=1',
     'KOI_KEPT=1',
+    `KOI_LEASE=${join(stage.stateDirectory, 'deadman')}`,
     "KOI_MASTER=a'b",
     'KOI_MASTER_ADDRESS=2001:db8::2',
     'KOI_MASTER_EPOCH=',

@@ -1,6 +1,6 @@
 // Tests services with a koi-service.yaml in a complete koi-runner: which scripts run, their environment, and
 // the effect of changes, mistakes and unsafe permissions.
-import { appendFileSync, chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import test, { type ExecutionContext } from 'ava';
@@ -60,6 +60,35 @@ test.serial('a changed script of the agent is used from the next run on, and log
   stage.order('master');
   t.truthy(await stage.line(/^upgraded$/));
 });
+
+test.serial('a setting that needs a restart reaches the scripts only after one', async (t) => {
+  const stage = await RunnerStage.open(t, (opened) => {
+    addProxied(opened);
+    opened.write('../agents/proxy/agent.yaml', AGENT.replace('required:', 'restart: true, $&'));
+  });
+  await stage.state('standby');
+  stage.write('web/koi-service.yaml', 'agent: proxy\nunit: c\n');
+  await stage.line(/^web needs a restart for unit$/);
+  stage.order('stopped');
+  await stage.line(/^stop by .* for a b in /);
+  await stage.stateOf('web', 'stopped');
+  stage.order('standby');
+  t.truthy(await stage.line(/^start by .* for c in /));
+});
+
+test.serial(
+  "a removed service is taken down by its agent's scripts, with its settings",
+  async (t) => {
+    const stage = await standby(t);
+    stage.order('master');
+    await stage.stateOf('web', 'promoted');
+    renameSync(join(stage.services, 'web'), join(stage.services, '../web'));
+    await stage.line(/^demote by .* for a b in \/ /);
+    await stage.line(/^stop by .* for a b in \/ /);
+    await stage.holds('its leaving', () => stage.service('web') === undefined);
+    t.false(stage.lines.some(({ text }) => text.includes('is killed')));
+  },
+);
 
 test.serial('changed settings are used from the next script on', async (t) => {
   const stage = await standby(t);
@@ -180,4 +209,12 @@ test('earlier valid settings are also used by the next koi-runner and by koi-dea
     directory: join(stage.services, 'web'),
     environment: { KOI_AGENT: join(agents, 'proxy'), KOI_SET_UNIT: 'a' },
   });
+});
+
+test.serial('a failure has the last lines of its script', async (t) => {
+  const stage = await RunnerStage.standby(t, ['web']);
+  stage.answer('web', 'promote', 'echo one; echo two; echo; echo three >&2; exit 1');
+  stage.order('master');
+  await stage.holds('the failure', () => stage.failures.length > 0);
+  t.is(stage.failures[0]?.output, 'one\ntwo\nthree');
 });

@@ -1,0 +1,127 @@
+// Tests when a leader accepts a rolling restart or forgets a runner. The stories in test/scenarios run whole restarts.
+import { PROBATION_CHECK, type Report, type ServiceReport } from '@koi/lib/protocol/report';
+import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
+import test from 'ava';
+import { type Driver, LED_AT } from '../elector-core.fixture.ts';
+import type { Charter } from '../facts/charter.ts';
+import type { Command } from '../facts/input.ts';
+import { attachAll, HOLDING, led, reporting } from './led-cluster.fixture.ts';
+
+type Runners = Readonly<Record<string, Partial<Report>>>;
+
+const AT = LED_AT + 1_000;
+const RESTART_ALL: Command = { kind: 'restart', runners: [] };
+const HEALTHY: Runners = { r: HOLDING, s: {}, u: {} };
+
+function cluster(runners: Runners, charter: Partial<Charter> = {}): Driver {
+  const driver = led({ runners: ['r', 's', 'u'], ...charter });
+  attachAll(driver, Object.keys(runners));
+  reporting(driver, LED_AT + 50, AT, runners);
+  return driver;
+}
+
+/** Gives an order, and commits its changes. Returns its refusal; empty if it was accepted. */
+function refusalOf(driver: Driver, command: Command): string {
+  driver.order(command, AT);
+  const answer = driver.answered();
+  for (let count = 0; count < 5; count += 1) driver.storeAll(['b', 'c'], AT);
+  return answer?.kind === 'refuse' ? `${answer.reason}: ${answer.text}` : '';
+}
+
+test('a rolling restart leaves out stopped hosts, and takes the master last', (t) => {
+  const driver = cluster({ ...HEALTHY, s: { state: 'stopped' } }, { stopped: ['s'] });
+  t.is(refusalOf(driver, RESTART_ALL), '');
+  t.deepEqual(driver.disk.charter?.restart?.left, ['u', 'r']);
+});
+
+const wouldNotStart = serviceReportOf('db', {
+  checks: [{ name: 'configuration-starts', result: 'warning', text: 'a wrong line' }],
+});
+
+const REFUSED: readonly (readonly [string, Runners, Partial<Charter>, RegExp])[] = [
+  ['in maintenance', HEALTHY, { maintenance: true }, /^MAINTENANCE: /],
+  ['without a master', { s: {}, u: {} }, {}, /^RESTART_REFUSED: nobody is master now$/],
+  ['without a successor', { r: HOLDING }, {}, /: no other host could take over from r \(s: /],
+  [
+    'if each successor lacks a service',
+    { ...HEALTHY, r: { ...HOLDING, services: [serviceReportOf('db', { state: 'promoted' })] } },
+    {},
+    /\(s: it lacks a service; u: it lacks a service\)/,
+  ],
+  [
+    'if a service would not start again',
+    { ...HEALTHY, u: { services: [wouldNotStart] } },
+    {},
+    /: db on u would not start again: a wrong line$/,
+  ],
+];
+
+for (const [title, runners, charter, says] of REFUSED) {
+  test(`a rolling restart is refused ${title}`, (t) => {
+    const driver = cluster(runners, charter);
+    t.regex(refusalOf(driver, RESTART_ALL), says);
+    t.is(driver.disk.charter?.restart, undefined);
+  });
+}
+
+test('the same rolling restart can be ordered twice, but no other one beside it', (t) => {
+  const driver = cluster(HEALTHY);
+  for (const _ of [1, 2]) t.is(refusalOf(driver, { kind: 'restart', runners: ['s'] }), '');
+  t.is(driver.disk.charter?.restart?.number, 1);
+  t.regex(refusalOf(driver, RESTART_ALL), /another rolling restart runs, with s left/);
+});
+
+test('a rolling restart ends if the master is demoted, and starts the host that it has stopped', (t) => {
+  const driver = cluster(HEALTHY);
+  refusalOf(driver, RESTART_ALL);
+  t.deepEqual(driver.disk.charter?.stopped, ['s']);
+  refusalOf(driver, { kind: 'demote' });
+  const restart = { step: 'over', failure: 'another command has demoted the master' };
+  t.like(driver.disk.charter, { restart });
+  t.deepEqual(driver.disk.charter?.stopped, []);
+});
+
+test('a rolling restart waits for a new service on the master, until one of them has failed', (t) => {
+  const waiting = serviceReportOf('web', { state: 'stopped', onProbation: true });
+  const checks = [{ name: PROBATION_CHECK, result: 'failed', text: 'start has failed' }] as const;
+  const failed = { ...waiting, name: 'disk', state: 'failed', checks } as const;
+  const stoppedWith = (...services: readonly ServiceReport[]) => {
+    const driver = cluster({ ...HEALTHY, r: { ...HOLDING, services } });
+    t.is(refusalOf(driver, RESTART_ALL), '');
+    return driver.disk.charter?.stopped;
+  };
+  t.deepEqual(stoppedWith(waiting), []);
+  t.deepEqual(stoppedWith(failed, waiting), ['s']);
+});
+
+test('a runner that has fallen silent is forgotten, although its stream is open', (t) => {
+  const driver = cluster(HEALTHY, { stopped: ['u'] });
+  const others = { r: HOLDING, s: {} };
+  reporting(driver, AT + 50, AT + 2_000, others);
+  driver.order({ kind: 'forget', runner: 'u' }, AT + 2_000);
+  driver.storeAll(['b', 'c'], AT + 2_000);
+  reporting(driver, AT + 2_050, AT + 4_000, others);
+  t.deepEqual(driver.disk.charter?.stopped, []);
+  t.deepEqual(driver.disk.charter?.runners, ['r', 's']);
+  const { runners } = driver.core.cluster(AT + 4_000);
+  t.deepEqual(
+    runners.map(({ name }) => name),
+    ['r', 's'],
+  );
+});
+
+test('a removed runner comes back if it reports again', (t) => {
+  const first = cluster({ r: HOLDING, s: {} });
+  t.is(refusalOf(first, { kind: 'forget', runner: 'u' }), '');
+  const next = led({ decisions: first.disk.charter?.decisions ?? [] });
+  attachAll(next, ['r', 's', 'u']);
+  reporting(next, LED_AT + 50, AT, HEALTHY);
+  t.deepEqual(next.disk.charter?.runners, ['r', 's', 'u']);
+});
+
+test('neither a runner that is heard nor a silent master is forgotten', (t) => {
+  const driver = cluster({ s: {} });
+  t.regex(refusalOf(driver, { kind: 'forget', runner: 's' }), /^RUNNER_IN_USE: s is heard/);
+  t.regex(refusalOf(driver, { kind: 'forget', runner: 'r' }), /^RUNNER_IN_USE: r is master/);
+  t.deepEqual(driver.disk.charter?.runners, ['r', 's', 'u']);
+});

@@ -1,0 +1,126 @@
+// Tests what a leader makes of hosts that differ: its warnings, its verdict on a failover, and its choice of a master.
+import { PROBATION_CHECK, type Report, type ServiceReport } from '@koi/lib/protocol/report';
+import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
+import test from 'ava';
+import { type Driver, LED_AT } from '../elector-core.fixture.ts';
+import { attachAll, HOLDING, led, reporting } from '../mastership/led-cluster.fixture.ts';
+
+type Runners = Readonly<Record<string, Partial<Report>>>;
+
+const AT = LED_AT + 1_000;
+
+function having(part: Partial<ServiceReport> = {}): Partial<Report> {
+  return { services: [serviceReportOf('web', { digests: 'agent=aaaa port=1111', ...part })] };
+}
+
+const MASTER = { ...HOLDING, ...having({ state: 'promoted' }) };
+
+const NEVER_WORKED = having({
+  state: 'failed',
+  onProbation: true,
+  checks: [{ name: PROBATION_CHECK, result: 'failed', text: 'start has failed' }],
+});
+
+function cluster(others: Runners, master: Partial<Report> = {}): Driver {
+  const runners = { r: { ...MASTER, ...master }, ...others };
+  const driver = led({ runners: Object.keys(runners) });
+  attachAll(driver, Object.keys(runners));
+  reporting(driver, LED_AT + 50, AT, runners);
+  return driver;
+}
+
+function warningsOf(driver: Driver): string {
+  return (driver.core.cluster(AT).warnings ?? []).join('\n');
+}
+
+const WARNED: readonly (readonly [title: string, standby: Partial<Report>, says: RegExp])[] = [
+  ['lacks a service', {}, /^s differs from the master r: it lacks web\. /],
+  [
+    'has another service',
+    { services: [serviceReportOf('mail')] },
+    /: it lacks web; the master lacks mail\. /,
+  ],
+  ['has another value', having({ digests: 'agent=aaaa port=2222' }), /values for web\.port\. /],
+  ['leaves a setting out', having({ digests: 'agent=aaaa' }), /values for web\.port\. /],
+  ['has another agent', having({ digests: 'agent=bbbb unit=3333' }), /values for web\.agent\. /],
+  ['has another priority', having({ priority: 7 }), /values for web\.priority\. /],
+  ['has a service that never worked', NEVER_WORKED, /^web has never worked on s: /],
+  ['is an hour ahead', { ...having(), reportTime: AT + 3_600_000 }, /^the clock of s is .* ahead /],
+  [
+    'is an hour behind',
+    { ...having(), reportTime: AT - 3_600_000 },
+    /^the clock of s is .* behind /,
+  ],
+];
+
+for (const [title, standby, says] of WARNED) {
+  test(`a warning names a host that ${title}`, (t) => {
+    t.regex(warningsOf(cluster({ s: standby })), says);
+  });
+}
+
+const QUIET: readonly (readonly [title: string, standby: Partial<Report>])[] = [
+  ['is the same', having()],
+  ['runs an earlier release, which reports no digests', having({ digests: undefined })],
+  ['lacks a service on purpose', { differs: ['web'] }],
+  ['has another value on purpose', { ...having({ digests: 'agent=aaaa' }), differs: ['web.port'] }],
+  ['is passive', { mode: 'passive' }],
+  ['has not read its services directory yet', { state: 'disconnected' }],
+  ['is some seconds ahead', { ...having(), reportTime: AT + 59_000 }],
+];
+
+for (const [title, standby] of QUIET) {
+  test(`no warning names a host that ${title}`, (t) => {
+    t.is(warningsOf(cluster({ s: standby })), '');
+  });
+}
+
+test('a master of an earlier release causes no warning about a newer standby', (t) => {
+  const driver = cluster({ s: having() }, having({ state: 'promoted', digests: undefined }));
+  t.like(driver.core.cluster(AT), { master: 'r', epoch: 4, warnings: [], blocked: [] });
+});
+
+test('a disabled service causes a warning only if it leaves no host', (t) => {
+  const disabled = { ...having({ state: 'stopped', disabled: true }), state: 'failed' } as const;
+  t.is(warningsOf(cluster({ s: disabled })), '');
+  t.regex(warningsOf(cluster({ s: disabled }, disabled)), /^the file "disabled" of web keeps all/);
+});
+
+test('BLOCKED: each standby lacks a service of the master, unless that service is new or leaves', (t) => {
+  const blocked = (part: Partial<ServiceReport>) =>
+    cluster({ s: {} }, having({ state: 'promoted', ...part })).core.cluster(AT).blocked;
+  t.deepEqual(blocked({}), ['no other runner is ready to be master: s: it lacks web']);
+  t.deepEqual(blocked({ onProbation: true }), []);
+  t.deepEqual(blocked({ removed: true }), []);
+});
+
+test('`why` ranks a host that lacks a service last, even behind one that has failed lately', (t) => {
+  const driver = cluster({ s: { priority: 9 }, u: { ...having(), sinceFailure: 1_000 } });
+  const found = driver.core.explain(undefined, 0, AT);
+  const standbys = found.kind === 'explained' ? found.candidates.filter((one) => !one.master) : [];
+  t.like(standbys, [{ runner: 'u' }, { runner: 's', rule: 'lacks-service' }]);
+});
+
+const CHOSEN: readonly (readonly [title: string, others: Runners, chosen: string])[] = [
+  ['is the last choice', { s: { priority: 9 }, u: having() }, 'u'],
+  ['is chosen if no other is left', { s: {} }, 's'],
+  ['on purpose keeps its priority', { s: { priority: 9, differs: ['web'] }, u: having() }, 's'],
+];
+
+for (const [title, others, chosen] of CHOSEN) {
+  test(`a host that lacks a service of the dead master ${title}`, (t) => {
+    const driver = cluster(others);
+    reporting(driver, AT + 50, AT + 4_000, others);
+    t.is(driver.core.cluster(AT + 4_000).master, chosen);
+  });
+}
+
+test('a host learns that a service on probation works on the master, and not before', (t) => {
+  const proven = (part: Partial<ServiceReport>) => {
+    const standby = { ...having({ onProbation: true }), bulletin: 0 };
+    return cluster({ s: standby }, having(part)).assigned('s')?.bulletin?.proven;
+  };
+  t.deepEqual(proven({ state: 'promoted' }), ['web']);
+  t.deepEqual(proven({ state: 'promoted', onProbation: true }), []);
+  t.deepEqual(proven({ state: 'promoting' }), []);
+});
