@@ -40,7 +40,8 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
 
   /** Both versions of koi-admin ask each elector, which relays the call unless it leads. */
   async function askAll(): Promise<void> {
-    const { leader } = await cluster.untilSettled(before.master);
+    const { leader, warnings } = await cluster.untilSettled(before.master);
+    t.deepEqual(warnings, before.warnings, 'old and new hosts do not count as different');
     for (const name of HOSTS) await untilFollows(name, leader);
     for (const admin of [released.admin, builtPrograms.admin]) {
       for (const name of HOSTS) {

@@ -3,7 +3,7 @@ import { PROBATION_CHECK, type Report, type ServiceReport } from '@koi/lib/proto
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { type Driver, LED_AT } from '../elector-core.fixture.ts';
-import type { Charter } from '../facts/charter.ts';
+import type { Charter, Restart } from '../facts/charter.ts';
 import type { Command } from '../facts/input.ts';
 import { attachAll, HOLDING, led, reporting } from './led-cluster.fixture.ts';
 
@@ -12,6 +12,18 @@ type Runners = Readonly<Record<string, Partial<Report>>>;
 const AT = LED_AT + 1_000;
 const RESTART_ALL: Command = { kind: 'restart', runners: [] };
 const HEALTHY: Runners = { r: HOLDING, s: {}, u: {} };
+
+/** A rolling restart that waits for s to come back. */
+const STARTING_S: Restart = {
+  number: 1,
+  group: undefined,
+  step: 'start',
+  left: ['s', 'u'],
+  done: [],
+  failure: '',
+  synced: [],
+  reviews: true,
+};
 
 function cluster(runners: Runners, charter: Partial<Charter> = {}): Driver {
   const driver = led({ runners: ['r', 's', 'u'], ...charter });
@@ -92,6 +104,36 @@ test('a rolling restart waits for a new service on the master, until one of them
   };
   t.deepEqual(stoppedWith(waiting), []);
   t.deepEqual(stoppedWith(failed, waiting), ['s']);
+});
+
+test('a rolling restart goes on only when the master relies on the restarted host again', (t) => {
+  const leftWith = (members: readonly string[], inForce: number) => {
+    const unsealed = { sealed: 0, ended: 0, position: '', acceptsLoss: false };
+    const replication = { ...unsealed, commits: 'available', inForce, replicas: [] } as const;
+    const services = [serviceReportOf('db', { state: 'promoted', replication })];
+    const set = { service: 'db', number: 2, members, next: [], commits: 'available' } as const;
+    const inSync = [{ ...set, needed: undefined, end: undefined }];
+    const restart = { ...STARTING_S, synced: ['db'] };
+    const driver = cluster({ ...HEALTHY, r: { ...HOLDING, services } }, { inSync, restart });
+    return driver.disk.charter?.restart?.left;
+  };
+  t.deepEqual(leftWith(['r'], 2), ['s', 'u']);
+  t.deepEqual(leftWith(['r', 's'], 1), ['s', 'u']);
+  t.deepEqual(leftWith(['r', 's'], 2), ['u']);
+});
+
+test('a standby that still needs a restart after all others gets a second one, and no third', (t) => {
+  const runners = {
+    ...HEALTHY,
+    s: { services: [serviceReportOf('db', { pendingRestart: 'port' })] },
+  };
+  const stoppedWith = (reviews: boolean) => {
+    const driver = cluster(runners, { restart: { ...STARTING_S, left: ['s'], reviews } });
+    reporting(driver, AT + 50, AT + 3_000, runners);
+    return driver.disk.charter?.stopped;
+  };
+  t.deepEqual(stoppedWith(true), ['s']);
+  t.deepEqual(stoppedWith(false), []);
 });
 
 test('a runner that has fallen silent is forgotten, although its stream is open', (t) => {

@@ -263,3 +263,13 @@ test('a new leader does not record old failures that a runner still reports', (t
   settle(driver, FROM, { s: { failures: [FAILURE, { ...FAILURE, at: 1_000_000 }] } });
   t.is(changes(driver).filter((change) => change.startsWith('failed')).length, 1);
 });
+
+test('the failure of a service on probation is not recorded as that of its host', (t) => {
+  const failureWith = (onProbation: boolean) =>
+    lastOf(
+      seen({ r: HOLDING, s: { services: [service({ onProbation })], failures: [FAILURE] } }),
+      'failed',
+    );
+  t.is(failureWith(true), undefined);
+  t.not(failureWith(false), undefined);
+});

@@ -10,7 +10,7 @@ import { KoiError } from '@koi/lib/rpc/errors';
 import { COUNT_MAX } from '@koi/lib/rpc/wire-value';
 import test from 'ava';
 import fc, { type Arbitrary } from 'fast-check';
-import type { Charter, Decision, Version } from '../../core/facts/charter.ts';
+import type { Charter, Decision, Restart, Version } from '../../core/facts/charter.ts';
 import type { ElectorRecord } from '../../core/facts/effect.ts';
 import type {
   Introduction,
@@ -61,7 +61,7 @@ const decision: Arbitrary<Decision> = fc.record({
 const values = fc.array(fc.record({ service: name, text: fc.string({ maxLength: 20 }) }), {
   maxLength: 3,
 });
-const charter: Arbitrary<Charter> = fc.record({
+const plainCharter: Arbitrary<Charter> = fc.record({
   version,
   revision: count,
   electors: fc.array(name),
@@ -82,6 +82,20 @@ const charter: Arbitrary<Charter> = fc.record({
   notified: fc.option(count, { nil: undefined }),
   decisions: fc.array(decision, { maxLength: 5 }),
 });
+const restart: Arbitrary<Restart> = fc.record({
+  number: count,
+  group: maybeName,
+  step: fc.constantFrom('begin', 'switchover', 'stop', 'start', 'review', 'over'),
+  left: fc.array(name),
+  done: fc.array(name),
+  failure: fc.constantFrom('', 'b has failed'),
+  synced: fc.constantFrom([], ['database']),
+  reviews: fc.boolean(),
+});
+const charter: Arbitrary<Charter> = fc.oneof(
+  plainCharter,
+  fc.tuple(plainCharter, restart).map(([plain, running]) => ({ ...plain, restart: running })),
+);
 const maybeCharter = fc.option(charter, { nil: undefined });
 const durable = fc.array(
   fc.record(

@@ -118,3 +118,9 @@ test('many services share the room in a report, and each keeps its failed check'
     t.true(list.flatMap(({ checks = [] }) => checks).length <= ENTRIES_MAX);
   }
 });
+
+test('a remark about the files of a service is a warning', (t) => {
+  const remark = 'koi-service.yml is not read';
+  const [service] = Trial.standby({ ...definition('web'), remark }).runner.services;
+  t.deepEqual(service?.checks, [{ name: 'service-files', result: 'warning', text: remark }]);
+});

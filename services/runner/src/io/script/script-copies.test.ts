@@ -1,8 +1,13 @@
 // Tests with a complete koi-runner that a service whose own scripts are removed is taken down by their copies.
-import { renameSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
+import { definition } from '../../core/runner-core.fixture.ts';
 import { RunnerStage } from '../runner-stage.fixture.ts';
+import { ScriptCopies } from './script-copies.ts';
+import { ScriptPlans } from './script-plan.ts';
 
 /** Promotes all services, and moves web out of the services directory when its copies exist. */
 async function removeFromMaster(stage: RunnerStage): Promise<void> {
@@ -47,3 +52,41 @@ test.serial(
     t.truthy(await stage.line(/^closes port 81$/));
   },
 );
+
+test.serial('a status that fails because its service is being removed is no failure', async (t) => {
+  const stage = await RunnerStage.master(t, ['web', 'mail']);
+  await stage.rounds(5);
+  stage.answer('web', 'status', 'mv "$PWD" ../../web; exit 1');
+  await stage.holds('its leaving', () => stage.service('web') === undefined);
+  t.deepEqual(stage.scripts.slice(-2), ['web demote', 'web stop']);
+  t.deepEqual(stage.failures, []);
+});
+
+test('a copy outlasts a late refresh, and needs only the one argument of koi-deadman', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'koi-copies-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'web');
+  writeFileSync(file, '#!/usr/bin/env sh\necho "$1 is done"\n', { mode: 0o755 });
+  const entries = [{ ...definition('web'), place: { kind: 'executable', file } }] as const;
+  const copies = new ScriptCopies(join(directory, 'copies'), { warn: (text) => t.fail(text) });
+  await copies.refresh(entries);
+  rmSync(file);
+  await copies.refresh(entries);
+  const plans = new ScriptPlans(
+    { cluster: 'shop', node: 'a', workingDirectory: directory },
+    { copies, output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } },
+  );
+  plans.place(entries);
+  const plan = plans.planOf('web', 'demote', {
+    promoted: true,
+    state: 'standby',
+    epoch: 1,
+    master: undefined,
+  });
+  t.is(plan?.directory, directory);
+  const options = { env: plan?.environment, encoding: 'utf8' } as const;
+  t.is(
+    execFileSync(plan?.file ?? '', plan?.parameters.slice(0, 1) ?? [], options),
+    'demote is done\n',
+  );
+});

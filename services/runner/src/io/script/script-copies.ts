@@ -1,7 +1,7 @@
 // Keeps a copy of the scripts that services have of their own, so that a service can still be demoted and stopped when
 // somebody has removed it from the services directory.
-import { existsSync, readFileSync } from 'node:fs';
-import { copyFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { copyFile, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
@@ -9,6 +9,7 @@ import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { firstLineOf, HEAD_BYTES } from '@koi/lib/services/first-line';
 import { type FolderEntry, scriptFile } from '@koi/lib/services/service-place';
 import { fileNameOf } from '../process/text-file.ts';
+import { quoteForShell } from './script-wrapper.ts';
 
 /** The state directory is in memory. Larger files are no scripts. */
 const FILE_BYTES_MAX = 256 * 1024;
@@ -35,21 +36,11 @@ export class ScriptCopies {
     return this.#refreshing;
   }
 
-  /**
-   * How to run the copy of a script: by its interpreter, since /run often forbids programs. Undefined: there is no
-   * copy, or it is a binary.
-   */
-  commandFor(service: string, original: string) {
+  /** The directory with the copy of a script, and the file that starts it. Undefined: none, or it is a binary. */
+  copyOf(service: string, original: string) {
     const directory = this.#directoryOf(service);
-    const copy = join(directory, basename(original));
-    if (!existsSync(copy)) return undefined;
-    const line = firstLineOf(copy, readFileSync(copy).subarray(0, HEAD_BYTES));
-    if (line.kind !== 'script') return undefined;
-    return {
-      directory,
-      file: line.program,
-      parameters: line.argument === '' ? [copy] : [line.argument, copy],
-    };
+    const starter = starterOf(join(directory, basename(original)));
+    return existsSync(starter) ? { directory, starter } : undefined;
   }
 
   #directoryOf(service: string): string {
@@ -77,11 +68,31 @@ export class ScriptCopies {
     const next = `${target}.new`;
     await rm(next, { recursive: true, force: true });
     await mkdir(next, { recursive: true, mode: STATE_DIRECTORY_MODE });
-    for (const { path } of files) await copyFile(path, join(next, basename(path)));
+    for (const { path } of files) {
+      const copy = join(next, basename(path));
+      await copyFile(path, copy);
+      const text = await starterText(copy, join(target, basename(path)), entry);
+      if (text !== undefined) await writeFile(starterOf(copy), text);
+    }
     await rm(target, { recursive: true, force: true });
     await rename(next, target);
     this.#copied.set(entry.name, version);
   }
+}
+
+function starterOf(copy: string): string {
+  return `${copy}.koi-starter`;
+}
+
+/**
+ * A shell script that runs a copy by its interpreter, since /run often forbids programs. koi-deadman passes only one
+ * argument, which is too few for that. `final`: where the copy will be.
+ */
+async function starterText(copy: string, final: string, { place }: FolderEntry) {
+  const line = firstLineOf(copy, (await readFile(copy)).subarray(0, HEAD_BYTES));
+  if (line.kind !== 'script') return undefined;
+  const words = [line.program, line.argument, final].filter(Boolean).map(quoteForShell);
+  return `exec ${words.join(' ')}${place.kind === 'executable' ? ' "$KOI_ACTION"' : ''}\n`;
 }
 
 /** The files next to a service's own demote or stop script, which may read them. None if it has no such script. */
@@ -100,6 +111,8 @@ async function ownFiles({ place, missing = [] }: FolderEntry) {
     if (found?.isFile() && found.size <= FILE_BYTES_MAX)
       files.push({ path, print: `${found.ctimeMs} ${found.size}` });
   }
+  // This throws if the service was removed meanwhile, so that its last copy stays.
+  await stat(place.kind === 'directory' ? place.directory : place.file);
   return files;
 }
 

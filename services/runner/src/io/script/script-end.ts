@@ -1,4 +1,5 @@
 // Determines how a script ended from the record of its wrapper. If it could not run, the reason says what to repair.
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { scriptFlaw } from '@koi/lib/services/script-check';
 import type { ScriptEnd } from '../../core/facts/input.ts';
@@ -6,6 +7,9 @@ import type { RunOrder } from './run-directory.ts';
 
 /** Shells add this to the number of a signal to make an exit code. */
 const SIGNALLED = 128;
+
+/** Success, and the states that a status can report. */
+export const GOOD_CODES = [0, 90, 91, 92, 93];
 
 /** The exit codes of shells, `env` and interpreters that cannot make sense of their input. */
 const MISUSED: ReadonlySet<number> = new Set([2, 126, 127]);
@@ -26,6 +30,10 @@ export async function recordedEnd(recorded: string, order: RunOrder): Promise<Sc
       : { kind: 'not-started', reason: `the working directory ${directory} does not exist` };
   }
   const code = Number(recorded);
+  // A status that has lost its files while it ran says nothing about the service.
+  const home = isDirectory ? directory : file;
+  if (order.action === 'status' && !GOOD_CODES.includes(code) && !existsSync(home))
+    return { kind: 'gone', reason: `${home} is gone` };
   if (!Number.isInteger(code) || MISUSED.has(code)) {
     const reason = await scriptFlaw(file, directory);
     if (reason !== '') return { kind: 'not-started', reason };

@@ -34,7 +34,7 @@ export interface ScriptPlanOptions {
 export interface ScriptPlaces {
   readonly output: Pick<ServiceOutput, 'fifoOf'>;
   readonly reportFiles: Pick<ScriptReportFiles, 'directoryOf'>;
-  readonly copies?: Pick<ScriptCopies, 'commandFor'>;
+  readonly copies?: Pick<ScriptCopies, 'copyOf'>;
 }
 
 export class ScriptPlans {
@@ -116,13 +116,11 @@ export class ScriptPlans {
       return script;
     if (place.kind === 'directory' && place.settings?.shared.includes(action))
       return { ...script, directory: '/' };
-    const copy = this.#own.copies?.commandFor(service, script.file);
-    if (copy !== undefined)
-      return {
-        ...copy,
-        kind: 'executable',
-        parameters: [...copy.parameters, ...script.parameters],
-      };
+    const copy = this.#own.copies?.copyOf(service, script.file);
+    if (copy !== undefined) {
+      const { directory } = place.kind === 'directory' ? copy : script;
+      return { kind: 'executable', directory, file: '/bin/sh', parameters: [copy.starter] };
+    }
     // It never had this script, which therefore counts as successful. Without a stop script its processes are killed.
     const isMissing = this.#places.get(service)?.missing?.includes(action) === true;
     return isMissing && action === 'demote' ? { ...script, directory: '/' } : script;

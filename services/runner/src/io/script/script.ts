@@ -10,13 +10,10 @@ import type { Input, ScriptEnd } from '../../core/facts/input.ts';
 import { killNamed } from '../process/cgroup-place.ts';
 import { whenGone } from '../process/when-gone.ts';
 import type { RunDirectory } from './run-directory.ts';
-import { recordedEnd } from './script-end.ts';
+import { GOOD_CODES, recordedEnd } from './script-end.ts';
 import { type ScriptPlanOptions, ScriptPlans } from './script-plan.ts';
 import { ScriptRun } from './script-run.ts';
 import { openScriptState, type ScriptState, type ScriptStateOptions } from './script-state.ts';
-
-/** Success, and the states that a status can report. */
-const GOOD_CODES = [0, 90, 91, 92, 93];
 
 export type ScriptOrder = Omit<Extract<Effect, { kind: 'run' }>, 'kind'>;
 
