@@ -51,7 +51,7 @@ test.serial('a service that is not live yet is tried without maintenance', async
   const memory = fileOf(master, 'shop-memory');
   mkdirSync(memory);
   const draft = fileOf(master, '30-shop.new');
-  writeExecutable(draft, serviceText(memory, ['sleep 600 >/dev/null 2>&1 &']));
+  writeExecutable(draft, serviceText(memory));
   const tryIt = (path: string) =>
     koiAdmin(['--config', fileOf(master, 'runner.yaml'), 'try', path, '--only-here']);
   const { exit, out, err } = await tryIt(draft);
