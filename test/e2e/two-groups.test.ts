@@ -120,5 +120,5 @@ test.serial('a group whose folder is removed is stopped', async (t) => {
       runners.every(({ state }) => state === RunnerState.DISCONNECTED),
     );
   });
-  t.true(scriptsRunIn(folders.log(), group, since).length === 0);
+  t.deepEqual(scriptsRunIn(folders.log(), group, since), ['site demote', 'site stop']);
 });

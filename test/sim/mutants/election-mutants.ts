@@ -28,7 +28,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'electors that were given up ignore the charter that a survivor shows',
     rule: 'P12',
     edits: [voter('newestOf([this.charter, ...shown])?.electors;', 'this.charter?.electors;')],
-    trap: { scenario: 'a-lost-majority-comes-back' },
+    trap: { scenario: 'given-up-electors-boot-together' },
     promise: 'at most one valid leader lease',
   },
   {

@@ -4,7 +4,7 @@ import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
-import { objectionToRestart, restartOrder } from '../choice/restart-plan.ts';
+import { objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { type Charter, countOf, type Restart } from '../facts/charter.ts';

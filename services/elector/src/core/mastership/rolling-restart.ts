@@ -1,7 +1,7 @@
 // Carries out a rolling restart, with the same changes of the charter as `promote`, `stop` and `start`. Its state is in
 // the charter, and each step can be taken twice, so the next leader continues it.
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
-import * as plan from '../choice/restart-plan.ts';
+import * as plan from '../choice/restart-rules.ts';
 import type { Restart } from '../facts/charter.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
 import type { Mastership } from './mastership.ts';
