@@ -66,7 +66,8 @@ anyTest.afterEach.always('one host with the address at a time', (t) => {
 function answerAt(address: string): string {
   const call = `exec 3<>/dev/tcp/${address}/${port} && cat <&3`;
   try {
-    return network.run('neighbour', 'timeout', '2', 'bash', '-c', call);
+    // With a socket as its input, bash may read .bashrc, which can take longer than this.
+    return network.run('neighbour', 'timeout', '2', 'bash', '--norc', '-c', call);
   } catch {
     return '';
   }
