@@ -28,7 +28,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     name: 'a configuration with a mistake is no failed check',
     rule: 'A4',
     edits: [readiness('[...situation.checks, ...common,', '[...common,')],
-    trap: storms(10, 1),
+    trap: storms(20, 1),
     promise: 'what is READY takes over',
   },
   {
