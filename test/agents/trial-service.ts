@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
+  readdirSync,
   readFileSync,
   rmSync,
 } from 'node:fs';
@@ -120,8 +121,10 @@ export class TrialService {
   /** Removes all files. Processes are not ended. */
   remove(): void {
     rmSync(this.folder, { recursive: true, force: true });
-    for (const file of [this.memory, `${this.memory}.password`])
-      rmSync(file, { recursive: true, force: true });
+    for (const name of readdirSync('/run')) {
+      if (name.startsWith(`koi-${basename(this.folder)}-`))
+        rmSync(join('/run', name), { recursive: true, force: true });
+    }
   }
 }
 
