@@ -4,7 +4,7 @@ import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
-import { objectionToRestart, restartOrder } from '../choice/restart-plan.ts';
+import { objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { type Charter, countOf, type Restart } from '../facts/charter.ts';
@@ -209,7 +209,8 @@ export function judgeRestart(
     const isSame =
       running.group === group &&
       (named.length === 0 ? running.reviews : named.every((name) => running.left.includes(name)));
-    const text = `another rolling restart runs, with ${running.left.join(', ') || 'no host'} left: wait for its end, or cancel it`;
+    const left = running.left.join(', ') || 'no host';
+    const text = `another rolling restart runs, with ${left} left: wait for its end, or cancel it`;
     return isSame ? HOLDS : refused('RESTART_REFUSED', text);
   }
   const scope = restarts.scopeOf(group, now);
