@@ -19,8 +19,11 @@ const PASSWORD = 'never-in-a-report';
 const DATABASE =
   'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
 
+/** Six hosts share two processors and one disk, which stalls for seconds. */
+const TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s, initialPromotion: 1s';
+
 /** Longer than a switchover on a busy machine, and shorter than a failover with this lease. */
-const GAP_MAX = 4_000;
+const GAP_MAX = 8_000;
 
 let cluster: GuestCluster;
 let writer: SteadyWriter | undefined;
@@ -71,10 +74,7 @@ test.before('install', async (t) => {
     () => `apt-get install -y --no-install-recommends postgresql && ${rules}`,
   );
   await cluster.guest('a').type('apt-get install -y ./koi.deb && koi-setup pki init a b c');
-  await type(
-    'a',
-    "echo 'timing: { masterLease: 4s, initialPromotion: 1s } # for a busy machine' >>/etc/koi/koi.yaml",
-  );
+  await type('a', `echo 'timing: { ${TIMES} } # for a busy machine' >>/etc/koi/koi.yaml`);
   await type('a', 'koi-setup init a b c --package koi.deb');
 });
 
@@ -147,12 +147,12 @@ here('a service that fails on the first standby goes no further, and hurts nothi
 here('two hosts are added, also after an interruption, and the master stays', async (t) => {
   t.timeout(600_000);
   const [since, before] = [performance.now(), await view()];
-  await type('c', "sed -i 's/Lease: 4s/Lease: 5s/' /etc/koi/koi.yaml");
+  await type('c', "sed -i 's/Lease: 9s/Lease: 10s/' /etc/koi/koi.yaml");
   t.regex(
     (await attempt('a', 'koi-setup add-host d --vote --package koi.deb')).err,
     /timing\.masterLease in koi\.yaml differs between a and c/,
   );
-  await type('c', "sed -i 's/Lease: 5s/Lease: 4s/' /etc/koi/koi.yaml");
+  await type('c', "sed -i 's/Lease: 10s/Lease: 9s/' /etc/koi/koi.yaml");
   const lines = await type('a', 'koi-setup add-host d --vote --package koi.deb --dry-run');
   t.regex(lines, /^# restarts koi-elector on b\nssh root@b 'systemctl restart koi-elector'$/m);
   t.is((await attempt('d', 'test -e /etc/koi')).code, 1);
