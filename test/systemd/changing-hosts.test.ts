@@ -123,7 +123,8 @@ here(
 
 here('a service that fails on the first standby goes no further, and hurts nothing', async (t) => {
   t.timeout(300_000);
-  const [since, before] = [performance.now(), await view()];
+  const since = performance.now();
+  const before = await view();
   const service =
     'agent: command\\nwhen: always\\ncommand: [/usr/bin/false]\\nstatus: { every: 1s }\\n';
   await type('a', `mkdir new/40-job && printf '${service}' >new/40-job/koi-service.yaml`);
@@ -146,7 +147,8 @@ here('a service that fails on the first standby goes no further, and hurts nothi
 
 here('two hosts are added, also after an interruption, and the master stays', async (t) => {
   t.timeout(600_000);
-  const [since, before] = [performance.now(), await view()];
+  const since = performance.now();
+  const before = await view();
   await type('c', "sed -i 's/Lease: 9s/Lease: 10s/' /etc/koi/koi.yaml");
   t.regex(
     (await attempt('a', 'koi-setup add-host d --vote --package koi.deb')).err,
@@ -195,7 +197,8 @@ here(
 
 here('all hosts are rebooted with one switchover, which is no failure', async (t) => {
   t.timeout(600_000);
-  const [since, before] = [performance.now(), await view()];
+  const since = performance.now();
+  const before = await view();
   await type('f', 'systemctl disable koi-runner');
   t.regex((await attempt('a', 'koi-setup reboot --via d')).err, /koi-runner would not start on f/);
   await type('f', 'systemctl enable koi-runner');
@@ -242,7 +245,8 @@ here(
   'when the host with the CA is installed anew, init refuses, and the page leads out',
   async (t) => {
     t.timeout(600_000);
-    const [since, before] = [performance.now(), await view()];
+    const since = performance.now();
+    const before = await view();
     await type(
       'd',
       'apt-get purge -y koi && pg_dropcluster --stop 15 main && rm -f /var/lib/postgresql/15/main.koi',

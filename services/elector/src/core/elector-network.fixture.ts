@@ -104,6 +104,16 @@ export class Network {
     this.#cuts.add(`${a}>${b}`).add(`${b}>${a}`);
   }
 
+  /** Nobody can open a stream to this elector, while its own streams work. */
+  closePort(name: string): void {
+    for (const other of this.names())
+      if (other !== name) this.#feed(other, { kind: 'peer-lost', peer: name });
+  }
+
+  openPort(name: string): void {
+    for (const other of this.names()) if (other !== name) this.#connect(other, name);
+  }
+
   isolate(name: string): void {
     for (const other of this.drivers.keys()) if (other !== name) this.cut(name, other);
   }

@@ -64,6 +64,7 @@ export class Candidacy {
       this.#dependencies.voter.binding.to(now) === undefined &&
       this.#dependencies.peers.leader(now) === undefined &&
       this.#dependencies.peers.reachesMajority(now) &&
+      !this.#dependencies.peers.isShutOut(now) &&
       this.#dependencies.voter.disk.sound(now)
     );
   }
