@@ -289,10 +289,11 @@ here('one host goes on without the others, which cannot lead when they come back
     return err.includes('nobody leads') ? err : undefined;
   });
   t.regex(refusal, /koi-setup continue-without/);
-  t.regex(
-    (await attempt('d', 'koi-setup continue-without e f')).err,
-    /needs --yes\n.*two masters[\s\S]*commits of postgresql/,
-  );
+  const question = await cluster.untilTrue('e and f are not heard', async () => {
+    const { err } = await attempt('d', 'koi-setup continue-without e f');
+    return err.includes('is heard') ? undefined : err;
+  });
+  t.regex(question, /needs --yes\n.*two masters[\s\S]*commits of postgresql/);
   t.regex((await attempt('d', 'koi-setup continue-without e f --yes')).err, /maintenance was on/);
   await type('d', 'koi-admin maintenance off --no-wait');
   await type('d', 'koi-setup continue-without e f --yes');
