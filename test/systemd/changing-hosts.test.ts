@@ -22,6 +22,9 @@ const DATABASE =
 /** Six hosts share two processors and one disk, which stalls for seconds. */
 const TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s, initialPromotion: 1s';
 
+/** A host without power closes no connection. */
+const NOTICES_DEATH = 'tcp_user_timeout=9000 keepalives_idle=3 keepalives_interval=2';
+
 /** Longer than a switchover on a busy machine, and shorter than a failover with this lease. */
 const GAP_MAX = 8_000;
 
@@ -115,7 +118,7 @@ here(
     const hosts = NAMES.map((name) => cluster.network.addressOf(name)).join();
     writer = new SteadyWriter(
       cluster.network.enter('client'),
-      `host=${hosts} user=app dbname=postgres target_session_attrs=read-write connect_timeout=2`,
+      `host=${hosts} user=app dbname=postgres target_session_attrs=read-write connect_timeout=2 ${NOTICES_DEATH}`,
     );
     await loseNothing(t, undefined);
   },
