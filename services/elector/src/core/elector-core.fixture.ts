@@ -277,6 +277,8 @@ export function goOn(
     const stores = driver.sent('store').length > 0;
     const effects = driver.effects;
     if (asked) driver.grantAll(['b', 'c'], now);
+    // P13: followers send heartbeats of their own, too.
+    if (asked) driver.keepHearing(['b', 'c'], now);
     driver.effects = effects;
     if (stores) driver.storeAll(['b', 'c'], now);
     each(now);
