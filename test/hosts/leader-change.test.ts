@@ -97,7 +97,7 @@ test.serial(
     cluster.host(before.leader).start();
     await sleep(3_500);
     t.is(begun(), count);
-    await cluster.admin.of(before.leader).setMaintenance({ on: false });
+    await cluster.admin.of(led.leader).setMaintenance({ on: false });
     const after = await cluster.untilSettled(before.master);
     t.false(after.maintenance);
     t.is(after.epoch, before.epoch);

@@ -103,7 +103,7 @@ test('a stopped service has no process, until somebody starts its server', async
   t.is(trial.run(b, 'stop').code, 0);
   t.false(runs(agent));
   t.is(trial.run(b, 'status').code, 92);
-  t.is(readFileSync(`${trial.recordOf(b)}.link/agent`, 'utf8'), '');
+  t.false(runs(agentOf(trial, b)));
   beginServer(trial, b);
   const byHand = serverOf(trial, b);
   await trial.untilFollows(b);
@@ -115,7 +115,7 @@ test('a stopped service has no process after its server had to be killed', async
   signalProcess(serverOf(trial, b), 'SIGSTOP');
   t.regex(trial.run(b, 'stop', { KOI_REASON: 'failure' }).said, /koi kills it/);
   t.is(trial.run(b, 'status').code, 92);
-  t.is(readFileSync(`${trial.recordOf(b)}.link/agent`, 'utf8'), '');
+  t.false(runs(agentOf(trial, b)));
 });
 
 test('a copy reports how far it has got', async (t) => {
