@@ -16,39 +16,31 @@ settings:
   command:
     summary: the program and its arguments, one per line
     type: text
-    restart: true
     many: true
     required: true
     example: [/usr/local/bin/gateway, --port, "8080"]
   when:
     summary: whether the program runs only on the master or on every host
     type: choice
-    restart: true
     choices: [master, always]
     default: master
   user:
     summary: the user that runs the program; root by default
     type: text
-    restart: true
     example: gateway
   directory:
     summary: the working directory; by default that of the service
     type: path
-    names: directory
-    restart: true
     example: /var/lib/gateway
   environment-file:
     summary: a file with lines NAME=value for the environment
     type: path
-    names: file
-    restart: true
     example: /etc/default/gateway
   stop-signal:
     summary: the signal that stops the program
     type: choice
     choices: [TERM, INT, QUIT, HUP, USR1, USR2]
     default: TERM
-idle-standby: { when: master }
 example: |
   agent: command
   command: [/usr/local/bin/gateway, --port, "8080"]

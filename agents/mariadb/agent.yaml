@@ -11,7 +11,6 @@ settings:
   password-file:
     summary: a file with the password of the user koi, the same on all hosts; only root needs to read it
     type: path
-    names: password
     required: true
     example: /etc/koi/mariadb.password
   synchronous:
@@ -24,13 +23,10 @@ settings:
   port:
     summary: the server's port, the same on all hosts
     type: number
-    restart: true
     default: 3306
   configuration:
     summary: the server's configuration file; by default that of the installed package
     type: path
-    names: file
-    restart: true
 example: |
   agent: mariadb
   first-host: a

@@ -17,13 +17,11 @@ settings:
   resource-agent:
     summary: the provider and the name of the agent, as in /usr/lib/ocf/resource.d
     type: text
-    restart: true
     required: true
     example: heartbeat/IPaddr2
   promotable:
     summary: whether the agent has the actions promote and demote, and runs on every host
     type: boolean
-    restart: true
     default: false
   notify:
     summary: whether the agent gets notifications about its demotion and a new master, as with Pacemaker's `notify=true`
@@ -32,16 +30,12 @@ settings:
   parameters:
     summary: the agent's parameters, each as name=value
     type: text
-    restart: true
     many: true
     example: [ip=192.0.2.10, cidr_netmask=24]
   parameters-file:
     summary: a file with more such lines that only root can read, for passwords
     type: path
-    names: file
-    restart: true
     example: /etc/koi/gateway.parameters
-idle-standby: { promotable: "no" }
 example: |
   agent: ocf
   resource-agent: heartbeat/IPaddr2

@@ -14,7 +14,6 @@ settings:
   passfile:
     summary: "a libpq password file with the line `*:*:*:koi:PASSWORD`, the same on all hosts; only postgres may read it"
     type: path
-    names: password
     required: true
     example: /etc/koi/postgresql.pass
   synchronous:
@@ -34,13 +33,10 @@ settings:
       the server's version and name, as shown by Debian's pg_lsclusters; elsewhere only the version, if several are
       installed
     type: text
-    restart: true
     default: 15/main
   programs:
     summary: the directory of the server's programs; by default that of the installed package
     type: path
-    names: directory
-    restart: true
     example: /usr/pgsql-17/bin
   restore:
     summary: |
@@ -51,7 +47,6 @@ settings:
   port:
     summary: the server's port, the same on all hosts
     type: number
-    restart: true
     default: 5432
   peer-networks:
     summary: |
@@ -69,7 +64,6 @@ settings:
   tls-ca:
     summary: the file with the CA that `verify-ca` and `verify-full` trust
     type: path
-    names: file
     example: /etc/koi/postgresql-ca.pem
   tls-domain:
     summary: with `verify-full` a server's certificate must have its host's name in koi, followed by this domain if it is set
@@ -78,21 +72,17 @@ settings:
   data:
     summary: the data directory; by default the one in postgresql.conf, or in the server's systemd unit
     type: path
-    restart: true
   configuration:
     summary: the directory of postgresql.conf and pg_hba.conf; by default Debian's, elsewhere the data directory
     type: path
-    restart: true
   sockets:
     summary: the directory of the server's socket
     type: path
-    restart: true
     default: /var/run/postgresql
   log:
     summary: |
       the file for the server's output; by default Debian's log, elsewhere koi.log in the home directory of postgres
     type: path
-    restart: true
 example: |
   agent: postgresql
   first-host: a

@@ -8,29 +8,24 @@ settings:
   password-file:
     summary: a file with the password of servers and clients, the same on all hosts; only root needs to read it
     type: path
-    names: password
     required: true
     example: /etc/koi/redis.password
   user:
     summary: the Redis user of koi and the replicas, with all rights and that password; by default `default`
     type: text
-    restart: true
     example: koi
   program:
     summary: the server's program
     type: text
-    restart: true
     default: redis-server
     example: valkey-server
   port:
     summary: the server's port, the same on all hosts
     type: number
-    restart: true
     default: 6379
   min-replicas-to-write:
     summary: the number of replicas that must keep up; with fewer, the master refuses writes
     type: number
-    restart: true
     default: 0
   accept-loss:
     summary: the number of the epoch whose data may be lost, as shown in koi's log
@@ -39,8 +34,6 @@ settings:
   configuration:
     summary: the server's configuration file; by default that of the installed package
     type: path
-    names: file
-    restart: true
 example: |
   agent: redis
   password-file: /etc/koi/redis.password

@@ -20,13 +20,11 @@ settings:
   unit:
     summary: the service that is active only on the master
     type: text
-    restart: true
     required: true
     example: nginx.service
   base-unit:
     summary: a service that is active on every host, and starts first
     type: text
-    restart: true
     example: postgresql@15-main.service
 example: |
   # systemctl disable --now nginx.service, on every host

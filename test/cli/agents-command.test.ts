@@ -43,7 +43,6 @@ test('-o json has the same, with every key of each setting', async (t) => {
     prefix: false,
     choices: ['master', 'always'],
     required: false,
-    restart: true,
     default: 'master',
     example: null,
   });

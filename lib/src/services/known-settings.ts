@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { ConfigError, describeProblem } from '../config/config-error.ts';
 import { AGENT_FILE } from '../settings/agent-file.ts';
+import { TRAITS_FILE } from '../settings/agent-traits.ts';
 import { readServiceFile, SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
 import { ABSENT, printOf } from './script-fingerprint.ts';
 import type { FolderEntry } from './service-place.ts';
@@ -67,7 +68,8 @@ export class KnownSettings {
 }
 
 async function printsWith(print: string, { agent }: ServiceSettings): Promise<string> {
-  return agent === '' ? print : `${print} ${await printOf(join(agent, AGENT_FILE))}`;
+  const files = agent === '' ? [] : [AGENT_FILE, TRAITS_FILE];
+  return [print, ...(await Promise.all(files.map((file) => printOf(join(agent, file)))))].join(' ');
 }
 
 /** The settings in the record of an earlier process, for a service without objections. */

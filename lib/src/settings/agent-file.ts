@@ -22,8 +22,6 @@ export interface Agent {
   readonly summary: string;
   readonly description: string;
   readonly settings: readonly Setting[];
-  /** The settings with which nothing runs on a standby. Absent: something always does. */
-  readonly 'idle-standby'?: Readonly<Record<string, string>> | undefined;
   /** A complete koi-service.yaml. */
   readonly example: string;
 }
@@ -76,7 +74,6 @@ const agentSchema = section({
   summary: sentence,
   description: v.optional(prose),
   settings: v.nullish(sectionOf(settingName, settingSchema, 'a section of settings'), {}),
-  'idle-standby': v.optional(sectionOf(settingName, prose, 'a section of settings')),
   example: prose,
 });
 

@@ -50,8 +50,11 @@ test('a digest follows the value of its setting, and is too short to reveal it',
 });
 
 test('an agent says which settings need a restart, and when its standby is idle', async (t) => {
-  const proxy = `${PROXY.replace('required:', 'restart: true, $&')}idle-standby: { mode: tcp }\n`;
-  const agents = makeAgents(t, { proxy });
+  const agents = makeAgents(t);
+  writeFileSync(
+    join(agents, 'proxy/traits.yaml'),
+    'restart: [unit]\nidle-standby: { mode: tcp }\n',
+  );
   const found = await read(t, 'agent: proxy\nunit: a\n', agents);
   t.deepEqual(found.restart, { unit: 'KOI_SET_UNIT' });
   t.false(found.isIdleStandby);

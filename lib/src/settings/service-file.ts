@@ -10,6 +10,7 @@ import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
 import { duration, integer, optionalSection, section } from '../config/config-value.ts';
 import { type Agent, agentNames, readAgent } from './agent-file.ts';
+import { readTraits } from './agent-traits.ts';
 import { readChoice, valueSchema, variableOf } from './setting.ts';
 
 /** The name of this file in a service's directory. */
@@ -100,18 +101,18 @@ export async function parseServiceFile(written: string, file: string, agents: st
   return {
     agent: agent?.folder ?? '',
     variables,
-    ...(agent && traitsOf(agent, variables)),
+    ...(agent && (await traitsOf(agent, variables))),
     status,
     timeouts: Object.fromEntries(timeouts.filter(([, time]) => time !== undefined)),
   };
 }
 
-function traitsOf(agent: Agent, variables: ServiceSettings['variables']) {
+async function traitsOf(agent: Agent, variables: ServiceSettings['variables']) {
   const textOf = (name: string) => variables[variableOf({ name })] ?? '';
-  const idle = agent['idle-standby'];
+  const { restart, 'idle-standby': idle } = await readTraits(agent.folder, agent.settings);
   const given = agent.settings.filter(({ name, unset }) => textOf(name) !== unset);
   const digests = given.map(({ name }) => `${name}=${digestOf(textOf(name))}`);
-  const kept = agent.settings.filter(({ restart }) => restart);
+  const kept = agent.settings.filter(({ name }) => restart.includes(name));
   return {
     restart: Object.fromEntries(kept.map((one) => [one.name, variableOf(one)])),
     isIdleStandby:

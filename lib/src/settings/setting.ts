@@ -18,8 +18,6 @@ import {
 
 const TYPES = ['text', 'number', 'duration', 'boolean', 'choice', 'path', 'address'] as const;
 
-const TARGETS = ['file', 'directory', 'password'] as const;
-
 export const prose = v.pipe(
   v.string(wanted('text')),
   v.trim(),
@@ -39,10 +37,6 @@ export const settingSchema = section({
   prefix: v.optional(flag, 'no'),
   choices: v.optional(v.array(sentence, wanted('a list of choices')), []),
   required: v.optional(flag, 'no'),
-  /** Whether a service that runs keeps the old value until its restart. */
-  restart: v.optional(flag, 'no'),
-  /** What must be at a path before the service starts. A `password` is a file that is the same on all hosts. */
-  names: v.optional(v.picklist(TARGETS, wanted(`one of ${TARGETS.join(', ')}`))),
   /** These two are as they are written in a file. */
   default: v.optional(v.unknown()),
   example: v.optional(v.unknown()),

@@ -5,8 +5,9 @@ import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { readAgent } from '@koi/lib/settings/agent-file';
+import { type AgentTraits, readTraits } from '@koi/lib/settings/agent-traits';
 import type { ServiceSettings } from '@koi/lib/settings/service-file';
-import { type Setting, variableOf } from '@koi/lib/settings/setting';
+import { variableOf } from '@koi/lib/settings/setting';
 
 /** The problems of what a koi-service.yaml names. `warn` gets those that keep the service from nothing. */
 export async function checkNamedFiles(
@@ -16,12 +17,14 @@ export async function checkNamedFiles(
 ) {
   if (agent === '') return [];
   const { settings } = await readAgent(dirname(agent), basename(agent));
+  const { names } = await readTraits(agent, settings);
   const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
   const problems = [];
   for (const setting of settings) {
     const path = variables[variableOf(setting)] ?? '';
-    if (setting.names === undefined || path === '') continue;
-    const fault = await faultOf(path, setting.names, warn).catch((error) => {
+    const wanted = names[setting.name];
+    if (wanted === undefined || path === '') continue;
+    const fault = await faultOf(path, wanted, warn).catch((error) => {
       if (hasCode(error, 'ENOENT')) return 'does not exist: create it, or correct the path';
       warn(`${path} was not checked: ${messageOf(error)}`);
       return undefined;
@@ -31,7 +34,11 @@ export async function checkNamedFiles(
   return problems;
 }
 
-async function faultOf(path: string, wanted: Setting['names'], warn: (text: string) => void) {
+async function faultOf(
+  path: string,
+  wanted: AgentTraits['names'][string],
+  warn: (text: string) => void,
+) {
   const found = await stat(path);
   if (wanted === 'directory') return found.isDirectory() ? undefined : 'is not a directory';
   if (found.isDirectory()) return 'is a directory, and must be a file';

@@ -44,7 +44,7 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
   const named = hasServices
     ? await namedFiles(
         servicesDirectory,
-        ({ name, names }) => names === 'password' || name.endsWith('-file'),
+        (name, isPassword) => isPassword || name.endsWith('-file'),
       )
     : [];
   const secrets = named

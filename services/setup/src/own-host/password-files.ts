@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { findAgentsFolder, readAgent } from '@koi/lib/settings/agent-file';
+import { readTraits } from '@koi/lib/settings/agent-traits';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
-import { type Setting, variableOf } from '@koi/lib/settings/setting';
+import { variableOf } from '@koi/lib/settings/setting';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
@@ -13,7 +14,7 @@ import { serviceEntries } from './service-entries.ts';
 export const run: Run = async (session, [named]) => {
   const directory = resolve(named ?? (await readConfig(session)).runner.servicesDirectory);
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
-  const files = await namedFiles(directory, ({ names }) => names === 'password');
+  const files = await namedFiles(directory, (_, isPassword) => isPassword);
   for (const file of files)
     if (!file.startsWith(`${directory}/`)) session.terminal.out(`${file}\n`);
 };
@@ -21,7 +22,7 @@ export const run: Run = async (session, [named]) => {
 /** The existing files that these settings name. A koi-service.yaml with a mistake names none. */
 export async function namedFiles(
   directory: string,
-  isWanted: (setting: Setting) => boolean,
+  isWanted: (setting: string, isPassword: boolean) => boolean,
 ): Promise<readonly string[]> {
   const found = new Set<string>();
   for (const { path } of serviceEntries(directory)) {
@@ -33,7 +34,8 @@ export async function namedFiles(
     if (service === undefined || service.agent === '') continue;
     const { agent, variables } = service;
     const { settings } = await readAgent(dirname(agent), basename(agent));
-    for (const setting of settings.filter(isWanted))
+    const { names } = await readTraits(agent, settings);
+    for (const setting of settings.filter(({ name }) => isWanted(name, names[name] === 'password')))
       found.add(variables[variableOf(setting)] ?? '');
   }
   return [...found].filter((file) => existsSync(file));

@@ -64,7 +64,7 @@ test.serial('a changed script of the agent is used from the next run on, and log
 test.serial('a setting that needs a restart reaches the scripts only after one', async (t) => {
   const stage = await RunnerStage.open(t, (opened) => {
     addProxied(opened);
-    opened.write('../agents/proxy/agent.yaml', AGENT.replace('required:', 'restart: true, $&'));
+    opened.write('../agents/proxy/traits.yaml', 'restart: [unit]\n');
   });
   await stage.state('standby');
   stage.write('web/koi-service.yaml', 'agent: proxy\nunit: c\n');

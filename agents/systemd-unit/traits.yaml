@@ -1,0 +1,2 @@
+# Which settings need a restart of the service, and what their paths must lead to.
+restart: [unit, base-unit]

@@ -1,0 +1,43 @@
+// Reads an agent's optional `traits.yaml`: what koi has to know about its settings to change them safely. These keys
+// cannot be in agent.yaml. During an upgrade the earlier koi-runner reads that file, and refuses keys that it lacks.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { checkedContent, readConfigText } from '../config/config-file.ts';
+import { ConfigSource } from '../config/config-source.ts';
+import { section, sectionOf, wanted } from '../config/config-value.ts';
+import { prose, type Setting } from './setting.ts';
+
+export const TRAITS_FILE = 'traits.yaml';
+
+const TARGETS = ['file', 'directory', 'password'] as const;
+
+export interface AgentTraits {
+  /** The settings of which a service that runs keeps the old value until its restart. */
+  readonly restart: readonly string[];
+  /** What must be at the path in a setting. A `password` is a file that is the same on all hosts. */
+  readonly names: Readonly<Record<string, (typeof TARGETS)[number]>>;
+  /** The values with which nothing runs on a standby. Absent: something always does. */
+  readonly 'idle-standby'?: Readonly<Record<string, string>> | undefined;
+}
+
+/** Rejects with a `ConfigError` that lists the problems of the file. */
+export async function readTraits(
+  folder: string,
+  settings: readonly Setting[],
+): Promise<AgentTraits> {
+  const file = join(folder, TRAITS_FILE);
+  if (!existsSync(file)) return { restart: [], names: {} };
+  const isKnown = (name: string) => settings.some((one) => one.name === name);
+  const setting = v.pipe(v.string(), v.check(isKnown, 'is no setting in agent.yaml'));
+  const target = v.picklist(TARGETS, wanted(`one of ${TARGETS.join(', ')}`));
+  const schema = section({
+    restart: v.optional(v.array(setting, wanted('a list of settings')), []),
+    names: v.optional(sectionOf(setting, target, 'a section of settings'), {}),
+    'idle-standby': v.optional(sectionOf(setting, prose, 'a section of settings')),
+  });
+  return checkedContent(
+    new ConfigSource(await readConfigText(file, { lasting: true }), file),
+    schema,
+  );
+}
