@@ -4,6 +4,7 @@ import {
   existsSync,
   mkdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   utimesSync,
@@ -116,6 +117,21 @@ test('a stopped service has no process after its server had to be killed', async
   t.regex(trial.run(b, 'stop', { KOI_REASON: 'failure' }).said, /koi kills it/);
   t.is(trial.run(b, 'status').code, 92);
   t.false(runs(agentOf(trial, b)));
+});
+
+test('a removed service is stopped, unless its server was given to another manager', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const removed = { KOI_IS_REMOVED: '1' };
+  const server = serverOf(trial, b);
+  const mark = trial.fileOf(b, 'data.koi');
+  renameSync(mark, `${mark}.away`);
+  t.regex(trial.run(b, 'stop', removed).said, /a server that koi has not started stays/);
+  t.true(runs(server));
+  renameSync(`${mark}.away`, mark);
+  t.is(trial.run(b, 'stop', removed).code, 0);
+  t.false(runs(server));
+  t.is(trial.run(b, 'start').code, 0);
+  await trial.untilFollows(b);
 });
 
 test('a copy reports how far it has got', async (t) => {

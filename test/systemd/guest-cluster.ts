@@ -252,7 +252,9 @@ export class GuestCluster {
             : [RunnerState.STANDBY, ServiceState.STARTED];
         const up = runner?.services.length === this.#services && elector?.heard === true;
         return (
-          up && runner.state === role && runner.services.every(({ state }) => state === wanted)
+          up &&
+          runner.state === role &&
+          runner.services.every(({ state, onProbation }) => state === wanted && !onProbation)
         );
       });
     });

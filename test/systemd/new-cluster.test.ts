@@ -29,7 +29,7 @@ here('koi-admin init prints its lines, then does them, and does nothing twice', 
   const admin = `${process.execPath} ${join(ROOT, 'services/admin-cli/dist/koi-admin.js')}`;
   const init = `${admin} init a b c --package /root/${basename(deb)}`;
   const lines = await guest.type(`${init} --dry-run`);
-  t.regex(lines, /^# installs koi_\S+ on a\nssh root@a '.*apt-get install -y .*' <\/root\/koi_/);
+  t.regex(lines, /^# installs koi_\S+ on a\nssh root@a '.*apt-get install -y .*' <\/root\/koi_/m);
   t.is(await guest.type('ls /usr/lib/koi 2>/dev/null || true'), '', 'nothing was done');
   const said = await guest.type(init);
   for (const name of guestNames) t.regex(said, new RegExp(`^starts koi on ${name}$`, 'm'));

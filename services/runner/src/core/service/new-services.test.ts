@@ -4,8 +4,9 @@ import { COMMON_ACTIONS } from '@koi/lib/base/service-action';
 import { bulletinOf } from '@koi/lib/protocol/bulletin';
 import { PROBATION_CHECK, type ServiceReport } from '@koi/lib/protocol/report';
 import test from 'ava';
+import { DECLINE_PAUSE } from '../lease/declining.ts';
 import { begun, definition, killed, OPTIONS, Trial } from '../runner-core.fixture.ts';
-import { PROVES_AFTER } from './probation.ts';
+import { DECLINES_MAX, PROVES_AFTER } from './probation.ts';
 
 const DB = definition('db', 20);
 /** It would start before db, which therefore could wait for it. */
@@ -155,17 +156,48 @@ test('a host is no standby while it starts a new service that works on the maste
   t.is(trial.runner.state, 'standby');
 });
 
-test('a new service that declines its promotion does not take the role from the others', (t) => {
-  const trial = longMaster();
-  trial.folder(DB, WEB);
+/** Lets web decline its next promotion. */
+function decline(trial: Trial, declined: string): void {
   trial.finish(0, ['promote']);
+  if (trial.scripts.includes('db promote')) trial.end('db');
   const { run } = trial.script('web');
-  const reported = { declined: 'its address is taken' };
-  trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 94 }, reported });
+  trial.feed({
+    kind: 'script-ended',
+    run,
+    end: { kind: 'exited', code: 94 },
+    reported: { declined },
+  });
   trial.finish();
+}
+
+test('a new service without data that declines does not take the role from the others', (t) => {
+  const trial = longMaster();
+  const settings = { agent: 'virtual-ip', variables: {}, shared: [], isIdleStandby: true };
+  trial.folder(DB, { ...WEB, place: { kind: 'directory', directory: '/web', settings } });
+  decline(trial, 'its address is taken');
   t.like(trial.report, { state: 'master', mode: 'active' });
   t.is(trial.stateOf('db'), 'promoted');
   t.is(webOf(trial)?.failure, 'promote has declined: its address is taken');
+});
+
+test('a new database sends the role away to find its data, but not for ever', (t) => {
+  const trial = longMaster();
+  trial.folder(DB, WEB);
+  for (let epoch = 1; epoch <= DECLINES_MAX; epoch += 1) {
+    decline(trial, 'it has no data');
+    t.like(trial.report, { mode: 'passive', declined: 'web: it has no data' });
+    trial.assign({ target: 'standby', release: epoch });
+    trial.pass(DECLINE_PAUSE);
+    trial.finish();
+    trial.promote(epoch + 1, LONG_LEASE);
+  }
+  decline(trial, 'it has no data');
+  t.like(trial.report, { state: 'master', mode: 'active' });
+  t.is(trial.stateOf('db'), 'promoted');
+  t.is(webOf(trial)?.failure, 'promote has declined: it has no data');
+  trial.folder(DB, { ...WEB, fingerprint: 'repaired' });
+  decline(trial, 'another host has the data');
+  t.is(trial.report?.mode, 'passive');
 });
 
 test('a service that the host has at its boot is not on probation', (t) => {

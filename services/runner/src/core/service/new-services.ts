@@ -5,6 +5,8 @@ import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
+import { settingsOf } from './held-settings.ts';
+import { DECLINES_MAX } from './probation.ts';
 import type { Service } from './service.ts';
 import { isEmpty, type ServiceList } from './service-list.ts';
 
@@ -43,14 +45,17 @@ export class NewServices {
   }
 
   retryAll(): void {
-    for (const { probation } of this.#list.all)
-      if (probation?.failure) probation.retryAt = LONG_AGO;
+    for (const { probation } of this.#list.all) probation?.retry(LONG_AGO);
   }
 
-  /** Whether a service can make this host give up the role of master, for which all others would have to go down. */
-  mayDecline(service: Service, hasRunInCluster: boolean): boolean {
-    if (service.probation === undefined || hasRunInCluster) return true;
-    return this.#list.all.every(({ probation, removed }) => probation !== undefined || removed);
+  /**
+   * Whether a service can make this host give up the role of master, for which all others have to move. A new database
+   * needs that to reach the host with its data. But if it declines everywhere, the others must come to rest.
+   */
+  mayDecline({ probation, definition }: Service, hasRunInCluster: boolean): boolean {
+    if (probation === undefined || hasRunInCluster) return true;
+    if (this.#list.all.every((one) => one.probation !== undefined || one.removed)) return true;
+    return settingsOf(definition)?.isIdleStandby !== true && probation.declines < DECLINES_MAX;
   }
 
   /** Takes in a failure. Undefined: the host fails. Otherwise: whether the service has failed like this before. */

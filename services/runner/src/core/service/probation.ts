@@ -6,6 +6,9 @@ import type { ProbationRecord } from '../facts/record.ts';
 /** A program with a wrong setting often ends only a moment after its start. */
 export const PROVES_AFTER: Duration = 3_000;
 
+/** How often a new service may send the role of master away. The host with its data may not be ready the first time. */
+export const DECLINES_MAX = 2;
+
 export class Probation {
   /** Whether it has worked as a standby. Then only its first promotion is still on probation. */
   hasStoodBy: boolean;
@@ -15,6 +18,8 @@ export class Probation {
   failure: string;
   /** When it is tried again after a failure. */
   retryAt: Instant = NEVER;
+  /** How often it has made this host give up the role of master, with its present files. */
+  declines = 0;
   /** When its present state has lasted long enough. */
   #provesAt: Instant = NEVER;
   /** When a status has to look whether it still does. */
@@ -55,6 +60,12 @@ export class Probation {
   isProvedAt(now: Instant): boolean {
     if (this.#provesAt === NEVER) this.startAnew(now);
     return now >= this.#provesAt;
+  }
+
+  /** Somebody may have repaired it. */
+  retry(at: Instant): void {
+    this.declines = 0;
+    if (this.failure !== '') this.retryAt = at;
   }
 
   fail(text: string, retryAt: Instant): void {

@@ -53,6 +53,7 @@ export function endScript(
   const isRefusal = outcome === 'declined' && !mayDecline;
   const text = isRefusal ? `promote has declined: ${reported.declined}` : describeEnd(action, end);
   if (isRefusal) outcome = 'failed';
+  if (outcome === 'declined' && service.probation) service.probation.declines += 1;
   const telling = !PROVES_NOTHING.has(action) && outcome !== 'cut-short' && outcome !== 'unknown';
   service.proven ||= !maintenance && telling;
   if (maintenance && outcome === 'failed') {

@@ -46,10 +46,10 @@ test.serial(
   async (t) => {
     const stage = await RunnerStage.standby(t, ['web']);
     stage.write('web/settings', 'port=81\n', 0o644);
-    stage.write('web/stop', '#!/bin/sh\n. ./settings\necho "closes port $port"\n');
+    stage.write('web/stop', '#!/bin/sh\n. ./settings\necho "closes port $port, $KOI_IS_REMOVED"\n');
     await stage.line(/web: its scripts have changed/);
     await removeFromMaster(stage);
-    t.truthy(await stage.line(/^closes port 81$/));
+    t.truthy(await stage.line(/^closes port 81, 1$/));
   },
 );
 

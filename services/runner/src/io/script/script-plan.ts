@@ -90,10 +90,14 @@ export class ScriptPlans {
     const { held } = environment;
     const place = held && found.kind === 'directory' ? { ...found, settings: held } : found;
     const settings = place.kind === 'directory' ? place.settings : undefined;
+    const isTakedown = DESCENT.has(action) || action === 'before-demote';
+    const isRemoved =
+      isTakedown && !existsSync(place.kind === 'directory' ? place.directory : place.file);
+    const script = isRemoved
+      ? this.#scriptOfRemoved(service, place, action)
+      : scriptAt(place, action, this.#workingDirectory);
     return {
-      ...(this.objectionTo(service, action) === ''
-        ? this.#scriptOf(service, place, action)
-        : REFUSED),
+      ...(this.objectionTo(service, action) === '' ? script : REFUSED),
       output: this.#own.output.fifoOf(service, action),
       environment: {
         ...this.#environment,
@@ -101,6 +105,7 @@ export class ScriptPlans {
         KOI_ACTION: action,
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...wordsFor(environment),
+        ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         // From the service's koi-service.yaml.
         KOI_AGENT: settings?.agent ?? '',
         ...settings?.variables,
@@ -109,11 +114,8 @@ export class ScriptPlans {
   }
 
   /** A service that was removed is taken down by its agent's scripts, or by the copies of its own. */
-  #scriptOf(service: string, place: ServicePlace, action: Action): ScriptPlace {
+  #scriptOfRemoved(service: string, place: ServicePlace, action: Action): ScriptPlace {
     const script = scriptAt(place, action, this.#workingDirectory);
-    const isTakedown = DESCENT.has(action) || action === 'before-demote';
-    if (!isTakedown || existsSync(place.kind === 'directory' ? place.directory : place.file))
-      return script;
     if (place.kind === 'directory' && place.settings?.shared.includes(action))
       return { ...script, directory: '/' };
     const copy = this.#own.copies?.copyOf(service, script.file);

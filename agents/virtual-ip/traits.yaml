@@ -1,0 +1,2 @@
+# Nothing runs on a standby, whatever the settings are.
+idle-standby: {}
