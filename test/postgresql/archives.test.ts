@@ -78,3 +78,19 @@ test('a primary that is replaced before the archive is back names the gap, and a
   await trial.until('b archives', () => existsSync(join(archive, segment)), ['b']);
   t.regex(trial.said('b'), /cannot archive .* for the old primary/);
 });
+
+test('an old primary that stops at once archives its last WAL, or says that it could not', async (t) => {
+  const { trial, archive, away } = await archivingTrial(t);
+  const planned = { KOI_REASON: 'planned' };
+  trial.files.write(away, '');
+  trial.write('a', '1');
+  const segment = trial.sql('a', 'select pg_walfile_name(pg_current_wal_lsn())');
+  trial.run('a', 'demote', planned);
+  trial.run('a', 'start');
+  const inVain = trial.run('a', 'stop', planned);
+  t.is(inVain.code, 0);
+  t.regex(inVain.said, /the archive lacks \w{24} until this host runs again/);
+  rmSync(away);
+  t.is(trial.run('a', 'stop', planned).code, 0);
+  t.true(existsSync(join(archive, segment)));
+});

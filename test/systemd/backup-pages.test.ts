@@ -55,7 +55,7 @@ async function untilReady(command = 'koi-admin get-cluster --check'): Promise<st
 
 async function ask(host: string, statement: string): Promise<string> {
   const line = `runuser -u postgres -- psql -XAtqc "${statement}"`;
-  return (await cluster.guest(host).attempt(line)).out.trim();
+  return (await cluster.guest(host).type(line)).trim();
 }
 
 /** Types the steps of docs/RESTORING.md. `restore` is the command of the third one, and the host that types it. */
@@ -126,7 +126,8 @@ async function promote(host: string): Promise<void> {
   const inSync = new RegExp(`^postgresql: .*\\b${host}\\b.* in sync with`, 'm');
   await cluster.untilTrue(`${host} is in sync`, async () => {
     // An old primary stays in sync, and counts as a standby until koi has found its server stopped.
-    if ((await ask(host, 'select status from pg_stat_wal_receiver')) !== 'streaming') return;
+    const receiver = await ask(host, 'select status from pg_stat_wal_receiver').catch(() => '');
+    if (receiver !== 'streaming') return;
     const { out } = await cluster.guest(host).attempt('koi-admin why');
     return inSync.test(out) || undefined;
   });

@@ -6,6 +6,7 @@ import type { Outcome, Step } from '../core/facts/step.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { writeMark } from '../io/mark-file.ts';
 import type { Environment } from '../io/stub-link.ts';
+import { now } from '../io/waiting.ts';
 import { dryRun } from './postgres-dry-run.ts';
 import { PostgresObserver } from './postgres-observer.ts';
 import { Instance } from './server/instance.ts';
@@ -13,6 +14,7 @@ import { settingsIn } from './server/postgres-settings.ts';
 import { pidFileOf } from './server/postmaster.ts';
 import { RunFiles } from './server/run-files.ts';
 import { findPlaces, placesIn } from './server/server-places.ts';
+import { archiveAtStop } from './steps/archive.ts';
 import { askMaster, compare, fetchFrom } from './steps/compare.ts';
 import { follow } from './steps/configure.ts';
 import { createData, makeFirst } from './steps/make-first.ts';
@@ -96,8 +98,14 @@ export class Postgres implements Database {
         return await writeMark(instance.data, step.mark, task);
       case 'start-server':
         return await startStandby(instance, step.source, task);
-      case 'stop-server':
-        return await stopServer(instance, step.patience, step.leavesRemains, task);
+      case 'stop-server': {
+        const deadline = now() + step.patience;
+        await stopServer(instance, step.patience, step.leavesRemains, task);
+        const { action, reason } = instance.assignment;
+        if (action === 'stop' && reason !== 'failure')
+          await archiveAtStop(instance, deadline - now(), task);
+        return;
+      }
       case 'flush':
         return await flush(instance, step.patience, task);
       case 'follow':

@@ -24,6 +24,9 @@ import { walMax } from './configure.ts';
 const commandMax: Duration = 60_000;
 const retryAfter: Duration = 5_000;
 
+/** A shutdown of the host waits no longer for the archive. */
+const stopWaitMax: Duration = 10_000;
+
 /** A promotion waits no longer for an archive that hangs. */
 const timelineSearchMax: Duration = 1_000;
 
@@ -49,7 +52,7 @@ async function archiveFile(
   instance: Instance,
   command: string,
   name: string,
-  { signal }: Task,
+  { signal }: Pick<Task, 'signal'>,
 ): Promise<boolean> {
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
@@ -58,7 +61,10 @@ async function archiveFile(
 }
 
 /** Archives what an old primary has left. Resolves with the file for which that fails, if any. */
-export async function archiveRest(instance: Instance, task: Task): Promise<string | undefined> {
+export async function archiveRest(
+  instance: Instance,
+  task: Pick<Task, 'signal' | 'say'>,
+): Promise<string | undefined> {
   const command =
     unarchivedFiles(instance).length === 0 ? undefined : await archiveCommand(instance);
   if (command === '')
@@ -75,6 +81,26 @@ export async function archiveRest(instance: Instance, task: Task): Promise<strin
     await rename(`${status}.ready`, `${status}.done`);
   }
   return undefined;
+}
+
+/** The same before the service stops. This host may never come back, and after a switchover nobody else does it. */
+export async function archiveAtStop(
+  instance: Instance,
+  timeLeft: Duration,
+  task: Task,
+): Promise<void> {
+  const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft, stopWaitMax))));
+  const signal = AbortSignal.any([task.signal, limit]);
+  const left = await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch(
+    (error) => {
+      if (!limit.aborted) throw error;
+      return unarchivedFiles(instance)[0];
+    },
+  );
+  if (left !== undefined)
+    task.say(
+      `the archive lacks ${left} until this host runs again. If it never does, take a new base backup`,
+    );
 }
 
 /** The same while its server runs as a standby, and keeps that WAL meanwhile. */
