@@ -9,7 +9,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster } from './guest-cluster.ts';
+import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { stepCommands, typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
@@ -22,7 +22,7 @@ let cluster: GuestCluster;
 
 test.before('install', async (t) => {
   t.timeout(600_000);
-  cluster = await GuestCluster.openReady(trialPackage());
+  cluster = await GuestCluster.openReady(trialPackage(), PATIENT_TIMES);
   await fetchPackages(cluster, 'postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync');
   await typeSection(postgresql, 'From nothing');
   const [, settings = ''] = /koi-service\.yaml\n([\s\S]*?)^```$/m.exec(postgresql) ?? [];

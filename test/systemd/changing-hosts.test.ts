@@ -8,7 +8,7 @@ import { ROOT } from '../../packaging/bundles.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
 import { REBOOTED } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster } from './guest-cluster.ts';
+import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
@@ -20,7 +20,7 @@ const DATABASE =
   'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
 
 /** Six hosts share two processors and one disk, which stalls for seconds. */
-const TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s, initialPromotion: 1s';
+const TIMES = `${PATIENT_TIMES}, initialPromotion: 1s`;
 
 /** A host without power closes no connection. */
 const NOTICES_DEATH = 'tcp_user_timeout=9000 keepalives_idle=3 keepalives_interval=2';

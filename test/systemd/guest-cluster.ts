@@ -36,12 +36,15 @@ export const guestNames = ['a', 'b', 'c'] as const;
  */
 export const CLEAN_GAP_MAX: Duration = 1_500;
 
-/** The limit of every wait in a test, for a busy machine. */
-const untilMax: Duration = 60_000;
+/** The limit of every wait in a test. The longest is for standbys that replay a backup on a busy machine. */
+const untilMax: Duration = 180_000;
 const lookEvery: Duration = 50;
 
 /** Long enough that a killed koi-runner returns within its lease, even on a busy machine. */
-const MASTER_LEASE = '4s';
+const TIMES = 'masterLease: 4s';
+
+/** For the guides. Their packages and databases make the daemons of two such clusters wait for a processor. */
+export const PATIENT_TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s';
 
 /** The port of the web service, on each guest's own loopback. */
 const WEB_PORT = 8_080;
@@ -108,11 +111,11 @@ export class GuestCluster {
    */
   static async openReady(
     deb: string,
-    masterLease = MASTER_LEASE,
+    times = TIMES,
     addMore: (cluster: GuestCluster) => Promise<void> = async () => {},
   ): Promise<GuestCluster> {
     const cluster = await GuestCluster.open(deb);
-    const timing = `timing: { masterLease: ${masterLease}, initialPromotion: 1s }`;
+    const timing = `timing: { ${times}, initialPromotion: 1s }`;
     try {
       const lines = threeHostsLines();
       // All hosts do each part at the same time: the package, the certificates, the daemons.

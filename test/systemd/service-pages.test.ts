@@ -6,7 +6,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster } from './guest-cluster.ts';
+import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
@@ -16,7 +16,7 @@ let cluster: GuestCluster;
 
 test.before('install', async (t) => {
   t.timeout(600_000);
-  cluster = await GuestCluster.openReady(trialPackage());
+  cluster = await GuestCluster.openReady(trialPackage(), PATIENT_TIMES);
   await fetchPackages(cluster, 'nginx-light', 'haproxy');
 });
 test.after.always('remove', async () => await cluster?.close());

@@ -3,7 +3,7 @@
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster } from './guest-cluster.ts';
+import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { makeByHand, makeWithPatroni, makeWithRepmgr, OLD_MANAGERS } from './old-clusters.ts';
 import { goBack, type Takeover, takeOver } from './takeover-steps.ts';
@@ -14,7 +14,7 @@ let cluster: GuestCluster;
 
 test.before('install', async (t) => {
   t.timeout(900_000);
-  cluster = await GuestCluster.openReady(trialPackage());
+  cluster = await GuestCluster.openReady(trialPackage(), PATIENT_TIMES);
   await fetchPackages(cluster, 'postgresql', ...OLD_MANAGERS);
 });
 test.after.always('remove', async () => await cluster?.close());

@@ -34,7 +34,7 @@ let released: string;
 test.before('install', async (t) => {
   t.timeout(600_000);
   const present = trialPackage();
-  cluster = await GuestCluster.openReady(present, MASTER_LEASE);
+  cluster = await GuestCluster.openReady(present, `masterLease: ${MASTER_LEASE}`);
   maker = new PackageMaker(cluster.shared, present);
   if (missingHistory === undefined) released = await maker.first(BEFORE);
 });
