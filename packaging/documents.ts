@@ -67,7 +67,7 @@ unit: nginx.service
 Then \`koi-admin try web\` runs every action that koi would run for the service, and reports problems.
 
 A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](KOI-SERVICE.md)
-describes the file, and how to write an agent. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.
+describes the file. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.
 
 ${agents.map(agentSection).join('\n')}`;
 }
