@@ -6,10 +6,12 @@ import { childrenOf, processText, signalQuietly, worksIn } from '../../io/server
 /** Red Hat's unit starts the server by a link with its old name. */
 export const PROCESS_NAMES = ['postgres', 'postmaster'];
 
+const STATUSES = ['starting', 'standby', 'ready', 'stopping'] as const;
+
 export interface Postmaster {
   readonly id: number;
-  /** `starting`, `standby`, `ready` or `stopping`; empty in its first moments. */
-  readonly status: string;
+  /** Empty in its first moments. */
+  readonly status: (typeof STATUSES)[number] | '';
 }
 
 export function pidFileOf(data: string): string {
@@ -21,7 +23,8 @@ export function postmasterOf(data: string): Postmaster | undefined {
   const lines = (textOf(pidFileOf(data)) ?? '').split('\n');
   const id = Number(lines[0]);
   if (!Number.isInteger(id) || id <= 0 || !worksIn(id, data)) return undefined;
-  return { id, status: lines[7]?.trim() ?? '' };
+  // The server rewrites this file in place, so a reader may get parts of two versions.
+  return { id, status: STATUSES.find((status) => status === lines[7]?.trim()) ?? '' };
 }
 
 /** False if no server runs. */
