@@ -13,8 +13,8 @@ test('each event is sent once, even if the leader dies', async (t) => {
   t.teardown(close);
   const cluster = await TestCluster.start({ web: false, webhook: url });
   t.teardown(() => cluster.close());
-  const { leader } = await cluster.untilSettled();
-  const next = cluster.others(leader)[0] ?? '';
+  const { leader, master } = await cluster.untilSettled();
+  const next = cluster.others(leader, master)[0] ?? '';
   await cluster.admin.of(leader).promoteRunner({ runner: next });
   await cluster.untilSettled(next);
   await until(() =>
