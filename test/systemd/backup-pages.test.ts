@@ -23,6 +23,8 @@ let cluster: GuestCluster;
 test.before('install', async (t) => {
   t.timeout(600_000);
   cluster = await GuestCluster.openReady(trialPackage(), PATIENT_TIMES);
+  // Standbys that replay a backup fetch each file of the archive over ssh.
+  cluster.untilMax = 180_000;
   await fetchPackages(cluster, 'postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync');
   await typeSection(postgresql, 'From nothing');
   const [, settings = ''] = /koi-service\.yaml\n([\s\S]*?)^```$/m.exec(postgresql) ?? [];

@@ -36,8 +36,6 @@ export const guestNames = ['a', 'b', 'c'] as const;
  */
 export const CLEAN_GAP_MAX: Duration = 1_500;
 
-/** The limit of every wait in a test. The longest is for standbys that replay a backup on a busy machine. */
-const untilMax: Duration = 180_000;
 const lookEvery: Duration = 50;
 
 /** Long enough that a killed koi-runner returns within its lease, even on a busy machine. */
@@ -51,6 +49,8 @@ const WEB_PORT = 8_080;
 
 export class GuestCluster {
   readonly network: TestNetwork;
+  /** The limit of every wait in a test, for a busy machine. */
+  untilMax: Duration = 60_000;
   readonly #folder: GuestFolder;
   readonly #guests: ReadonlyMap<string, Guest>;
   readonly #unplugged = new Set<string>();
@@ -229,14 +229,14 @@ export class GuestCluster {
 
   /** Waits until `find` returns something. */
   async untilTrue<T>(what: string, find: () => Promise<T | undefined>): Promise<T> {
-    const deadline = performance.now() + untilMax;
+    const deadline = performance.now() + this.untilMax;
     do {
       const found = await find();
       if (found !== undefined) return found;
       await sleep(lookEvery);
     } while (performance.now() < deadline);
     throw timeoutError(
-      `waited ${untilMax} ms in vain until ${what}\n${this.tell()}`,
+      `waited ${this.untilMax} ms in vain until ${what}\n${this.tell()}`,
       this.faults(),
     );
   }

@@ -227,3 +227,10 @@ test('a pipe in place of the file is refused at once', async (t) => {
   execFileSync('mkfifo', [file]);
   await t.throwsAsync(readServiceFile(file, agents), { message: /it is not a regular file$/ });
 });
+
+test('a virtual address runs nothing on a standby, and a database does', async (t) => {
+  const agents = join(import.meta.dirname, '../../../agents');
+  const isIdle = async (text: string) => (await read(t, text, agents)).isIdleStandby;
+  t.true(await isIdle('agent: virtual-ip\ninterface: eth0\naddresses: 192.0.2.10/32\n'));
+  t.false(await isIdle('agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\n'));
+});

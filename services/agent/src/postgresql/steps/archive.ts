@@ -93,7 +93,7 @@ export async function archiveAtStop(
   const signal = AbortSignal.any([task.signal, limit]);
   const left = await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch(
     (error) => {
-      if (!limit.aborted) throw error;
+      if (error !== limit.reason) throw error;
       return unarchivedFiles(instance)[0];
     },
   );
