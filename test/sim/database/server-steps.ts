@@ -113,6 +113,8 @@ export class ServerSteps {
       case 'inspect-host':
       case 'check-takeover':
       case 'take-over':
+      case 'demote':
+      case 'catch-up':
       case 'flush':
       case 'use-archive':
       case 'leave-archive':

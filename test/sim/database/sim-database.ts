@@ -10,6 +10,7 @@ import {
 } from '../../../services/agent/src/core/facts/agent-memory.ts';
 import { type End, EXIT } from '../../../services/agent/src/core/facts/move.ts';
 import type { Probe, Snapshot } from '../../../services/agent/src/core/facts/snapshot.ts';
+import { POSTGRES_TRAITS } from '../../../services/agent/src/core/facts/traits.ts';
 import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
 import type { Random } from '../simulation/random.ts';
 import { type AgentCall, type AgentSettings, assignmentOf, reportOf } from './agent-words.ts';
@@ -125,6 +126,7 @@ export class SimDatabase {
     }
     const { isStartedByKoi, isConfigured, repair } = this.#steps;
     return {
+      traits: POSTGRES_TRAITS,
       data: dataOf(server, servers),
       server: serverOf(server, servers),
       isStartedByKoi,

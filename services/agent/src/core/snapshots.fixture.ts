@@ -5,6 +5,7 @@ import { atCallStart, type Memory, NO_MEMORY, withOutcome } from './facts/agent-
 import type { Move } from './facts/move.ts';
 import type { Data, Follower, Primary, Snapshot, Standby } from './facts/snapshot.ts';
 import type { Outcome } from './facts/step.ts';
+import { POSTGRES_TRAITS } from './facts/traits.ts';
 
 export const AT = { history: 3, offset: 5_000n };
 
@@ -65,6 +66,7 @@ function snapshotOf(server: Primary | Standby, data: Partial<Data>): Snapshot {
       ...data,
     },
     server,
+    traits: POSTGRES_TRAITS,
     isStartedByKoi: true,
     isConfigured: true,
     source: server.kind === 'standby' ? { host: 'a', epoch: 7 } : undefined,

@@ -4,6 +4,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Check, Server, Snapshot } from '../core/facts/snapshot.ts';
+import { POSTGRES_TRAITS } from '../core/facts/traits.ts';
 import { postgresChecks } from '../core/postgresql/postgres-checks.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { namesIn, writtenAt } from '../io/owned-files.ts';
@@ -65,6 +66,7 @@ export class PostgresObserver {
     const readsOwnFile =
       instance.look === undefined || instance.look.file === run.pathOf('postgresql.conf');
     return {
+      traits: POSTGRES_TRAITS,
       data,
       server,
       isStartedByKoi: run.has('up') && readsOwnFile,

@@ -106,6 +106,9 @@ export class Postgres implements Database {
           await archiveAtStop(instance, deadline - now(), task);
         return;
       }
+      case 'demote':
+      case 'catch-up':
+        throw new Error(`PostgreSQL has no step ${step.kind}`);
       case 'flush':
         return await flush(instance, step.patience, task);
       case 'follow':

@@ -5,7 +5,8 @@ import type { Source } from './snapshot.ts';
 import type { Outcome } from './step.ts';
 
 export interface FollowerMemory {
-  readonly flushed: bigint;
+  /** How many bytes of the log it has got. */
+  readonly reached: bigint;
   /** Since when it lacks a part of the log without getting any further. */
   readonly owesSince: Instant | undefined;
 }

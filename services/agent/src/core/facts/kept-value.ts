@@ -3,6 +3,7 @@
 // has stored after these words, when the electors kept no hosts in sync: "sync a b c ended=a:12:0/3000060".
 import type { Assignment, InSync, Needed } from './agent-assignment.ts';
 import type { Position } from './position.ts';
+import type { Traits } from './traits.ts';
 
 export interface Kept {
   readonly identity: string;
@@ -45,9 +46,11 @@ export function keptIn(value: string): Kept | undefined {
 /** `listed`: the hosts in sync, only while the leader keeps no set. With "=" instead, ef68232 promotes nobody. */
 export function valueText(
   { identity, history, epoch }: Pick<Kept, 'identity' | 'history' | 'epoch'>,
-  { inSync, commits, host }: Assignment,
+  { assignment, traits }: { readonly assignment: Assignment; readonly traits: Traits },
   listed: readonly string[],
 ): string {
+  if (traits.numbersByEpoch) return identity;
+  const { inSync, commits, host } = assignment;
   const start = `${identity} ${history} ${epoch}`;
   if (inSync !== undefined) return `${start} sync =`;
   return `${start} ${commits === 'off' ? 'off' : 'sync'} ${listed.join(' ') || host}`;

@@ -1,6 +1,7 @@
 // What the agent has just seen of its server and of the data, in words that fit every database.
 import type { Instant } from '@koi/lib/base/time';
 import type { Position } from './position.ts';
+import type { Traits } from './traits.ts';
 
 /**
  * The state of the data, from a file next to them:
@@ -29,6 +30,8 @@ export interface Data {
   readonly absence: string | undefined;
   /** The same in all copies of one database. */
   readonly identity: string | undefined;
+  /** They are a replica of something, and only a comparison with the primary can show whether the identity is right. */
+  readonly isPresumed?: boolean;
   /** Whether a user has created a database there. */
   readonly hasDatabases: boolean;
   /** Whether their server accepts writes, or did so when it last ran. */
@@ -63,6 +66,12 @@ export interface Follower {
   /** False while it catches up: then it confirms no commit. */
   readonly isStreaming: boolean;
   readonly isPaused: boolean;
+  /** Only if offsets count transactions: how many bytes of the log it has received, and how many it lacks. */
+  readonly bytes?: {
+    readonly received: bigint;
+    readonly unflushed: bigint;
+    readonly unreplayed: bigint;
+  };
 }
 
 interface Answering {
@@ -93,6 +102,8 @@ export interface Standby extends Answering {
   /** It is sealed, and has replayed every complete record. */
   readonly hasReplayedAll: boolean;
   readonly isPaused: boolean;
+  /** It confirms commits before they are on its disk, and its host has booted since: this host has them all. */
+  readonly mayLackFrom?: string;
   /** The setting without which it cannot continue to replay, and which only a restart gives it. */
   readonly lackingSetting: string | undefined;
   /** Whether it can fetch the log from an archive, and whether it does. */
@@ -152,6 +163,7 @@ export interface Repair {
 }
 
 export interface Snapshot {
+  readonly traits: Traits;
   readonly data: Data;
   readonly server: Server;
   /** Whether koi has started the server, and has not stopped it since. */

@@ -16,11 +16,15 @@ export type Step =
   | { readonly kind: 'start-server'; readonly source: Source | undefined }
   /** Stops it, and kills it after `patience`. With `leavesRemains`, processes that cannot write may continue. */
   | { readonly kind: 'stop-server'; readonly patience: Duration; readonly leavesRemains: boolean }
+  /** Makes the running primary a standby that follows nobody. Commits that wait for a standby end first. */
+  | { readonly kind: 'demote'; readonly patience: Duration }
   /** Writes what a shutdown would have to write, while clients still work. */
   | { readonly kind: 'flush'; readonly patience: Duration }
   | { readonly kind: 'follow'; readonly source: Source | undefined }
   /** Follows a standby that has `position`. Fails if that one has left the history of this position. */
   | { readonly kind: 'fetch'; readonly host: string; readonly position: Position }
+  /** Fetches everything that the server of `host` has, and follows nobody afterwards. */
+  | { readonly kind: 'catch-up'; readonly host: string }
   /** Lets a standby take from the archive what the master has removed, or ends that. */
   | { readonly kind: 'use-archive' | 'leave-archive' }
   /** The last copy has helped, so the count of those that did not starts anew. */
@@ -72,6 +76,6 @@ export interface Outcome {
   /** It has failed before it changed anything that matters, so another host may be promoted without a failure here. */
   readonly isHarmless?: boolean;
   readonly finding?: Finding;
-  /** The master's own words for `refused` and `silent`. */
+  /** The master's own words for `refused` and `silent`. For `follows`: why this server does not, if that is known. */
   readonly detail?: string;
 }

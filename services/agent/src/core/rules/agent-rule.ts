@@ -52,9 +52,10 @@ export function stopStep({ assignment }: Situation, leavesRemains = false): Step
 export const STEP_FAILED: Rule = {
   name: 'step-failed',
   move: ({ memory }) => {
-    // A flush only saves time.
+    // A flush only saves time, and a server that is not demoted is stopped instead.
     const failed = memory.outcomes.find(
-      ({ step, failure }) => failure !== undefined && step.kind !== 'flush',
+      ({ step, failure }) =>
+        failure !== undefined && step.kind !== 'flush' && step.kind !== 'demote',
     );
     return failed && end('failed', failed.failure);
   },

@@ -1,20 +1,21 @@
 // For which standbys commits wait. Each confirmed commit is on a majority of the hosts in sync: on the primary, and on
 // half of the others (D1, D2).
 import { deepEqual } from '@koi/lib/base/deep-equal';
-import type { InSync } from '../facts/agent-assignment.ts';
+import type { Assignment, InSync } from '../facts/agent-assignment.ts';
 import type { Situation } from '../facts/agent-situation.ts';
 import type { Confirmers, Primary, Standby } from '../facts/snapshot.ts';
 
 const NOBODY: Confirmers = { needed: 0, hosts: [] };
 
 /** Makes commits wait for majorities of the hosts in sync, and of those proposed to replace them. */
-function confirmersOfSet(
-  { assignment }: Situation,
+export function confirmersOfSet(
+  assignment: Assignment,
   { commits, members, next }: InSync,
+  primary = assignment.host,
 ): Confirmers {
   if (commits === 'off') return NOBODY;
   const others = (needed: number, hosts: readonly string[]): Confirmers => {
-    const standbys = hosts.filter((host) => host !== assignment.host);
+    const standbys = hosts.filter((host) => host !== primary);
     return standbys.length === 0 ? NOBODY : { needed, hosts: standbys };
   };
   // One of the two lists contains the other.
@@ -35,7 +36,7 @@ function confirmersOfSet(
 export function wantedConfirmers(situation: Situation<Primary | Standby>): Confirmers {
   const { server, assignment, inSync } = situation;
   if (server.kind === 'primary') {
-    const { needed, hosts } = confirmersOfSet(situation, inSync);
+    const { needed, hosts } = confirmersOfSet(assignment, inSync);
     // The server cannot tell a foreign client from the host whose name it uses. So it waits for one more for each.
     const impostors = server.impostors.filter((host) => hosts.includes(host));
     return { needed: needed + impostors.length, hosts };
@@ -45,9 +46,13 @@ export function wantedConfirmers(situation: Situation<Primary | Standby>): Confi
     assignment.isSealing && inSync.members.length === 2 && inSync.commits !== 'strict';
   const members = willBeAlone ? [assignment.host] : inSync.members;
   const next = assignment.action === 'promote' ? inSync.next : [];
-  return confirmersOfSet(situation, { ...inSync, members, next });
+  return confirmersOfSet(assignment, { ...inSync, members, next });
 }
 
 export function areConfirmersInForce(situation: Situation<Primary | Standby>): boolean {
-  return deepEqual(situation.server.confirmers, wantedConfirmers(situation));
+  const { confirmers } = situation.server;
+  const sorted = ({ needed, hosts }: Confirmers) => [needed, hosts.toSorted()];
+  return (
+    confirmers !== undefined && deepEqual(sorted(confirmers), sorted(wantedConfirmers(situation)))
+  );
 }

@@ -22,7 +22,7 @@ function wantedValue(situation: Situation<Primary>): string | undefined {
   const isAlone = memory.aloneSince !== undefined && now - memory.aloneSince >= aloneAfter;
   const listed = isAlone && assignment.commits !== 'strict' ? [] : inSync.members;
   const start = startOf(situation);
-  return start && valueText(start, assignment, listed);
+  return start && valueText(start, situation, listed);
 }
 
 /** Where this primary's history began. The report of its promotion is lost if koi-runner has died at that moment. */
@@ -34,10 +34,10 @@ function startOf({ kept, data: { identity }, server, assignment: { epoch } }: Si
 
 function reportsOf(situation: Situation<Primary>): Reports {
   const { position, followers, pending, complete } = situation.server;
-  const lags = followers.map(({ host, flushed, replayed }) => ({
+  const lags = followers.map(({ host, flushed, replayed, bytes }) => ({
     host,
-    unflushed: position.offset > flushed ? position.offset - flushed : 0n,
-    unreplayed: position.offset > replayed ? position.offset - replayed : 0n,
+    unflushed: bytes?.unflushed ?? (position.offset > flushed ? position.offset - flushed : 0n),
+    unreplayed: bytes?.unreplayed ?? (position.offset > replayed ? position.offset - replayed : 0n),
   }));
   return {
     data: positionText(position),

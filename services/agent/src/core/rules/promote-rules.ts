@@ -29,14 +29,15 @@ function nextHistory({ kept, assignment }: Situation): number | undefined {
   return kept && kept.history + assignment.epoch - kept.epoch;
 }
 
-function promoted({ data, assignment, inSync }: Situation, { position }: Primary): End {
+function promoted(situation: Situation, { position }: Primary): End {
+  const { data, assignment, inSync } = situation;
   const kept = {
     identity: data.identity ?? '',
     history: position.history,
     epoch: assignment.epoch,
   };
   return end('ok', undefined, {
-    keep: valueText(kept, assignment, inSync.members),
+    keep: valueText(kept, situation, inSync.members),
     asksStatus: true,
   });
 }

@@ -21,6 +21,7 @@ export function workingStandbys({
   memory,
   inSync,
   now,
+  traits,
 }: Situation<Primary>): readonly string[] {
   const working = server.followers.filter(({ host, flushed, isStreaming, isPaused }) => {
     const owesSince = memory.followers.get(host)?.owesSince;
@@ -29,7 +30,11 @@ export function workingStandbys({
     if (inSync.members.includes(host) || inSync.next.includes(host)) return true;
     return isStreaming && server.position.offset - flushed < LAG_MAX;
   });
-  return working.map(({ host }) => host);
+  const hosts = working.map(({ host }) => host);
+  const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
+  const room = traits.inSyncMax - Math.max(1, new Set([...inSync.members, ...inSync.next]).size);
+  const joining = hosts.filter((host) => !isListed(host)).slice(0, Math.max(0, room));
+  return hosts.filter((host) => isListed(host) || joining.includes(host));
 }
 
 /** Whether enough of the proposed hosts have everything that was confirmed before commits waited for them (D2). */
@@ -72,10 +77,12 @@ function rememberPrimary(situation: Situation<Primary>): Memory {
   const { server, memory, inSync, now } = situation;
   const { offset } = server.position;
   const followers = new Map<string, FollowerMemory>();
-  for (const { host, flushed } of server.followers) {
+  for (const { host, flushed, bytes } of server.followers) {
     const before = memory.followers.get(host);
-    const since = before?.flushed === flushed ? before.owesSince : undefined;
-    followers.set(host, { flushed, owesSince: flushed >= offset ? undefined : (since ?? now) });
+    // A large transaction takes a while to arrive.
+    const reached = bytes?.received ?? flushed;
+    const since = before?.reached === reached ? before.owesSince : undefined;
+    followers.set(host, { reached, owesSince: flushed >= offset ? undefined : (since ?? now) });
   }
   const hosts = `${inSync.commits}: ${inSync.members.join(' ')}, then ${inSync.next.join(' ')}`;
   const barrier = memory.barrier?.hosts === hosts ? memory.barrier : { hosts, offset };

@@ -46,6 +46,9 @@ function lostMaster({ assignment, memory, now }: Situation): Master | undefined 
 /** How far the data are koi's. Of data that were changed by hand, that is known only if they left koi's history. */
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, kept, inSync, assignment } = situation;
+  // Only with `off` does such a server seal. History 0 tells koi that others may have much more.
+  if (assignment.isSealing && server.mayLackFrom !== undefined && !isChangedByHand(situation))
+    return { ...server.position, history: 0 };
   if (!isChangedByHand(situation)) return server.position;
   // After an accepted loss koi waits for this host alone. Without one, D9 notices that it has less than before.
   if (inSync.members.every((host) => host === assignment.host)) return data.fork ?? server.position;
@@ -60,7 +63,7 @@ function whyLost(situation: Situation<Standby>): string | undefined {
     return undefined;
   if (finding === 'refused') return `${master.name} does not answer: ${detail}`;
   if (situation.server.receiver !== undefined) return undefined;
-  return `does not follow ${master.name}: ${situation.log} says why`;
+  return `does not follow ${master.name}: ${detail ?? `${situation.log} says why`}`;
 }
 
 function reportsOf(situation: Situation<Standby>): Reports {
@@ -89,7 +92,7 @@ function reportsOf(situation: Situation<Standby>): Reports {
 }
 
 function mendLost(situation: Situation<Standby>, master: Master): Move | undefined {
-  const { server, memory, now } = situation;
+  const { server, memory, now, traits } = situation;
   const finding = lastOutcome(situation, 'compare')?.finding;
   if (finding === undefined) {
     const last = { history: server.position.history, offset: server.replayed };
@@ -119,7 +122,7 @@ function mendLost(situation: Situation<Standby>, master: Master): Move | undefin
   return condemn(
     situation,
     'broken',
-    `needs WAL that ${master.name} has removed: raise wal_keep_size`,
+    `needs ${traits.logName} that ${master.name} has removed: raise ${traits.keepingSetting}`,
   );
 }
 
@@ -150,6 +153,20 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       situation.hasUnprovedCopy && isFollowing(situation, provedAfter)
         ? once(situation, { kind: 'forget-copies' })
         : undefined,
+  },
+  {
+    // D3: its position would hide commits that it has confirmed.
+    name: 'fetch-what-a-power-cut-took',
+    move: (situation) => {
+      const { server, assignment, inSync } = situation;
+      const host = server.mayLackFrom;
+      if (!assignment.isSealing || host === undefined || inSync.commits === 'off') return undefined;
+      const why = `may have lost commits with its power, and waits for ${host}, which has them`;
+      return (
+        once(situation, { kind: 'catch-up', host }) ??
+        end('live', why, { data: positionText(server.position), asksStatus: true })
+      );
+    },
   },
   {
     name: 'seal',

@@ -85,7 +85,8 @@ export const START_RULES: readonly Rule[] = [
         return once(situation, { kind: 'check-takeover' }) ?? adopt();
       const staysOutside = `the server in ${data.directory} continues without koi until koi has a primary`;
       return (
-        askMaster(situation) ?? (server.kind === 'stopped' ? adopt() : end('ok', staysOutside))
+        askMaster(situation) ??
+        (server.kind === 'stopped' && !data.isPresumed ? adopt() : end('ok', staysOutside))
       );
     },
   },

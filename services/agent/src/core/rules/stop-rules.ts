@@ -1,5 +1,5 @@
 // `before-demote`, `demote`, `stop` and `failed`. After a lost lease the stub kills the agent and the server instead.
-import { isChangedByHand } from '../facts/agent-situation.ts';
+import { isChangedByHand, lastOutcome } from '../facts/agent-situation.ts';
 import { valueWithEnd } from '../facts/kept-value.ts';
 import { positionText } from '../facts/position.ts';
 import { end, MARK_BY_HAND, once, type Rule, STEP_FAILED, stopStep } from './agent-rule.ts';
@@ -14,8 +14,30 @@ export const BEFORE_DEMOTE_RULES: readonly Rule[] = [
   { name: 'flushed', move: ({ memory }) => end('ok', memory.outcomes[0]?.failure) },
 ];
 
-/** A primary cannot become a standby while it runs. The next status finds it stopped, and `start` starts it as one. */
+/** A primary that does not become a standby while it runs is stopped. After the next status, `start` starts it as one. */
 export const DEMOTE_RULES: readonly Rule[] = [
+  {
+    name: 'demote-in-place',
+    move: (situation) => {
+      const { traits, server, assignment } = situation;
+      const hasTime = assignment.reason === 'planned' || assignment.reason === 'shutdown';
+      if (!traits.demotesInPlace || !hasTime || server.kind === 'stopped') return undefined;
+      const outcome = lastOutcome(situation, 'demote');
+      if (outcome === undefined)
+        return once(situation, { kind: 'demote', patience: Math.floor(assignment.timeLimit / 3) });
+      if (outcome.failure !== undefined || server.kind !== 'standby') {
+        const why = outcome.failure ?? 'it does not answer as one';
+        return once(
+          situation,
+          stopStep(situation, true),
+          `the server does not become a standby: ${why}`,
+        );
+      }
+      // D5, as below.
+      const position = positionText(server.position);
+      return isChangedByHand(situation) ? undefined : end('ok', undefined, { position });
+    },
+  },
   { name: 'stop-the-primary', move: (situation) => once(situation, stopStep(situation, true)) },
   STEP_FAILED,
   {

@@ -1,8 +1,6 @@
 // The files in which the agent remembers something until the host boots. A server that the scripts of 05514e2 have
 // started reads its configuration from here, too, so the files keep the names and forms of that release.
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { replaceText, textOf } from '../../io/owned-files.ts';
+import { RunDirectory } from '../../io/run-directory.ts';
 
 type RunFile =
   /** The server's directories, one in each line. The kill after a lost lease reads the first. */
@@ -30,39 +28,7 @@ type RunFile =
   | 'unarchived'
   | 'inherited';
 
-export class RunFiles {
-  readonly #directory: string;
-
-  constructor(directory: string) {
-    this.#directory = directory;
-  }
-
-  pathOf(name: RunFile): string {
-    return join(this.#directory, name);
-  }
-
-  has(name: RunFile): boolean {
-    return existsSync(this.pathOf(name));
-  }
-
-  read(name: RunFile): string {
-    return textOf(this.pathOf(name)) ?? '';
-  }
-
-  lines(name: RunFile): readonly string[] {
-    return this.read(name)
-      .split('\n')
-      .filter((line) => line !== '');
-  }
-
-  write(name: RunFile, text = ''): void {
-    if (textOf(this.pathOf(name)) !== text) replaceText(this.pathOf(name), text);
-  }
-
-  remove(...names: readonly RunFile[]): void {
-    for (const name of names) rmSync(this.pathOf(name), { force: true });
-  }
-
+export class RunFiles extends RunDirectory<RunFile> {
   /** The lines NAME=value of a file. */
   values(name: 'settings' | 'fitted'): ReadonlyMap<string, string> {
     const lines = [...this.read(name).matchAll(/^#?(\w+)=(.*)$/gm)];
