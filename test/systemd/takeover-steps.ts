@@ -61,7 +61,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   for (const [index, host] of hosts.entries()) {
     const received = (await receivedBy(cluster, host)) - (traffic[index] ?? 0);
     t.log(`${host} has received ${inMegabytes(received)} MB, with ${inMegabytes(size)} MB of data`);
-    t.true(received < size / 2, host);
+    if (received >= size / 2) t.fail(`${host} has received ${received} bytes\n${cluster.tell()}`);
   }
   for (const host of hosts) {
     const journal = await cluster.guest(host).type('journalctl -u koi-runner -o cat');
@@ -76,6 +76,7 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
   const { section } = takeover;
   await cluster.guest('a').type('koi-admin promote b --wait');
   await cluster.untilSettled();
+  await delayNextStart(cluster, takeover);
   await typeBlock(cluster, takeover, 'Go back');
   if (section === 'Patroni') {
     await typeBlock(cluster, takeover, section, 1);
@@ -94,6 +95,15 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
     const count = "select count(*) from pg_stat_replication where state = 'streaming'";
     return (await sql(cluster, 'a', count)) === '2' || undefined;
   });
+}
+
+/** On a busy host the old primary needs a while to come back as a standby. The page has to wait for that. */
+async function delayNextStart(cluster: GuestCluster, { service }: Takeover): Promise<void> {
+  const script = '#!/bin/sh\nsleep 8\nexec "$KOI_AGENT/start"';
+  await cluster.guest('b').type(`install -m 755 /dev/stdin /etc/koi/services/50-${service}/start <<'END'
+${script}
+END
+koi-admin reconfigure`);
 }
 
 /**
