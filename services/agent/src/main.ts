@@ -3,10 +3,15 @@ import { writeSync } from 'node:fs';
 import { becomeUser } from './io/own-user.ts';
 import { Resident } from './io/resident.ts';
 import { PipeLink } from './io/stub-link.ts';
+import { Mariadb, Mysql } from './mysql/mysql-family.ts';
 import { Postgres } from './postgresql/postgres.ts';
 
 /** By the agent's name: the user of its server, and the database. */
-const DATABASES = { postgresql: { user: 'postgres', Database: Postgres } } as const;
+const DATABASES = {
+  postgresql: { user: 'postgres', Database: Postgres },
+  mariadb: { user: 'mysql', Database: Mariadb },
+  mysql: { user: 'mysql', Database: Mysql },
+} as const;
 
 const EXIT_USAGE = 64;
 

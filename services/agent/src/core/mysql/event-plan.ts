@@ -1,0 +1,51 @@
+// Which scheduled events a primary runs. A standby shows every event as disabled, whether it is or not. So the primary
+// notes their states in a table, and the next primary enables only what is noted there for exactly that version.
+
+export interface EventNote {
+  readonly schema: string;
+  readonly name: string;
+  /** When it was last altered. */
+  readonly altered: string;
+  readonly isEnabled: boolean;
+}
+
+export interface ScheduledEvent extends Omit<EventNote, 'isEnabled'> {
+  readonly definer: string;
+  /** `replicated`: it was last altered on another server. */
+  readonly state: 'enabled' | 'disabled' | 'replicated';
+}
+
+export interface EventPlan {
+  readonly enable: readonly ScheduledEvent[];
+  /** Nothing tells whether these were enabled, so they stay disabled. */
+  readonly unknown: readonly ScheduledEvent[];
+  readonly note: readonly EventNote[];
+  readonly forget: readonly EventNote[];
+}
+
+function isSame(one: EventNote, other: ScheduledEvent): boolean {
+  return one.schema === other.schema && one.name === other.name;
+}
+
+export function planEvents(
+  events: readonly ScheduledEvent[],
+  notes: readonly EventNote[],
+): EventPlan {
+  const noted = (event: ScheduledEvent) =>
+    notes.find((note) => isSame(note, event) && note.altered === event.altered)?.isEnabled;
+  const replicated = events.filter(({ state }) => state === 'replicated');
+  const own = events.filter(({ state }) => state !== 'replicated');
+  return {
+    enable: replicated.filter((event) => noted(event) === true),
+    unknown: replicated.filter((event) => noted(event) === undefined),
+    note: own
+      .filter((event) => noted(event) !== (event.state === 'enabled'))
+      .map(({ schema, name, altered, state }) => ({
+        schema,
+        name,
+        altered,
+        isEnabled: state === 'enabled',
+      })),
+    forget: notes.filter((note) => !events.some((event) => isSame(note, event))),
+  };
+}

@@ -1,0 +1,104 @@
+// MariaDB's GTIDs, such as 0-2130706437-512: a domain, the server that has written the transaction, and a number that
+// grows within the domain. A list has the last transaction of each server.
+import { type GtidForm, highest } from './gtid-form.ts';
+
+/** A primary's `server_id` is this number plus its epoch, so each transaction tells its epoch. */
+const PRIMARY_IDS = 127 * 2 ** 24;
+
+/** A standby's is this number plus a digest of its host's name. */
+export const STANDBY_IDS = 126 * 2 ** 24;
+
+/** The letters "koi!" as a number. Positions leave it out, as releases that do not know it do. */
+export const ANCHOR_DOMAIN = 1_802_463_521;
+
+export interface Gtid {
+  readonly domain: number;
+  readonly writer: number;
+  readonly number: bigint;
+}
+
+export function primaryId(epoch: number): number {
+  return PRIMARY_IDS + (epoch % 2 ** 24);
+}
+
+function gtidsIn(list: string): readonly Gtid[] {
+  const words = list.split(/[,\s]+/).filter((word) => word !== '');
+  return words.map((word) => {
+    const [, domain, writer, number] = /^(\d{1,10})-(\d{1,10})-(\d{1,20})$/.exec(word) ?? [];
+    if (number === undefined) throw new Error('its position is not a list of GTIDs');
+    return { domain: Number(domain), writer: Number(writer), number: BigInt(number) };
+  });
+}
+
+export function gtidText({ domain, writer, number }: Gtid): string {
+  return `${domain}-${writer}-${number}`;
+}
+
+/** The one with the highest number for each key. Of two equal numbers, the later one in the list counts. */
+function latestBy(gtids: readonly Gtid[], keyOf: (gtid: Gtid) => string): readonly Gtid[] {
+  const latest = new Map<string, Gtid>();
+  for (const gtid of gtids) {
+    const key = keyOf(gtid);
+    if (gtid.number < (latest.get(key)?.number ?? 0n)) continue;
+    latest.delete(key);
+    latest.set(key, gtid);
+  }
+  return [...latest.values()];
+}
+
+function lastInDomains(gtids: readonly Gtid[]): readonly Gtid[] {
+  return latestBy(gtids, ({ domain }) => `${domain}`);
+}
+
+/** The last transaction of each domain, as `gtid_slave_pos` wants them. */
+export function positionList(list: string): string {
+  return lastInDomains(gtidsIn(list)).map(gtidText).join();
+}
+
+/** Whether a list has this transaction, or a later one of the same server. */
+export function hasGtid(list: string): (gtid: Gtid) => boolean {
+  const gtids = gtidsIn(list);
+  return ({ domain, writer, number }) =>
+    gtids.some((one) => one.domain === domain && one.writer === writer && one.number >= number);
+}
+
+/** Whether a list has got as far as this transaction, or further. */
+export function hasPassed(list: string): (gtid: Gtid) => boolean {
+  const gtids = gtidsIn(list);
+  return ({ domain, number }) => gtids.some((one) => one.domain === domain && one.number >= number);
+}
+
+/** The entries of `part` that `whole` lacks, also those that are not the last of their domain. */
+export function lackedBy(whole: string, part: string): string {
+  const has = hasGtid(whole);
+  return gtidsIn(part)
+    .filter((gtid) => !has(gtid))
+    .map(gtidText)
+    .join();
+}
+
+export const MARIADB_GTIDS: GtidForm = {
+  merge(lists, local) {
+    const all = lists.flatMap(gtidsIn).filter(({ writer }) => `${writer}` !== local?.writer);
+    return latestBy(all, ({ domain, writer }) => `${domain}-${writer}`)
+      .map(gtidText)
+      .join();
+  },
+
+  positionOf(list) {
+    const gtids = gtidsIn(list).filter(({ domain }) => domain !== ANCHOR_DOMAIN);
+    const ofPrimaries = gtids.filter(({ writer }) => Math.floor(writer / 2 ** 24) === 127);
+    return {
+      history: Math.max(0, ...lastInDomains(ofPrimaries).map(({ writer }) => writer - PRIMARY_IDS)),
+      offset: lastInDomains(gtids).reduce((sum, { number }) => sum + number, 0n),
+    };
+  },
+
+  // A copy knows only the last transaction of each domain, so the earlier ones prove nothing.
+  contains: (whole, part) => lackedBy(whole, positionList(part)) === '',
+
+  lastOf: (list, writer) =>
+    highest(gtidsIn(list).flatMap((gtid) => (`${gtid.writer}` === writer ? [gtid.number] : []))),
+
+  hasAnchor: (list) => gtidsIn(list).some(({ domain }) => domain === ANCHOR_DOMAIN),
+};

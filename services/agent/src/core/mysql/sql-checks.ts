@@ -1,0 +1,111 @@
+// The checks that only MariaDB and MySQL have. Each says what is wrong and what helps.
+import type { Instant } from '@koi/lib/base/time';
+import type { Check } from '../facts/snapshot.ts';
+
+export interface SqlFacts {
+  readonly passwordFault: string | undefined;
+  /** The settings in force with which a standby would lack changes, as NAME=value. */
+  readonly filters: readonly string[];
+  /** Of a standby: why it has stopped executing what it receives, and whether somebody has ordered that. */
+  readonly applier: { readonly error: string | undefined; readonly isStopped: boolean } | undefined;
+  /** Of a primary: the accounts of foreign replicas, if one of them confirms commits. */
+  readonly suspects: readonly string[] | undefined;
+  /** The accounts that koi has shut out for that reason. */
+  readonly shutOut: readonly string[];
+  /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
+  readonly unknownEvents: readonly string[];
+  readonly unsafeTables: readonly string[];
+  /** Why the server's accounts and events cannot be read. */
+  readonly unread: string | undefined;
+}
+
+interface SqlCheck {
+  readonly name: string;
+  readonly result: 'failed' | 'warning';
+  readonly failure: (facts: SqlFacts) => string | undefined;
+}
+
+function some(names: readonly string[]): string {
+  return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ' and others' : ''}`;
+}
+
+function ifAny(names: readonly string[], text: (names: string) => string): string | undefined {
+  return names.length === 0 ? undefined : text(some(names));
+}
+
+const NO_CONFIRMATIONS = 'Turn semi-synchronous replication off on that replica';
+
+const SQL_CHECKS: readonly SqlCheck[] = [
+  { name: 'has-password', result: 'failed', failure: ({ passwordFault }) => passwordFault },
+  {
+    name: 'replicates-everything',
+    result: 'failed',
+    failure: ({ filters }) =>
+      ifAny(
+        filters,
+        (names) => `with ${names} a standby would not get all changes: remove that setting`,
+      ),
+  },
+  {
+    name: 'executes',
+    result: 'failed',
+    failure: ({ applier }) => applier?.error && `it cannot execute a transaction: ${applier.error}`,
+  },
+  {
+    name: 'sql-thread-runs',
+    result: 'warning',
+    failure: ({ applier }) =>
+      applier?.isStopped
+        ? 'somebody has stopped the SQL thread, as some backups do. koi starts it when the primary changes'
+        : undefined,
+  },
+  {
+    name: 'only-own-confirmations',
+    result: 'failed',
+    failure: ({ suspects }) =>
+      suspects &&
+      `a replica that is not koi's confirms commits, as one of ${some(suspects)}. ${NO_CONFIRMATIONS}`,
+  },
+  {
+    name: 'admits-other-replicas',
+    result: 'warning',
+    failure: ({ shutOut }) =>
+      ifAny(
+        shutOut,
+        (names) =>
+          `koi has taken REPLICATION SLAVE from ${names}, whose replica confirmed commits. ${NO_CONFIRMATIONS}, and grant the right again`,
+      ),
+  },
+  {
+    name: 'reads-accounts',
+    result: 'warning',
+    failure: ({ unread }) => unread && `koi cannot read the accounts or the events: ${unread}`,
+  },
+  {
+    name: 'knows-events',
+    result: 'warning',
+    failure: ({ unknownEvents }) =>
+      ifAny(
+        unknownEvents,
+        (names) =>
+          `the event ${names} does not run: koi does not know whether it was enabled. Type ALTER EVENT with ENABLE or DISABLE`,
+      ),
+  },
+  {
+    name: 'has-safe-tables',
+    result: 'warning',
+    failure: ({ unsafeTables }) =>
+      ifAny(
+        unsafeTables,
+        (names) =>
+          `${names} may differ between hosts after a restart or a copy: convert it to InnoDB`,
+      ),
+  },
+];
+
+export function sqlChecks(facts: SqlFacts, triedAt: Instant): readonly Check[] {
+  return SQL_CHECKS.map(({ name, result, failure }) => {
+    const text = failure(facts);
+    return { name, result: text === undefined ? 'passed' : result, triedAt, text: text ?? '' };
+  });
+}

@@ -1,0 +1,188 @@
+// MariaDB and MySQL for the resident agent: which file takes which step.
+import type { Duration } from '@koi/lib/base/time';
+import type { Assignment } from '../core/facts/agent-assignment.ts';
+import type { Mark, Snapshot } from '../core/facts/snapshot.ts';
+import type { Step } from '../core/facts/step.ts';
+import { newRole, withMark } from '../core/mysql/role-text.ts';
+import { makeDirectory } from '../io/data-directory.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import type { Environment } from '../io/stub-link.ts';
+import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
+import { SqlInstance } from './server/sql-instance.ts';
+import { sqlSettingsIn } from './server/sql-settings.ts';
+import { SqlObserver } from './sql-observer.ts';
+import { askPrimary, compare, type Findings } from './steps/ask-primary.ts';
+import { demoteServer, makeFirst, promoteServer } from './steps/change-role.ts';
+import { checkHost } from './steps/check-host.ts';
+import { endBlockingClients } from './steps/clients.ts';
+import { setConfirmers } from './steps/confirming-accounts.ts';
+import { copyPrimary } from './steps/copy-primary.ts';
+import { endAllServers, stopServer } from './steps/end-server.ts';
+import { catchUp, fetchFrom, follow } from './steps/follow-source.ts';
+import { tellErrors } from './steps/launch-server.ts';
+import { MariadbServer } from './steps/mariadb-server.ts';
+import { MysqlServer } from './steps/mysql-server.ts';
+import type { SqlServer } from './steps/sql-server.ts';
+import { startStandby, takeOverReplica } from './steps/start-standby.ts';
+
+interface Parts {
+  readonly server: SqlServer;
+  readonly observer: SqlObserver;
+}
+
+class SqlDatabase implements Database {
+  readonly #open: (assignment: Assignment, environment: Environment) => SqlServer;
+  #parts: Parts | undefined;
+
+  /** `directory` belongs to mysql, and a boot removes it. */
+  constructor(
+    agent: Agent,
+    directory: string,
+    dialect: Dialect,
+    Server: new (instance: SqlInstance) => SqlServer,
+  ) {
+    this.#open = (assignment, environment) =>
+      new Server(
+        new SqlInstance(agent, dialect, directory, assignment, sqlSettingsIn(environment)),
+      );
+  }
+
+  get runningFile(): string {
+    return this.#assigned.server.instance.run.pathOf('up');
+  }
+
+  get #assigned(): Parts {
+    if (this.#parts === undefined) throw new Error('no call has come yet');
+    return this.#parts;
+  }
+
+  async assign(assignment: Assignment, environment: Environment): Promise<void> {
+    if (this.#parts === undefined) {
+      const server = this.#open(assignment, environment);
+      this.#parts = { server, observer: new SqlObserver(server) };
+    }
+    const { instance } = this.#parts.server;
+    Object.assign(instance, { assignment, settings: sqlSettingsIn(environment) });
+    if (instance.data === '') await instance.findPlaces();
+  }
+
+  observe(patience: Duration, isThorough: boolean): Promise<Snapshot> {
+    return this.#assigned.observer.observe(patience, isThorough);
+  }
+
+  async dryRun(task: Task): Promise<void> {
+    const { server } = this.#assigned;
+    const { instance } = server;
+    await checkHost(server, task);
+    const { data, role, assignment } = instance;
+    const isFirst = assignment.value === '' && assignment.host === assignment.firstHost;
+    if (isFirst && wasReplica(instance))
+      throw new Error('its server is a replica: name its primary first-host');
+    if (isFirst || (role !== undefined && role.role !== 'broken'))
+      return task.say(`kept: koi uses the data in ${data}`);
+    if (role === undefined && wasReplica(instance))
+      return task.say(
+        `kept: the replica in ${data} continues, if the primary has all its transactions`,
+      );
+    const own = role === undefined ? ownDatabases(instance) : [];
+    if (own.length > 0)
+      throw new Error(`${data} has databases that a copy would replace: ${own.join(' ')}`);
+    task.say(`copied: a copy of the primary replaces the data in ${data}`);
+  }
+
+  async perform(step: Step, task: Task): Promise<Findings | undefined> {
+    const { instance } = this.#assigned.server;
+    if (step.kind === 'compare') return await compare(instance, step.patience, task);
+    if (step.kind !== 'ask-master') return void (await this.#change(step, task));
+    const { primary, ...findings } = await askPrimary(instance, 0, task);
+    return findings;
+  }
+
+  async #mark(mark: Mark): Promise<void> {
+    const { instance } = this.#assigned.server;
+    await instance.writeRole(
+      withMark(instance.role ?? newRole(instance.assignment.value, 'broken'), mark),
+    );
+  }
+
+  async #change(
+    step: Exclude<Step, { kind: 'compare' | 'ask-master' }>,
+    task: Task,
+  ): Promise<void> {
+    const { server, observer } = this.#assigned;
+    const { instance } = server;
+    switch (step.kind) {
+      case 'inspect-host':
+        return await checkHost(server, task);
+      case 'check-takeover':
+        return await takeOverReplica(server, task);
+      case 'mark':
+        return await this.#mark(step.mark);
+      case 'start-server':
+        return await startStandby(server, task);
+      case 'stop-server':
+        await instance.sending.end();
+        return await stopServer(instance, step.patience, task);
+      case 'demote':
+        await instance.sending.end();
+        return await demoteServer(server, step.patience);
+      case 'flush':
+        return (await instance.look()).isReadOnly ? undefined : await observer.upkeep.noteEvents();
+      case 'follow':
+        return await follow(server, step.source, task);
+      case 'fetch':
+        return await fetchFrom(server, step.host, task);
+      case 'catch-up':
+        return await catchUp(server, step.host, task);
+      case 'forget-copies':
+        return instance.run.remove('copies');
+      case 'set-confirmers':
+        if (!(await instance.look()).isReadOnly)
+          return await setConfirmers(instance, step.confirmers, step.patience, task);
+        instance.confirmers = step.confirmers;
+        return;
+      case 'begin-repair':
+        await endAllServers(instance, task);
+        await makeDirectory(instance.data, task);
+        return instance.repair.begin('waits for the master', (job) => copyPrimary(server, job));
+      case 'end-jobs':
+        return void (await Promise.all([instance.repair.end(), instance.sending.end()]));
+      case 'make-first':
+        return await makeFirst(server, task);
+      case 'promote':
+        return await promoteServer(server, task);
+      case 'unblock-replay':
+        return void (await endBlockingClients(instance));
+      case 'chore':
+        return await observer.chores
+          .get(step.name)?.(task)
+          .finally(() => observer.upkeep.forget());
+      case 'tell-errors': {
+        const cause = await tellErrors(instance, task);
+        if (instance.process !== undefined) return;
+        instance.run.remove('up');
+        return instance.crashes.note(cause);
+      }
+      // Each start takes the server from systemd.
+      case 'take-over':
+        return;
+      case 'create-data':
+      case 'use-archive':
+      case 'leave-archive':
+        throw new Error(`${instance.dialect.name} has no step ${step.kind}`);
+    }
+  }
+}
+
+export class Mariadb extends SqlDatabase {
+  constructor(agent: Agent, directory: string) {
+    super(agent, directory, MARIADB, MariadbServer);
+  }
+}
+
+export class Mysql extends SqlDatabase {
+  constructor(agent: Agent, directory: string) {
+    super(agent, directory, MYSQL, MysqlServer);
+  }
+}

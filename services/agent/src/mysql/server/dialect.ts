@@ -1,0 +1,73 @@
+// The words in which MariaDB and MySQL differ. The steps that differ are in `steps/sql-server.ts`.
+import type { GtidForm } from '../../core/mysql/gtid-form.ts';
+import { MARIADB_GTIDS } from '../../core/mysql/mariadb-gtids.ts';
+import { MYSQL_GTIDS } from '../../core/mysql/mysql-gtids.ts';
+import { literal } from './sql-session.ts';
+
+export interface Dialect {
+  readonly name: 'MariaDB' | 'MySQL';
+  readonly program: string;
+  /** The arguments of my_print_defaults for the server's options. */
+  readonly groups: readonly string[];
+  /** The command that creates a database. */
+  readonly initialize: string;
+  readonly gtids: GtidForm;
+  /** The word in `start slave`, and the start of the names of semi-synchronous settings. */
+  readonly replica: 'slave' | 'replica';
+  readonly semiSync: string;
+  /** The columns `logged`, `applied`, `writer` and `hasTls` of a look. */
+  readonly columns: string;
+  /** What `kill` needs to cancel exactly one statement. */
+  readonly queryColumn: string;
+  /** The error of a standby whose primary lacks the log for it. */
+  readonly lacksLog: number;
+  /** Keep koi's own statements from being replicated, and its password out of the server's logs. */
+  readonly unlogged: readonly string[];
+  /** The rights of the account with which hosts look at each other. */
+  readonly peerRights: string;
+  /** Creates an account, or gives it this password and these rights. */
+  account(name: string, password: string, rights: string): readonly string[];
+}
+
+export const MARIADB: Dialect = {
+  name: 'MariaDB',
+  program: 'mariadbd',
+  groups: ['--mysqld'],
+  initialize: 'mariadb-install-db --user=mysql',
+  gtids: MARIADB_GTIDS,
+  replica: 'slave',
+  semiSync: 'rpl_semi_sync_master',
+  columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
+    @@have_ssl = 'YES' hasTls`,
+  queryColumn: 'query_id',
+  lacksLog: 1236,
+  unlogged: [
+    'set sql_log_bin = 0, sql_log_off = 1, slow_query_log = 0, max_statement_time = 0',
+    "update performance_schema.threads set instrumented = 'NO' where processlist_id = connection_id()",
+  ],
+  peerRights: 'replication slave, slave monitor, process',
+  account: (name, password, rights) => [
+    `grant ${rights} on *.* to ${name} identified by ${literal(password)}`,
+  ],
+};
+
+export const MYSQL: Dialect = {
+  name: 'MySQL',
+  program: 'mysqld',
+  groups: ['mysqld', 'server'],
+  initialize: 'mysqld --initialize-insecure --user=mysql',
+  gtids: MYSQL_GTIDS,
+  replica: 'replica',
+  semiSync: 'rpl_semi_sync_source',
+  columns: "@@global.gtid_executed logged, '' applied, @@server_uuid writer, 1 hasTls",
+  queryColumn: 'id',
+  lacksLog: 13114,
+  // MySQL removes passwords from the statements that it logs.
+  unlogged: ['set sql_log_bin = 0, max_execution_time = 0'],
+  peerRights: 'replication slave, replication client, process, backup_admin',
+  account: (name, password, rights) => [
+    `create user if not exists ${name} identified by ${literal(password)}`,
+    `alter user ${name} identified by ${literal(password)} password expire never account unlock`,
+    `grant ${rights} on *.* to ${name}`,
+  ],
+};

@@ -1,0 +1,61 @@
+// Finds out whether the transactions that a standby has written itself have changed data.
+import { dirname, join } from 'node:path';
+import { isHarmless } from '../../core/mysql/harmless-statements.ts';
+import { writtenAt } from '../../io/owned-files.ts';
+import { transactionsIn, Unreadable } from './binary-log.ts';
+import { binaryLogsOf, type Look, variablesOf } from './server-look.ts';
+import type { SqlInstance } from './sql-instance.ts';
+
+/** A file's time may lag behind the clock. */
+const CLOCK_SLACK = 5_000;
+
+export class LocalWrites {
+  readonly #instance: SqlInstance;
+  /** When there was last nothing new, by the wall clock. Older logs need not be read. */
+  #cleanAt = 0;
+  #verdict: { readonly last: bigint; readonly areHarmless: boolean } | undefined;
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  /** About the transactions that koi.role does not know yet; undefined if there are none. */
+  async judge({ logged, writer }: Look) {
+    const { role, dialect, hostId } = this.#instance;
+    const isMariadb = dialect.name === 'MariaDB';
+    const last = dialect.gtids.lastOf(logged, isMariadb ? `${hostId}` : writer);
+    // MySQL writes under one name in both roles.
+    const own = role?.own ?? (isMariadb ? 0n : last);
+    const known = role === undefined ? last : own > role.harmless ? own : role.harmless;
+    if (last <= known) {
+      this.#cleanAt = Date.now();
+      this.#verdict = undefined;
+    } else if (this.#verdict?.last !== last) {
+      this.#verdict = { last, areHarmless: await this.#areHarmless(known, last) };
+    }
+    return this.#verdict;
+  }
+
+  async #areHarmless(known: bigint, last: bigint): Promise<boolean> {
+    const session = await this.#instance.looks.get();
+    const directory = dirname(
+      (await variablesOf(session, ['log_bin_basename'])).get('log_bin_basename') ?? '',
+    );
+    const files = (await binaryLogsOf(session)).map(({ file }) => join(directory, file));
+    const recent = files.filter((file) => writtenAt(file) >= this.#cleanAt - CLOCK_SLACK);
+    let hasSeenLast = false;
+    try {
+      for await (const { gtid, statements } of transactionsIn(recent)) {
+        if (gtid.writer !== this.#instance.hostId || gtid.number <= known) continue;
+        if (!statements?.every(isHarmless)) return false;
+        hasSeenLast ||= gtid.number === last;
+      }
+    } catch (error) {
+      if (!(error instanceof Unreadable)) throw error;
+      this.#instance.agent.log(
+        `cannot tell what this standby has written itself: ${error.message}`,
+      );
+    }
+    return hasSeenLast;
+  }
+}

@@ -1,0 +1,195 @@
+// The questions that the agent asks its own server and those of other hosts.
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import type { Dialect } from './dialect.ts';
+import { Count, rowOf, type SqlSession, Text } from './sql-session.ts';
+
+const Flag = v.pipe(
+  v.string(),
+  v.transform((text) => text !== '0' && text !== 'OFF'),
+);
+
+const State = v.object({
+  isReadOnly: Flag,
+  /** The GTIDs in its binary log, and those that MariaDB notes apart as replicated. */
+  logged: Text,
+  applied: Text,
+  /** Its own name in GTIDs. */
+  writer: v.pipe(v.string(), v.regex(/^[0-9a-f-]{1,36}$/)),
+  hasTls: Flag,
+});
+
+/** In MariaDB's words. */
+const ChannelRow = v.looseObject({
+  Master_Host: Text,
+  Master_User: Text,
+  Slave_IO_Running: Text,
+  Slave_SQL_Running: Text,
+  Slave_SQL_Running_State: Text,
+  Master_Log_File: Text,
+  Read_Master_Log_Pos: Count,
+  Relay_Master_Log_File: Text,
+  Exec_Master_Log_Pos: Count,
+  Last_IO_Errno: Count,
+  Last_IO_Error: Text,
+  Last_SQL_Errno: Count,
+  Last_SQL_Error: Text,
+  Gtid_IO_Pos: Text,
+  Retrieved_Gtid_Set: Text,
+});
+
+export interface LogPlace {
+  readonly file: string;
+  readonly offset: bigint;
+}
+
+/** A server's connection to its source. */
+export interface Channel {
+  readonly address: string;
+  readonly user: string;
+  readonly receives: 'yes' | 'connecting' | 'no';
+  readonly executes: boolean;
+  readonly state: string;
+  /** The complete transactions that it has received. */
+  readonly retrieved: string;
+  readonly readTo: LogPlace;
+  readonly executedTo: LogPlace;
+  readonly receiveError: { readonly number: number; readonly text: string } | undefined;
+  readonly executeError: string | undefined;
+  readonly filters: readonly string[];
+}
+
+export type Look = v.InferOutput<typeof State> & { readonly channel: Channel | undefined };
+
+function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
+  const entries = Object.entries(answer);
+  const renamed = entries.map(([name, value]) => [
+    name.replace('Source_', 'Master_').replace('Replica_', 'Slave_'),
+    value,
+  ]);
+  const row = rowOf(ChannelRow, Object.fromEntries(renamed));
+  const filters = entries.filter(
+    ([name, value]) => /^Replicate_.*_(DB|Table|Ids)$/.test(name) && value,
+  );
+  return {
+    address: row.Master_Host,
+    user: row.Master_User,
+    receives: ({ Yes: 'yes', No: 'no' } as const)[row.Slave_IO_Running] ?? 'connecting',
+    executes: row.Slave_SQL_Running === 'Yes',
+    state: row.Slave_SQL_Running_State,
+    retrieved: row.Gtid_IO_Pos || row.Retrieved_Gtid_Set,
+    readTo: { file: row.Master_Log_File, offset: row.Read_Master_Log_Pos },
+    executedTo: { file: row.Relay_Master_Log_File, offset: row.Exec_Master_Log_Pos },
+    receiveError:
+      row.Last_IO_Errno === 0n
+        ? undefined
+        : { number: Number(row.Last_IO_Errno), text: row.Last_IO_Error },
+    executeError: row.Last_SQL_Errno === 0n ? undefined : row.Last_SQL_Error,
+    filters: filters.map(([name, value]) => `${name.toLowerCase()}=${value}`),
+  };
+}
+
+export async function lookAt(
+  session: SqlSession,
+  dialect: Dialect,
+  limit?: Duration,
+): Promise<Look> {
+  const channels = await session.rows(
+    `show ${dialect.replica} status`,
+    v.record(v.string(), v.unknown()),
+    limit,
+  );
+  const own = channels.find((row) => !row['Channel_Name']);
+  const state = await session.row(
+    `select @@global.read_only isReadOnly, ${dialect.columns}`,
+    State,
+    limit,
+  );
+  return { ...state, channel: own && channelIn(own) };
+}
+
+const Connection = v.object({
+  id: Count,
+  query: Count,
+  user: Text,
+  command: Text,
+  state: Text,
+  time: Count,
+  info: Text,
+});
+
+export type Connection = v.InferOutput<typeof Connection>;
+
+export function connectionsOf(session: SqlSession, { queryColumn }: Dialect, condition = 'true') {
+  const columns = `id, ${queryColumn} \`query\`, user, command, state, greatest(time, 0) time, left(info, 200) info`;
+  return session.rows(
+    `select ${columns} from information_schema.processlist where ${condition}`,
+    Connection,
+  );
+}
+
+export function isReplica({ command }: Connection): boolean {
+  return command.startsWith('Binlog Dump');
+}
+
+export function waitsForStandby({ state }: Connection): boolean {
+  return state.startsWith('Waiting for semi');
+}
+
+/** Only koi's standbys in sync have such accounts. */
+export function isConfirmer({ user }: Pick<Connection, 'user'>): boolean {
+  return user.startsWith('koi-');
+}
+
+/** The values of global variables. */
+export async function variablesOf(session: SqlSession, names: readonly string[]) {
+  const columns = names.map((name) => `@@global.${name} ${name}`);
+  return new Map(
+    Object.entries(await session.row(`select ${columns.join()}`, v.record(v.string(), Text))),
+  );
+}
+
+/** What only a primary is asked. */
+export interface Replication {
+  /** Replicas, koi's accounts, and commits that wait. */
+  readonly connections: readonly Connection[];
+  /** Whether commits wait now, and how many replicas confirm them. */
+  readonly waits: boolean;
+  readonly clients: number;
+}
+
+export async function replicationOf(session: SqlSession, dialect: Dialect): Promise<Replication> {
+  const condition =
+    "command like 'Binlog Dump%' or user like 'koi%' or state like 'Waiting for semi%'";
+  const connections = await connectionsOf(session, dialect, condition);
+  const Variable = v.object({ Variable_name: Text, Value: Text });
+  const status = await session.rows(`show global status like '${dialect.semiSync}%'`, Variable);
+  const statusOf = (name: string) =>
+    status.find(
+      ({ Variable_name }) => Variable_name.toLowerCase() === `${dialect.semiSync}_${name}`,
+    )?.Value;
+  return {
+    connections,
+    waits: statusOf('status') === 'ON',
+    clients: Number(statusOf('clients') ?? 0),
+  };
+}
+
+export async function binaryLogsOf(session: SqlSession): Promise<readonly LogPlace[]> {
+  const logs = await session.rows(
+    'show binary logs',
+    v.object({ Log_name: Text, File_size: Count }),
+  );
+  return logs.map(({ Log_name, File_size }) => ({ file: Log_name, offset: File_size }));
+}
+
+const Account = v.object({ user: Text, host: Text, secret: Text });
+
+export type Account = v.InferOutput<typeof Account>;
+
+/** As they are on disk. A restored dump changes that, and the server notices it only at its next start. */
+export function accountsOf(session: SqlSession, condition: string): Promise<readonly Account[]> {
+  const query = `select user \`user\`, host \`host\`, hex(authentication_string) secret from mysql.user
+    where ${condition} order by 1, 2`;
+  return session.rows(query, Account);
+}

@@ -1,0 +1,243 @@
+// This host's MariaDB or MySQL, and everything that the agent knows about it. All steps work on this.
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Assignment } from '../../core/facts/agent-assignment.ts';
+import type { Position } from '../../core/facts/position.ts';
+import type { Confirmers } from '../../core/facts/snapshot.ts';
+import { STANDBY_IDS } from '../../core/mysql/mariadb-gtids.ts';
+import { type Role, roleIn, roleText } from '../../core/mysql/role-text.ts';
+import { BackgroundJob } from '../../io/background-job.ts';
+import { Crashes } from '../../io/crashes.ts';
+import type { Agent } from '../../io/database.ts';
+import { replaceDurably, textOf } from '../../io/owned-files.ts';
+import { RunDirectory } from '../../io/run-directory.ts';
+import { processesNamed, processText } from '../../io/server-processes.ts';
+import type { Dialect } from './dialect.ts';
+import { type Look, lookAt } from './server-look.ts';
+import { askPlaces, findProgram, type SqlPlaces, sqlPlacesIn } from './sql-places.ts';
+import { KeptSession, SqlSession } from './sql-session.ts';
+import type { SqlSettings } from './sql-settings.ts';
+
+type RunFile =
+  /** The text of `SqlPlaces`. The kill after a lost lease reads the socket in its second line. */
+  | 'places'
+  /** koi has started the server, and has not stopped it. */
+  | 'up'
+  /** The statements that the server executes when it starts. */
+  | 'init.sql'
+  /** The host that the standby shall follow, its address, and the master's epoch. */
+  | 'source'
+  /** The standby has every commit that it has confirmed. A power cut may take some, and takes this file. */
+  | 'whole'
+  /** The transactions in the relay log, while the server itself does not tell them. */
+  | 'received'
+  /** The position at which the standby has failed to execute its relay log, and has fetched that again. */
+  | 'refetched'
+  /** A line for each copy since the server last followed. */
+  | 'copies'
+  /** The accounts of foreign replicas that koi has shut out. */
+  | 'shut-out';
+
+const peerAnswerMax: Duration = 1_500;
+
+const PROCESS_NAMES = ['mariadbd', 'mysqld'];
+
+/** Every server that koi starts has this option, and one that earlier releases have started, too. */
+export const OWN_OPTION = '--relay-log=koi-relay';
+
+/** The cluster's transactions that a server has executed, and those that it has received. */
+export interface Progress {
+  readonly executed: string;
+  readonly received: string;
+}
+
+export class SqlInstance {
+  readonly agent: Agent;
+  readonly dialect: Dialect;
+  readonly run: RunDirectory<RunFile>;
+  readonly repair: BackgroundJob;
+  readonly sending: BackgroundJob;
+  readonly crashes = new Crashes();
+  /** Looks have a connection of their own, so that they get an answer while a step waits. */
+  readonly looks = new KeptSession(() => this.openLocal());
+  readonly steps = new KeptSession(() => this.openLocal());
+  assignment: Assignment;
+  settings: SqlSettings;
+  places: SqlPlaces;
+  /** Of a standby: the hosts that commits will wait for after its promotion. */
+  confirmers: Confirmers | undefined;
+  /** The most transactions that any server has been seen to have. */
+  highest = 0n;
+  /** The password and the accounts as they were when koi last set them. */
+  accounts = '';
+  readonly #peers = new Map<string, KeptSession>();
+  #process: number | undefined;
+
+  constructor(
+    agent: Agent,
+    dialect: Dialect,
+    directory: string,
+    assignment: Assignment,
+    settings: SqlSettings,
+  ) {
+    this.agent = agent;
+    this.dialect = dialect;
+    this.run = new RunDirectory(directory);
+    this.repair = new BackgroundJob(agent);
+    this.sending = new BackgroundJob(agent);
+    this.assignment = assignment;
+    this.settings = settings;
+    this.places = sqlPlacesIn(this.run.read('places'));
+  }
+
+  /** A server that runs keeps its places. */
+  async findPlaces(): Promise<void> {
+    if (this.process !== undefined) return;
+    this.run.write('places', await askPlaces(this.settings, this.dialect));
+    this.places = sqlPlacesIn(this.run.read('places'));
+  }
+
+  get data(): string {
+    return this.places.data;
+  }
+
+  inData(...names: readonly string[]): string {
+    return join('/', this.data, ...names);
+  }
+
+  program(name: string): string {
+    return findProgram(this.settings, name) ?? name;
+  }
+
+  /** The server that koi has started. Its directory may be hidden even from its own user, but not its options. */
+  get process(): number | undefined {
+    const isOwn = (id: number) => {
+      const words = processText(id, 'cmdline').split('\0');
+      return words.includes(OWN_OPTION) && words.includes(`--socket=${this.places.socket}`);
+    };
+    if (this.#process === undefined || !isOwn(this.#process))
+      this.#process = processesNamed(PROCESS_NAMES).find(isOwn);
+    return this.#process;
+  }
+
+  /** The `server_id` of this host alone. */
+  get hostId(): number {
+    return (
+      STANDBY_IDS + createHash('md5').update(`${this.assignment.host}\n`).digest().readUIntBE(0, 3)
+    );
+  }
+
+  /** Undefined if the data are not this cluster's. */
+  get role(): Role | undefined {
+    const role = this.data === '' ? undefined : roleIn(textOf(this.inData('koi.role')));
+    const { value } = this.assignment;
+    return value === '' || value === role?.cluster ? role : undefined;
+  }
+
+  async writeRole(role: Role): Promise<void> {
+    const [file, text] = [this.inData('koi.role'), roleText(role)];
+    if (textOf(file) !== text) await replaceDurably(file, text);
+  }
+
+  async changeRole(changes: Partial<Role>): Promise<void> {
+    const { role } = this;
+    if (role === undefined) throw new Error(`${this.inData('koi.role')} is gone`);
+    await this.writeRole({ ...role, ...changes });
+  }
+
+  /** Whether it has every commit that it has confirmed. */
+  get isWhole(): boolean {
+    return !this.role?.source || this.run.has('whole');
+  }
+
+  addressOf(host: string): string {
+    const { members, master } = this.assignment;
+    const address = [...(master ? [master] : []), ...members].find(
+      ({ name }) => name === host,
+    )?.address;
+    if (!address) throw new Error(`koi does not know the address of ${host} yet`);
+    return address;
+  }
+
+  openLocal(): Promise<SqlSession> {
+    const options = {
+      socketPath: this.places.socket,
+      user: 'koi',
+      password: this.settings.password,
+    };
+    return SqlSession.open({ ...options, connectTimeout: 3_000 }, this.dialect.unlogged);
+  }
+
+  /** With TLS if that server has it. The servers do not check each other's certificates either. */
+  async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
+    const { port, password } = this.settings;
+    const options = { host: this.addressOf(host), port, user, password };
+    try {
+      return await SqlSession.open({ ...options, ssl: { rejectUnauthorized: false } });
+    } catch (error) {
+      if (!(error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT')))
+        throw error;
+      return await SqlSession.open(options);
+    }
+  }
+
+  /** By a connection that stays open. */
+  async lookAtPeer(host: string): Promise<Look> {
+    const kept = this.#peers.get(host) ?? new KeptSession(() => this.openPeer(host));
+    this.#peers.set(host, kept);
+    return await lookAt(await kept.get(), this.dialect, peerAnswerMax);
+  }
+
+  /** Executes statements on this host's server, which it does not replicate. */
+  async execute(statements: readonly string[], limit?: Duration): Promise<void> {
+    const session = await this.steps.get();
+    for (const statement of statements) await session.run(statement, limit);
+  }
+
+  async look(limit?: Duration): Promise<Look> {
+    return await lookAt(await this.looks.get(), this.dialect, limit);
+  }
+
+  disconnect(): void {
+    this.looks.close();
+    this.steps.close();
+    for (const peer of this.#peers.values()) peer.close();
+  }
+
+  /** Of this host's server. */
+  progressOf({ isReadOnly, logged, applied, writer, channel }: Look): Progress {
+    const { gtids } = this.dialect;
+    if (!isReadOnly) return { executed: gtids.merge([logged]), received: gtids.merge([logged]) };
+    const own = this.dialect.name === 'MariaDB' ? `${this.hostId}` : writer;
+    const local = { writer: own, after: this.role?.own ?? gtids.lastOf(logged, own) };
+    return {
+      executed: gtids.merge([logged, applied], local),
+      received: gtids.merge(
+        [logged, applied, channel?.retrieved ?? '', this.run.read('received')],
+        local,
+      ),
+    };
+  }
+
+  /** Of another host's server. `known`: this host's own list, which shows what that one has written as a primary. */
+  progressOfPeer({ isReadOnly, logged, applied, writer, channel }: Look, known?: string): Progress {
+    const { gtids } = this.dialect;
+    const local = known === undefined ? undefined : { writer, after: gtids.lastOf(known, writer) };
+    const lists = isReadOnly ? [logged, applied] : [logged];
+    return {
+      executed: gtids.merge(lists, local),
+      received: gtids.merge([...lists, channel?.retrieved ?? ''], local),
+    };
+  }
+
+  /** `writer`: the name of a primary that has `whole`. */
+  contains(whole: string, part: string, writer = 'nobody'): boolean {
+    return this.dialect.gtids.contains(whole, part, writer);
+  }
+
+  positionOf(list: string): Position {
+    return this.dialect.gtids.positionOf(list, this.role?.cluster ?? this.assignment.value);
+  }
+}

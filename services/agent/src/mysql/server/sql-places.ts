@@ -1,0 +1,129 @@
+// Where a host's server has its files, as its own programs read the configuration.
+import { statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import type { Dialect } from './dialect.ts';
+import type { SqlSettings } from './sql-settings.ts';
+
+/** In the order in which the scripts of 05514e2 have kept the first five. */
+const OPTIONS = [
+  'datadir',
+  'socket',
+  'log-error',
+  'bind-address',
+  'log-bin',
+  'relay-log',
+  'init-file',
+];
+
+/** The server follows included files to this depth. */
+const DEPTH_MAX = 10;
+
+export interface SqlPlaces {
+  /** Empty if the server's program cannot tell it. */
+  readonly data: string;
+  readonly socket: string;
+  readonly log: string;
+  /** The values of these options; empty if they are not set. */
+  readonly bind: string;
+  readonly binaryLog: string;
+  readonly relayLog: string;
+  readonly initFile: string;
+}
+
+export function sqlPlacesIn(text: string): SqlPlaces {
+  const values = text
+    .split('\n')
+    .map((value) => (/^(\(No default value\)|stderr)$/.test(value) ? '' : value));
+  const [
+    directory = '',
+    socket = '',
+    name = '',
+    bind = '',
+    binaryLog = '',
+    relayLog = '',
+    initFile = '',
+  ] = values;
+  const data = directory.replace(/\/+$/, '');
+  const log = resolve('/', data, name || 'error.log');
+  return {
+    data,
+    socket,
+    log: basename(log).includes('.') ? log : `${log}.err`,
+    bind,
+    binaryLog,
+    relayLog,
+    initFile,
+  };
+}
+
+/** Undefined if the host lacks it. Red Hat's family has the server in /usr/libexec. */
+export function findProgram({ programs }: SqlSettings, name: string): string | undefined {
+  const directories = [
+    programs,
+    ...(process.env['PATH'] ?? '').split(':'),
+    '/usr/sbin',
+    '/usr/libexec',
+  ];
+  const paths = directories.filter((one) => one.startsWith('/')).map((one) => join(one, name));
+  return paths.find((path) => mayAccess(path, 'run'));
+}
+
+/** The first argument of each program that reads the configuration. */
+export function configurationWords({ configuration }: SqlSettings): readonly string[] {
+  return configuration === '' ? [] : [`--defaults-file=${configuration}`];
+}
+
+async function ask(settings: SqlSettings, name: string, words: readonly string[]): Promise<string> {
+  const all = [...configurationWords(settings), ...words];
+  return (await runProgram(findProgram(settings, name) ?? name, all, { limit: 20_000 })).out;
+}
+
+/** The server's options in the configuration files, as --name=value. */
+export async function optionsOf(
+  settings: SqlSettings,
+  dialect: Dialect,
+): Promise<readonly string[]> {
+  return (await ask(settings, 'my_print_defaults', dialect.groups)).split('\n');
+}
+
+/** The text for `sqlPlacesIn`. */
+export async function askPlaces(settings: SqlSettings, dialect: Dialect): Promise<string> {
+  const help = await ask(settings, dialect.program, ['--verbose', '--help']);
+  const values = OPTIONS.map((name) => new RegExp(`^${name} +(.*)$`, 'm').exec(help)?.[1] ?? '');
+  // With --help, MySQL ignores the configured log.
+  if (values[2] === 'stderr') {
+    const option = (await optionsOf(settings, dialect)).findLast((line) =>
+      /^--log.error=/.test(line),
+    );
+    values[2] = option?.slice('--log-error='.length) ?? '';
+  }
+  return `${values.join('\n')}\n`;
+}
+
+function unreadableIn(path: string, depth: number): readonly string[] {
+  let isDirectory: boolean;
+  try {
+    isDirectory = statSync(path).isDirectory();
+  } catch (error) {
+    return hasCode(error, 'EACCES') ? [path] : [];
+  }
+  if (!mayAccess(path, 'read') || (isDirectory && !mayAccess(path, 'run'))) return [path];
+  if (depth >= DEPTH_MAX) return [];
+  const inner = isDirectory
+    ? namesIn(path).flatMap((name) => (name.endsWith('.cnf') ? [join(path, name)] : []))
+    : [...(textOf(path) ?? '').matchAll(/^\s*!include(?:dir)?[ \t]+(.*[^/\s])/gm)].map(
+        ([, one = '']) => one,
+      );
+  return inner.flatMap((one) => unreadableIn(one, depth + 1));
+}
+
+/** The configuration files and directories that the server's user cannot read. MariaDB skips such files silently. */
+export async function unreadableFiles(settings: SqlSettings): Promise<readonly string[]> {
+  if (settings.configuration !== '') return unreadableIn(settings.configuration, 0);
+  const help = await ask(settings, 'my_print_defaults', ['--help']);
+  const files = /^Default options are read.*\n(.*)/m.exec(help)?.[1]?.split(' ') ?? [];
+  return files.filter((file) => file.startsWith('/')).flatMap((file) => unreadableIn(file, 0));
+}

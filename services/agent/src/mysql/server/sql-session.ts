@@ -1,0 +1,201 @@
+// A connection to a MariaDB or MySQL server. Its answers are data, and are validated (A2).
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import {
+  type Connection,
+  type ConnectionOptions,
+  createConnection,
+  escape as quoted,
+} from 'mysql2/promise';
+import * as v from 'valibot';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { NoAnswer, within } from '../../io/waiting.ts';
+
+/** The servers' numbers for errors. */
+export const ERRORS = {
+  tooManyConnections: 1040,
+  denied: 1045,
+  noSuchConnection: 1094,
+  hostBlocked: 1129,
+  hostNotAdmitted: 1130,
+  noSuchTable: 1146,
+  lacksRight: 1227,
+  /** To hide that a user does not exist, MySQL may blame a plugin. */
+  noSuchPlugin: 1524,
+  deniedWithoutPassword: 1698,
+  noSuchQuery: 1957,
+  needsTls: 3159,
+} as const;
+
+const REFUSALS: readonly number[] = [
+  ERRORS.tooManyConnections,
+  ERRORS.denied,
+  ERRORS.hostBlocked,
+  ERRORS.hostNotAdmitted,
+  ERRORS.lacksRight,
+  ERRORS.noSuchPlugin,
+  ERRORS.deniedWithoutPassword,
+  ERRORS.needsTls,
+];
+
+const answerMax: Duration = 5_000;
+
+export function numberOf(error: unknown): number | undefined {
+  if (!(error instanceof Error)) return undefined;
+  return 'errno' in error && typeof error.errno === 'number' ? error.errno : numberOf(error.cause);
+}
+
+/** A text as part of a statement. Every session has the `sql_mode` that this needs. */
+export function literal(text: string): string {
+  return quoted(text);
+}
+
+export function quotedName(name: string): string {
+  return `\`${name.replaceAll('`', '``')}\``;
+}
+
+/** Every value comes as a text. */
+export const Text = v.nullish(v.string(), '');
+export const Count = v.pipe(
+  v.nullish(v.string(), '0'),
+  v.regex(/^\d{1,20}$/),
+  v.transform((text) => BigInt(text)),
+);
+
+export type Row<Answer> = v.GenericSchema<unknown, Answer>;
+
+export function rowOf<Answer>(form: Row<Answer>, row: unknown): Answer {
+  const { success, output, issues } = v.safeParse(form, row);
+  if (success) return output;
+  throw new Error(
+    `it sends text where koi expects numbers, or another wrong answer: ${v.getDotPath(issues[0])}`,
+  );
+}
+
+export class SqlSession {
+  readonly #connection: Connection;
+  readonly #password: string;
+  isClosed = false;
+
+  private constructor(connection: Connection, password: string) {
+    this.#connection = connection;
+    this.#password = password;
+    // The statement that an error concerns is rejected with it, and an idle connection just ends.
+    for (const event of ['error', 'end']) connection.on(event, () => this.close());
+  }
+
+  /** Rejects with a `Refusal` if the server does not let koi in. `pinned`: further statements that prepare it. */
+  static async open(
+    options: ConnectionOptions,
+    pinned: readonly string[] = [],
+  ): Promise<SqlSession> {
+    const connection = await createConnection({
+      connectTimeout: 1_000,
+      charset: 'utf8mb4_general_ci',
+      // No server can make koi send a file.
+      flags: ['-LOCAL_FILES'],
+      disableEval: true,
+      typeCast: (field) => field.string('utf8'),
+      ...options,
+    }).catch((error) => Promise.reject(classified(error, '')));
+    const session = new SqlSession(connection, options.password ?? '');
+    const common = `set sql_mode = '', autocommit = 1, time_zone = '+00:00', sql_safe_updates = 0,
+      sql_select_limit = 1000000, wait_timeout = 31536000, lock_wait_timeout = 2, long_query_time = 86400`;
+    try {
+      for (const statement of [common, ...pinned]) await session.run(statement);
+    } catch (error) {
+      session.close();
+      throw error;
+    }
+    return session;
+  }
+
+  get id(): bigint {
+    return BigInt(this.#connection.threadId);
+  }
+
+  /** After the limit the connection is closed, but the server may still execute the statement. */
+  async run(statement: string, limit = answerMax): Promise<unknown> {
+    try {
+      const [result] = await within(limit, this.#connection.query(statement));
+      return result;
+    } catch (error) {
+      if (error instanceof NoAnswer || (error instanceof Error && 'fatal' in error)) this.close();
+      throw classified(error, this.#password);
+    }
+  }
+
+  async rows<Answer>(
+    query: string,
+    form: Row<Answer>,
+    limit = answerMax,
+  ): Promise<readonly Answer[]> {
+    return rowOf(v.array(form), await this.run(query, limit));
+  }
+
+  async row<Answer>(query: string, form: Row<Answer>, limit = answerMax): Promise<Answer> {
+    return rowOf(form, (await this.rows(query, v.unknown(), limit))[0]);
+  }
+
+  /** Ends a connection or a query of somebody else, unless it has ended already. */
+  async kill(target: string): Promise<void> {
+    await this.run(`kill ${target}`).catch((error) => {
+      const number = numberOf(error);
+      if (number !== ERRORS.noSuchConnection && number !== ERRORS.noSuchQuery) throw error;
+    });
+  }
+
+  /** Runs `work`, and then closes the connection. */
+  async use<Value>(work: (session: SqlSession) => Promise<Value>): Promise<Value> {
+    try {
+      return await work(this);
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    // Without a goodbye the server logs a warning. A host that has died never answers it.
+    setTimeout(() => this.#connection.destroy(), 200).unref();
+    this.#connection.end().catch(() => this.#connection.destroy());
+  }
+}
+
+/** A server may repeat a part of the statement in its error. */
+function classified(error: unknown, password: string): unknown {
+  if (error instanceof NoAnswer) return error;
+  const text = messageOf(error);
+  const safe = password === '' ? text : text.replaceAll(literal(password), "'...'");
+  const Kind = REFUSALS.includes(numberOf(error) ?? 0) ? Refusal : Error;
+  return new Kind(safe, { cause: error });
+}
+
+/** A connection that stays open: then koi can act even if others use all connections, or its password has changed. */
+export class KeptSession {
+  readonly #open: () => Promise<SqlSession>;
+  #opening: Promise<SqlSession> | undefined;
+  #session: SqlSession | undefined;
+
+  constructor(open: () => Promise<SqlSession>) {
+    this.#open = open;
+  }
+
+  get id(): bigint | undefined {
+    return this.#session?.id;
+  }
+
+  async get(): Promise<SqlSession> {
+    if (this.#session?.isClosed === false) return this.#session;
+    this.#opening ??= this.#open().finally(() => {
+      this.#opening = undefined;
+    });
+    this.#session = await this.#opening;
+    return this.#session;
+  }
+
+  close(): void {
+    this.#session?.close();
+  }
+}

@@ -1,0 +1,253 @@
+// Takes one snapshot of this host's MariaDB or MySQL: from its server if that answers, and from its files.
+import { existsSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/facts/snapshot.ts';
+import { MYSQL_TRAITS } from '../core/facts/traits.ts';
+import { markOf } from '../core/mysql/role-text.ts';
+import { peersOf } from '../core/rules/readiness.ts';
+import { isHalfPlaced } from '../io/data-directory.ts';
+import { Refusal } from '../io/repeated-probe.ts';
+import { NoAnswer, within } from '../io/waiting.ts';
+import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { LocalWrites } from './server/local-writes.ts';
+import {
+  accountsOf,
+  binaryLogsOf,
+  type Look,
+  replicationOf,
+  variablesOf,
+} from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { SqlProbes } from './sql-probes.ts';
+import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
+import { StandbyWatch } from './standby-watch.ts';
+import { CONFIRMER_ACCOUNTS } from './steps/accounts.ts';
+import { confirmersInForce } from './steps/confirming-accounts.ts';
+import { sourceOf } from './steps/follow-source.ts';
+import { hasExecutedAll } from './steps/relay-log.ts';
+import type { SqlServer, Work } from './steps/sql-server.ts';
+
+/** A status waits so long for the first result of a probe, instead of reporting that there is none. */
+const firstProbeMax: Duration = 500;
+const firstProbeMaxInSeal: Duration = 50;
+
+/** A demotion needs the server's answer, unlike a stop. */
+const answerMin: Duration = 1_000;
+
+/** What a look at a server has shown. */
+interface Seen {
+  readonly server: Server;
+  readonly look?: Look;
+  readonly isWrittenTo?: boolean;
+}
+
+export class SqlObserver {
+  readonly #instance: SqlInstance;
+  readonly #probes: SqlProbes;
+  readonly #standbys: StandbyWatch;
+  readonly #writes: LocalWrites;
+  readonly upkeep: SqlUpkeep;
+  /** The accounts of confirmers, as last read. */
+  #confirming: readonly string[] = [];
+  /** How much the standby had received at the last look. */
+  #received = 0n;
+  /** The work of the chores that the last snapshot has named. */
+  chores: ReadonlyMap<string, Work> = new Map();
+
+  constructor(server: SqlServer) {
+    const { instance } = server;
+    this.#instance = instance;
+    this.#probes = new SqlProbes(instance);
+    this.#standbys = new StandbyWatch(instance);
+    this.#writes = new LocalWrites(instance);
+    this.upkeep = new SqlUpkeep(server);
+  }
+
+  /** `isThorough`: for a status, which needs the checks and the chores. */
+  async observe(patience: Duration, isThorough: boolean): Promise<Snapshot> {
+    const instance = this.#instance;
+    const { run, role, assignment } = instance;
+    this.chores = new Map();
+    const isTended = isThorough && role !== undefined;
+    const seen = await this.#lookAtServer(
+      assignment.action === 'demote' ? answerMin : patience,
+      isTended,
+    );
+    if (isTended && seen.server.kind !== 'stopped') await this.#probe(seen.look !== undefined);
+    return {
+      traits: MYSQL_TRAITS,
+      data: this.#dataOf(seen),
+      server: seen.server,
+      // The start of a copy has ended only when it has another role.
+      isStartedByKoi: run.has('up') && role?.role !== 'copied',
+      isConfigured: run.has('up'),
+      source: sourceOf(instance, seen.look),
+      repair: instance.repair.state,
+      hasUnprovedCopy: run.has('copies'),
+      probes: this.#probes.results,
+      checks: [...instance.crashes.checks, ...(isTended && seen.look ? this.upkeep.checks : [])],
+      chores: [...this.chores.keys()],
+      log: instance.places.log,
+    };
+  }
+
+  #markOf({ server }: Seen): Mark {
+    const { role, data, assignment } = this.#instance;
+    if (
+      assignment.value === '' &&
+      !(role && (server.kind === 'primary' || assignment.action === 'demote'))
+    )
+      return { state: assignment.host === assignment.firstHost ? 'first' : 'none' };
+    if (data !== '' && isHalfPlaced(data)) return { state: 'broken' };
+    if (role === undefined) return { state: 'none' };
+    const mark = markOf(role);
+    // The file has no number of a history: a server that writes another one has another `server_id`.
+    return server.kind === 'primary' && mark.role === 'primary'
+      ? { ...mark, history: server.position.history }
+      : mark;
+  }
+
+  #dataOf(seen: Seen): Data {
+    const instance = this.#instance;
+    const { role, assignment } = instance;
+    const mark = this.#markOf(seen);
+    const isPresumed = mark.state === 'none' && wasReplica(instance);
+    return {
+      directory: instance.data,
+      mark,
+      isThere: role !== undefined && existsSync(instance.inData('mysql')),
+      absence: undefined,
+      identity: isPresumed ? assignment.value : role?.cluster,
+      isPresumed,
+      hasDatabases: mark.state === 'none' && ownDatabases(instance).length > 0,
+      wereWritable: role?.role === 'primary' || seen.isWrittenTo === true,
+      history: undefined,
+      fork: undefined,
+      end: undefined,
+      consistentAt: undefined,
+    };
+  }
+
+  async #lookAtServer(patience: Duration, isTended: boolean): Promise<Seen> {
+    const instance = this.#instance;
+    for (let attempt = 1; instance.process !== undefined; attempt += 1) {
+      try {
+        const look = await within(patience, instance.look(patience));
+        instance.crashes.noteAnswer();
+        // The scripts of an earlier release may have started it.
+        instance.run.write('up');
+        return look.isReadOnly
+          ? await this.#standbyOf(look, isTended)
+          : await this.#primaryOf(look, isTended);
+      } catch (error) {
+        // Somebody may have ended the connection.
+        if (attempt === 1 && !(error instanceof NoAnswer)) continue;
+        if (instance.process === undefined) break;
+        return {
+          server: { kind: 'silent', why: messageOf(error), servesOthers: error instanceof Refusal },
+        };
+      }
+    }
+    instance.disconnect();
+    instance.run.remove('source');
+    this.upkeep.forget();
+    this.#received = 0n;
+    return { server: { kind: 'stopped', hasRemains: false } };
+  }
+
+  async #tend(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
+    const { steps, assignment } = this.#instance;
+    // It has to be there before others use all connections. A step that needs it reports why it is not.
+    await steps.get().catch(() => {});
+    // Clients wait while a standby seals, and the last checks are enough for that.
+    if (assignment.isSealing && this.upkeep.checks.length > 0) return;
+    await this.upkeep.compare(look, primary);
+    if (!assignment.isSealing) this.chores = this.upkeep.chores;
+  }
+
+  async #primaryOf(first: Look, isTended: boolean): Promise<Seen> {
+    const instance = this.#instance;
+    const { isPromoted, state } = instance.assignment;
+    this.#received = 0n;
+    instance.confirmers = undefined;
+    const isMaster = isTended && isPromoted && state === 'master';
+    if (isMaster) await this.#standbys.refresh();
+    const look = isMaster ? await instance.look() : first;
+    const position = instance.positionOf(look.logged);
+    if (position.offset > instance.highest) instance.highest = position.offset;
+    const server: Primary = {
+      kind: 'primary',
+      position,
+      complete: position.offset,
+      pending: [],
+      impostors: [],
+      followers: [],
+      confirmers: undefined,
+    };
+    if (!isMaster) return { server, look };
+    const session = await instance.looks.get();
+    const followers = this.#standbys.followersOf(look, await binaryLogsOf(session));
+    const replication = await replicationOf(session, instance.dialect);
+    const name = `${instance.dialect.semiSync}_enabled`;
+    const isEnabled = (await variablesOf(session, [name])).get(name) === '1';
+    // The restore of a dump locks their table for a moment. The accounts themselves stay as they are meanwhile.
+    this.#confirming = await accountsOf(session, CONFIRMER_ACCOUNTS).then(
+      (accounts) => accounts.map(({ user }) => user),
+      () => this.#confirming,
+    );
+    await this.#tend(look, { ...replication, followers });
+    return {
+      server: {
+        ...server,
+        followers,
+        confirmers: confirmersInForce(this.#confirming, isEnabled, replication),
+      },
+      look,
+    };
+  }
+
+  async #standbyOf(look: Look, isTended: boolean): Promise<Seen> {
+    const instance = this.#instance;
+    const { channel } = look;
+    const { executed, received } = instance.progressOf(look);
+    const position = instance.positionOf(received);
+    // Somebody has made the server delete its relay log.
+    if (position.offset < this.#received) instance.run.remove('whole');
+    this.#received = position.offset;
+    const written = await this.#writes.judge(look);
+    if (isTended) await this.#tend(look, undefined);
+    if (isTended && written?.areHarmless) {
+      const note = () => instance.changeRole({ harmless: written.last });
+      this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
+    }
+    const isSealed = sourceOf(instance, look) === undefined;
+    const hasFailed = channel?.executeError !== undefined;
+    const server: Standby = {
+      kind: 'standby',
+      position,
+      replayed: instance.positionOf(executed).offset,
+      confirmers: instance.confirmers,
+      pending: [],
+      receiver: channel?.receives === 'yes' && !hasFailed ? 1 : undefined,
+      isSealed,
+      // Whoever needs the rest starts the execution again.
+      hasReplayedAll: isSealed && (hasExecutedAll(instance, look) || !channel?.executes),
+      isPaused: false,
+      lackingSetting: undefined,
+      archive: 'none',
+      ...(!instance.isWhole && { mayLackFrom: instance.role?.source ?? '' }),
+    };
+    return { server, look, isWrittenTo: written?.areHarmless === false };
+  }
+
+  async #probe(answers: boolean): Promise<void> {
+    const { assignment } = this.#instance;
+    const inSync = assignment.inSync ?? { commits: assignment.commits, members: [], next: [] };
+    const probing = this.#probes.refresh(peersOf({ assignment, inSync }), answers);
+    // A probe without a result is reported as such.
+    await within(assignment.isSealing ? firstProbeMaxInSeal : firstProbeMax, probing).catch(
+      () => {},
+    );
+  }
+}

@@ -1,0 +1,64 @@
+// What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+import type { Duration } from '@koi/lib/base/time';
+import type { Probe, Probes } from '../core/facts/snapshot.ts';
+import { probeDisks } from '../io/disk-probe.ts';
+import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { lookAt } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { ERRORS, numberOf } from './server/sql-session.ts';
+
+const diskEvery: Duration = 5_000;
+const loginEvery: Duration = 10_000;
+
+export class SqlProbes {
+  readonly #instance: SqlInstance;
+  readonly #disk: RepeatedProbe;
+  readonly #client: RepeatedProbe;
+  readonly #logins = new Map<string, RepeatedProbe>();
+
+  constructor(instance: SqlInstance) {
+    const wake = () => instance.agent.wake();
+    this.#instance = instance;
+    this.#disk = new RepeatedProbe(() => probeDisks([instance.data], 'koi.probe'), wake);
+    this.#client = new RepeatedProbe(async () => (await instance.openLocal()).close(), wake);
+  }
+
+  get results(): Probes {
+    const logins = [...this.#logins].flatMap(([host, { result }]): [string, Probe][] =>
+      result ? [[host, result]] : [],
+    );
+    return { disk: this.#disk.result, client: this.#client.result, logins: new Map(logins) };
+  }
+
+  /** Resolves when each probe has a result. */
+  async refresh(peers: readonly string[], answers: boolean): Promise<void> {
+    const { settings, accounts, agent } = this.#instance;
+    const attempts = [this.#disk.refresh(diskEvery)];
+    for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
+    if (answers) attempts.push(this.#client.refresh(loginEvery, accounts));
+    else this.#client.forget();
+    for (const host of answers ? peers : []) {
+      const probe =
+        this.#logins.get(host) ??
+        new RepeatedProbe(
+          () => this.#logIn(host),
+          () => agent.wake(),
+        );
+      this.#logins.set(host, probe);
+      attempts.push(probe.refresh(loginEvery, settings.password));
+    }
+    await Promise.all(attempts);
+  }
+
+  async #logIn(host: string): Promise<void> {
+    const instance = this.#instance;
+    try {
+      await (await instance.openPeer(host)).use((session) => lookAt(session, instance.dialect));
+    } catch (error) {
+      if (!(error instanceof Refusal) || numberOf(error) !== ERRORS.denied) throw error;
+      throw new Refusal(
+        `${error.message}. Put the same password into ${instance.settings.passwordFile} on all hosts`,
+      );
+    }
+  }
+}

@@ -1,0 +1,236 @@
+// Compares a server that answers with what koi's promises need (A3): which corrections are due, and which checks fail.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import type { Check, Follower } from '../core/facts/snapshot.ts';
+import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
+import { sqlChecks } from '../core/mysql/sql-checks.ts';
+import { now } from '../io/waiting.ts';
+import {
+  accountsOf,
+  type Look,
+  type Replication,
+  variablesOf,
+  waitsForStandby,
+} from './server/server-look.ts';
+import { literal, Text } from './server/sql-session.ts';
+import { accountsState, setAccounts } from './steps/accounts.ts';
+import { passwordFaultOf } from './steps/check-host.ts';
+import {
+  confirmerUser,
+  setWaiting,
+  shutOutStrangers,
+  suspectsIn,
+} from './steps/confirming-accounts.ts';
+import { becomeWhole, needsReconnection, reconnect, sourceOf } from './steps/follow-source.ts';
+import { LoggedWrites } from './steps/logged-writes.ts';
+import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
+import type { SqlServer, Work } from './steps/sql-server.ts';
+import { setVariables, wantedVariables } from './steps/variables.ts';
+
+/** Accounts and events are read less often, and the definition of every table rarely. */
+const detailsEvery: Duration = 4_500;
+const tablesEvery: Duration = 600_000;
+
+/** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */
+const RESET_MARGIN = 1_000_000n;
+
+const UNSAFE_TABLES = `select concat(table_schema, '.', table_name) name from information_schema.tables
+  where engine in ('MEMORY', 'MyISAM', 'Aria')
+    and table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema') limit 4`;
+
+/** What a look at a primary has shown. */
+export interface PrimaryFacts extends Replication {
+  readonly followers: readonly Follower[];
+}
+
+export class SqlUpkeep {
+  readonly #server: SqlServer;
+  readonly #writes: LoggedWrites;
+  #details = { at: Number.NEGATIVE_INFINITY, of: '', accounts: '', events: planEvents([], []) };
+  #tables = { at: Number.NEGATIVE_INFINITY, names: [] as readonly string[] };
+  /** Why the details could not be read. */
+  #trouble: string | undefined;
+  chores = new Map<string, Work>();
+  checks: readonly Check[] = [];
+
+  constructor(server: SqlServer) {
+    this.#server = server;
+    this.#writes = new LoggedWrites(server.instance);
+  }
+
+  /** The next comparison reads everything. */
+  forget(): void {
+    this.#details.at = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Before a switchover the next primary learns the latest states of events. */
+  async noteEvents(): Promise<void> {
+    const plan = await eventPlanOf(await this.#server.instance.looks.get());
+    const statements = eventStatements(plan);
+    if (statements.length > 0 && !this.#writes.isBusy) await this.#writes.begin(statements);
+  }
+
+  /** `primary`: only if koi counts on this server as the primary. */
+  async compare(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
+    const server = this.#server;
+    const { instance } = server;
+    const { dialect, settings, run } = instance;
+    const wanted = wantedVariables(server, !look.isReadOnly);
+    const [confirms, waits] = [
+      `rpl_semi_sync_${dialect.replica}_enabled`,
+      `${dialect.semiSync}_enabled`,
+    ];
+    const skips = `${dialect.replica}_skip_errors`;
+    const values = await variablesOf(await instance.looks.get(), [
+      ...Object.keys(wanted),
+      confirms,
+      waits,
+      skips,
+    ]);
+    const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
+    const chores = new Map<string, Work>();
+    if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
+    if (look.isReadOnly && values.get(waits) === '1')
+      chores.set('waits-for-nobody', () => setWaiting(instance, false));
+    const own = await this.#readDetails(`${settings.password} ${primary !== undefined}`, primary);
+    if (
+      this.#details.accounts !== instance.accounts &&
+      this.#trouble === undefined &&
+      !passwordFaultOf(instance)
+    )
+      chores.set('keeps-accounts', (task) => setAccounts(server, task));
+    const ofRole = primary
+      ? this.#choresOfPrimary(look, primary)
+      : this.#choresOfStandby(look, values.get(confirms));
+    this.chores = new Map([...chores, ...ofRole, ...own]);
+    const { channel } = look;
+    const facts = {
+      passwordFault: passwordFaultOf(instance),
+      filters: [
+        ...(channel?.filters ?? []),
+        ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
+      ],
+      applier: channel && {
+        error: channel.executeError,
+        isStopped:
+          !channel.executes && channel.executeError === undefined && channel.receives !== 'no',
+      },
+      suspects: primary && suspectsIn(primary)?.users,
+      shutOut: primary ? run.lines('shut-out') : [],
+      unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
+      unsafeTables: primary ? this.#tables.names : [],
+      unread: this.#trouble,
+    };
+    this.checks = sqlChecks(facts, now());
+  }
+
+  /** Resolves with the chores that only this kind of server has. A restore of a dump may lock or drop these tables. */
+  async #readDetails(
+    of: string,
+    primary: PrimaryFacts | undefined,
+  ): Promise<ReadonlyMap<string, Work>> {
+    const { instance } = this.#server;
+    const connections = primary?.connections ?? [];
+    if (now() - this.#details.at < detailsEvery && of === this.#details.of)
+      return await this.#server.dueChores(connections, false);
+    this.#details = { ...this.#details, at: now(), of };
+    try {
+      const session = await instance.looks.get();
+      const events: EventPlan = primary ? await eventPlanOf(session) : planEvents([], []);
+      this.#details = { ...this.#details, accounts: await accountsState(instance), events };
+      await this.#forgetReadmitted();
+      if (
+        primary &&
+        now() - this.#tables.at > (this.#tables.names.length > 0 ? 30_000 : tablesEvery)
+      )
+        this.#findTables();
+      const chores = await this.#server.dueChores(connections, true);
+      this.#trouble = undefined;
+      return chores;
+    } catch (error) {
+      this.#trouble = messageOf(error);
+      return await this.#server.dueChores(connections, false);
+    }
+  }
+
+  async #forgetReadmitted(): Promise<void> {
+    const { run, looks } = this.#server.instance;
+    const users = run.lines('shut-out');
+    if (users.length === 0) return;
+    const admitted = await accountsOf(
+      await looks.get(),
+      `repl_slave_priv = 'Y' and user in (${users.map(literal)})`,
+    );
+    run.write(
+      'shut-out',
+      users.filter((user) => !admitted.some((one) => one.user === user)).join('\n'),
+    );
+  }
+
+  /** With many tables this takes long, so no look waits for it. */
+  #findTables(): void {
+    const { instance } = this.#server;
+    this.#tables.at = now();
+    instance
+      .openLocal()
+      .then((session) =>
+        session.use(() => session.rows(UNSAFE_TABLES, v.object({ name: Text }), tablesEvery)),
+      )
+      .then(
+        (rows) => Object.assign(this.#tables, { names: rows.map(({ name }) => name) }),
+        (error) =>
+          instance.agent.log(`cannot list the tables that are not InnoDB: ${messageOf(error)}`),
+      );
+  }
+
+  #choresOfPrimary(look: Look, primary: PrimaryFacts): ReadonlyMap<string, Work> {
+    const server = this.#server;
+    const { instance } = server;
+    const { connections, followers } = primary;
+    const chores = new Map<string, Work>();
+    if (suspectsIn(primary)?.culprits.length)
+      chores.set('shuts-out-strangers', (task) => shutOutStrangers(instance, task));
+    const { offset } = instance.positionOf(look.logged);
+    const hasAll = followers.some(({ host, flushed, bytes }) => {
+      const confirms = connections.some(({ user }) => user === confirmerUser(host));
+      return confirms && flushed >= offset && bytes?.unflushed === 0n;
+    });
+    // A standby may have received a commit before it confirmed any. The primary would wait for that for ever.
+    if (hasAll && connections.some((one) => waitsForStandby(one) && one.time > 1n))
+      chores.set('releases-commits', () => server.releaseCommits(connections));
+    if (this.#writes.isBusy) return chores;
+    const events = eventStatements(this.#details.events);
+    if (!instance.dialect.gtids.hasAnchor(look.logged)) {
+      const isReset = offset < instance.highest || instance.positionOf(look.logged).history === 0;
+      chores.set('anchors-history', async (task) => {
+        if (isReset)
+          task.say('somebody has reset the binary log, so the standbys may need new copies');
+        await this.#writes.begin(
+          server.anchorStatements(look, isReset ? instance.highest + RESET_MARGIN : undefined),
+        );
+      });
+    } else if (events.length > 0) {
+      chores.set('runs-events', () => this.noteEvents());
+    }
+    return chores;
+  }
+
+  #choresOfStandby(look: Look, confirms: string | undefined): ReadonlyMap<string, Work> {
+    const server = this.#server;
+    const { instance } = server;
+    const source = sourceOf(instance, look);
+    const chores = new Map<string, Work>();
+    if (
+      !look.isReadOnly ||
+      source?.epoch === undefined ||
+      source.epoch !== instance.assignment.master?.epoch
+    )
+      return chores;
+    if (needsReconnection(instance, look, confirms === '1'))
+      chores.set('reconnects', (task) => reconnect(server, source, task));
+    else if (!instance.isWhole && look.channel?.receives === 'yes')
+      chores.set('catches-up', (task) => becomeWhole(instance, source.host, 500, task));
+    return chores;
+  }
+}

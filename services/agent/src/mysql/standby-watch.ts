@@ -1,0 +1,105 @@
+// A primary does not know how far its standbys have got. So its agent asks their servers at each look.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Follower } from '../core/facts/snapshot.ts';
+import { now, within } from '../io/waiting.ts';
+import type { LogPlace, Look } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+
+/** A look waits so long for hosts that have answered before. */
+const waitMax: Duration = 200;
+
+/** An older answer proves nothing. */
+const ageMax: Duration = 2_000;
+
+/** A host that has so many transactions to execute does not join: it would delay a failover. */
+const BEHIND_MAX = 1_000n;
+
+interface Peer {
+  asking?: Promise<void> | undefined;
+  answer?: { readonly look: Look; readonly at: Instant } | undefined;
+  hasFailed?: boolean;
+}
+
+/** The bytes of the binary logs that come after a place. */
+function bytesAfter(logs: readonly LogPlace[], { file, offset }: LogPlace): bigint {
+  const later = logs.filter((log) => log.file >= file);
+  const bytes = later.reduce(
+    (sum, log) => sum + log.offset,
+    later[0]?.file === file ? -offset : 0n,
+  );
+  return bytes > 0n ? bytes : 0n;
+}
+
+export class StandbyWatch {
+  readonly #instance: SqlInstance;
+  readonly #peers = new Map<string, Peer>();
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  async refresh(): Promise<void> {
+    const { members, host } = this.#instance.assignment;
+    const names = members.flatMap(({ name, address }) =>
+      name === host || address === '' ? [] : [name],
+    );
+    for (const name of this.#peers.keys()) if (!names.includes(name)) this.#peers.delete(name);
+    const expected = names.map((name) => {
+      const peer = this.#peers.get(name) ?? {};
+      this.#peers.set(name, peer);
+      peer.asking ??= this.#ask(name, peer);
+      return peer.hasFailed ? undefined : peer.asking;
+    });
+    // A late answer counts at the next look.
+    await within(waitMax, Promise.all(expected)).catch(() => {});
+  }
+
+  /** Why a host does not answer is the matter of the check `logs-in-to-peers`. */
+  async #ask(name: string, peer: Peer): Promise<void> {
+    const look = await this.#instance.lookAtPeer(name).catch(() => undefined);
+    Object.assign(peer, {
+      asking: undefined,
+      answer: look && { look, at: now() },
+      hasFailed: look === undefined,
+    });
+  }
+
+  /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
+  followersOf(own: Look, logs: readonly LogPlace[]): readonly Follower[] {
+    const instance = this.#instance;
+    const { members = [], next = [] } = instance.assignment.inSync ?? {};
+    return [...this.#peers].flatMap(([host, { answer }]) => {
+      const channel = answer?.look.channel;
+      if (answer === undefined || channel === undefined || now() - answer.at > ageMax) return [];
+      const { executed, received } = instance.progressOfPeer(answer.look, own.logged);
+      const [flushed, replayed] = [
+        instance.positionOf(received).offset,
+        instance.positionOf(executed).offset,
+      ];
+      if (flushed > instance.highest) instance.highest = flushed;
+      // One that joins changes its account.
+      const isConnected =
+        channel.receives === 'yes' || (channel.receives === 'connecting' && next.includes(host));
+      const works = isConnected && channel.executeError === undefined && answer.look.isReadOnly;
+      if (!works || !instance.contains(own.logged, received, own.writer)) return [];
+      const keepsUp =
+        members.includes(host) || (channel.executes && flushed - replayed < BEHIND_MAX);
+      const unflushed = bytesAfter(logs, channel.readTo);
+      const bytes = {
+        received: bytesAfter(logs, { file: '', offset: 0n }) - unflushed,
+        unflushed,
+        unreplayed: flushed === replayed ? unflushed : bytesAfter(logs, channel.executedTo),
+      };
+      return [
+        {
+          host,
+          flushed,
+          replayed,
+          isStreaming: channel.receives === 'yes' && keepsUp,
+          isPaused: false,
+          bytes,
+        },
+      ];
+    });
+  }
+}

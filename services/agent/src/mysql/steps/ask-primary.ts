@@ -1,0 +1,67 @@
+// Asks the master's server whether it accepts writes, and whether this standby can follow it.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Outcome } from '../../core/facts/step.ts';
+import type { Task } from '../../io/database.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import type { Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { hasExecutedAll } from './relay-log.ts';
+
+export type Findings = Pick<Outcome, 'finding' | 'detail'>;
+
+/** `primary`: the look at it, if it accepts writes. A new one does so in a moment. */
+export async function askPrimary(
+  instance: SqlInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<Findings & { readonly primary?: Look }> {
+  const { master } = instance.assignment;
+  if (master === undefined) return { finding: 'silent', detail: 'no other host is master' };
+  let primary: Look | undefined;
+  const takesWrites = async () => {
+    primary = await instance.lookAtPeer(master.name);
+    return !primary.isReadOnly;
+  };
+  try {
+    const isPromoted = await becomesTrue(takesWrites, { limit: patience, signal, every: 10 });
+    return isPromoted && primary ? { finding: 'follows', primary } : { finding: 'early' };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { finding: error instanceof Refusal ? 'refused' : 'silent', detail: messageOf(error) };
+  }
+}
+
+/** Whether the standby has failed at the same transaction before. */
+export function isBeyondRepair(instance: SqlInstance, look: Look): boolean {
+  const { run } = instance;
+  const hasFailedBefore =
+    run.has('refetched') && run.read('refetched') === instance.progressOf(look).executed;
+  return hasFailedBefore && look.channel?.executeError !== undefined;
+}
+
+export async function compare(
+  instance: SqlInstance,
+  patience: Duration,
+  task: Task,
+): Promise<Findings> {
+  // This one first: meanwhile both get further.
+  const look = await instance.look();
+  const { primary, ...findings } = await askPrimary(instance, patience, task);
+  if (primary === undefined) return findings;
+  const { channel } = look;
+  if (!instance.contains(primary.logged, instance.progressOf(look).received, primary.writer))
+    return { finding: 'diverged' };
+  if (isBeyondRepair(instance, look)) {
+    task.say(`cannot execute a transaction of the primary: ${channel?.executeError}`);
+    return { finding: 'diverged' };
+  }
+  const error = channel?.receiveError;
+  if (error?.number === instance.dialect.lacksLog)
+    return { finding: 'removed', detail: error.text };
+  const detail = hasExecutedAll(instance, look)
+    ? error?.text
+    : 'it first executes what it has received';
+  return { finding: 'follows', ...(detail !== undefined && { detail }) };
+}

@@ -1,0 +1,88 @@
+// Makes a standby the primary, and a primary a standby, while the server runs.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Confirmers } from '../../core/facts/snapshot.ts';
+import { newRole } from '../../core/mysql/role-text.ts';
+import { confirmersOfSet } from '../../core/rules/confirmers.ts';
+import { Declined, type Task } from '../../io/database.ts';
+import { wasReplica } from '../server/data-facts.ts';
+import { checkHost } from './check-host.ts';
+import { endClients } from './clients.ts';
+import { admitConfirmers, setWaiting } from './confirming-accounts.ts';
+import { launchServer } from './launch-server.ts';
+import { awaitExecution, stopReceiving } from './relay-log.ts';
+import type { SqlServer } from './sql-server.ts';
+
+async function checkLease(task: Task): Promise<void> {
+  if (!(await task.asRoot('has-lease')))
+    throw new Declined('its lease has ended before the promotion');
+}
+
+/** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
+async function becomePrimary(
+  server: SqlServer,
+  { hosts }: Confirmers,
+  isFirst: boolean,
+  task: Task,
+): Promise<void> {
+  const { instance } = server;
+  await server.forgetSource(task);
+  // Old connections would write as a standby.
+  await endClients(instance);
+  await checkLease(task);
+  const look = await instance.look();
+  const harmless = instance.dialect.gtids.lastOf(look.logged, look.writer);
+  await instance.changeRole({ source: '', own: undefined, harmless });
+  await setWaiting(instance, false);
+  await server.beginHistory(instance.progressOf(look).executed, isFirst);
+  await endClients(instance);
+  await setWaiting(instance, hosts.length > 0);
+  await checkLease(task);
+  // MySQL changes no account while it keeps administrators from writing.
+  if (instance.dialect.name === 'MySQL') await instance.execute(['set global super_read_only = 0']);
+  await admitConfirmers(instance, hosts);
+  task.signal.throwIfAborted();
+  await instance.execute(['set global read_only = 0']);
+}
+
+export async function promoteServer(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  const { confirmers, assignment } = instance;
+  if (confirmers === undefined || confirmers.needed > 1)
+    throw new Declined(`${instance.dialect.name} cannot make commits wait for these hosts in sync`);
+  await stopReceiving(server, task);
+  const result = await awaitExecution(instance, assignment.timeLimit / 3, task);
+  if (result === 'busy') throw new Declined('it has not executed all transactions yet');
+  // After an accepted loss koi needs no position.
+  if (result === 'stuck' && assignment.needed !== undefined) {
+    const why = (await instance.look()).channel?.executeError;
+    const remedy = `To lose the rest: koi-admin promote ${assignment.host} --accept-loss`;
+    throw new Declined(`it cannot execute all transactions: ${why}. ${remedy}`);
+  }
+  await becomePrimary(server, confirmers, false, task);
+}
+
+/** The first primary continues with its present data. A running server is restarted under koi. */
+export async function makeFirst(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  await checkHost(server, task).catch((error) => Promise.reject(new Declined(messageOf(error))));
+  const { data, dialect, assignment } = instance;
+  if (wasReplica(instance))
+    throw new Declined('its server is a replica: first-host has to be the host of its primary');
+  if (!existsSync(instance.inData('mysql')))
+    throw new Declined(`${data} has no database: run ${dialect.initialize}`);
+  await launchServer(server, false, task);
+  await instance.writeRole(newRole(randomUUID(), 'primary'));
+  const inSync = assignment.inSync ?? { commits: assignment.commits, members: [], next: [] };
+  await becomePrimary(server, confirmersOfSet(assignment, inSync), true, task);
+}
+
+/** Clients connect to the next primary, which must have the last transaction. */
+export async function demoteServer(server: SqlServer, patience: Duration): Promise<void> {
+  const { instance } = server;
+  await endClients(instance);
+  await server.refuseWrites(patience);
+  await endClients(instance);
+}

@@ -1,0 +1,60 @@
+// Refuses a host on which no server of koi can work, before anything is changed there.
+import { resolve } from 'node:path';
+import { realPathOf, whyUnmounted } from '../../io/data-directory.ts';
+import type { Task } from '../../io/database.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { optionsOf, unreadableFiles } from '../server/sql-places.ts';
+import type { SqlServer } from './sql-server.ts';
+
+const FILTER =
+  /^--(binlog|replicate)[-_].*[-_](db|table)=|^--(slave|replica)[-_]skip[-_]errors=(?!off$|$)/i;
+
+/** A copy puts all of these files into the data directory, and the server would not find them there. */
+const INNODB_PLACE = /^--(innodb.(?:data.home.dir|log.group.home.dir|undo.directory))=(.*)$/;
+
+export function passwordFaultOf({ settings, dialect }: SqlInstance): string | undefined {
+  const { password, passwordFile } = settings;
+  if (password === '') return `${passwordFile} has no password in its first line`;
+  if (dialect.name !== 'MySQL' || Buffer.byteLength(password) <= 32) return undefined;
+  return `the password in ${passwordFile} is too long: MySQL's replication allows 32 bytes`;
+}
+
+/**
+ * A server that root has started may have settings that it would lose under koi. One that is koi's already has to
+ * start again, if it can.
+ */
+async function checkConfiguration(instance: SqlInstance, task: Task): Promise<void> {
+  const unreadable = await unreadableFiles(instance.settings);
+  if (unreadable.length === 0) return;
+  const objection = `koi runs the server as the user mysql, who cannot read ${unreadable.join(', ')}`;
+  const remedy = 'let that user read it, for example with chgrp mysql and chmod g+rX';
+  if (instance.role === undefined) throw new Error(`${objection}: ${remedy}`);
+  task.say(`warning: ${objection}, so its settings do not apply: ${remedy}`);
+}
+
+export async function checkHost(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  await server.checkPrograms();
+  const fault = passwordFaultOf(instance);
+  if (fault !== undefined) throw new Error(fault);
+  await instance.findPlaces();
+  await checkConfiguration(instance, task);
+  const { data, settings, dialect } = instance;
+  if (data === '') {
+    const command = `${dialect.program} --verbose --help`;
+    throw new Error(`${dialect.name} refuses its configuration: "${command}" shows why`);
+  }
+  const options = await optionsOf(settings, dialect);
+  const filter = options.find((option) => FILTER.test(option));
+  if (filter !== undefined)
+    throw new Error(
+      `the standbys would not get all changes: remove ${filter.slice(2)} from the configuration`,
+    );
+  for (const [, name, place] of options.map((option) => INNODB_PLACE.exec(option) ?? [])) {
+    if (place === undefined || realPathOf(resolve(data, place)) === realPathOf(data)) continue;
+    const remedy = `move them there, and remove ${name} from the configuration`;
+    throw new Error(`koi cannot copy files outside of ${data}: ${remedy}`);
+  }
+  const absence = await whyUnmounted(data);
+  if (absence !== undefined) throw new Error(absence);
+}

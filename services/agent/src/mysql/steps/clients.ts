@@ -1,0 +1,38 @@
+// Ends the connections of clients.
+import {
+  type Connection,
+  connectionsOf,
+  isReplica,
+  waitsForStandby,
+} from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+
+/** The other hosts' agents can only look. */
+const CLIENTS = `command <> 'Daemon' and user not in ('system user', 'event_scheduler')
+  and (user <> 'koi' or host like 'localhost%')`;
+
+/**
+ * Also those that an interrupted step has left. One that waits for a standby stays: other commits wait with it, and
+ * would return without a confirmation.
+ */
+export async function endClients(
+  instance: SqlInstance,
+  stays?: (connection: Connection) => boolean,
+): Promise<void> {
+  const session = await instance.steps.get();
+  for (const one of await connectionsOf(session, instance.dialect, CLIENTS)) {
+    const isOwn = one.id === session.id || one.id === instance.looks.id;
+    if (!isOwn && !isReplica(one) && !waitsForStandby(one) && !stays?.(one))
+      await session.kill(`${one.id}`);
+  }
+}
+
+/** Ends them if the standby waits for a lock, as during a dump. Resolves with whether it does. */
+export async function endBlockingClients(instance: SqlInstance): Promise<boolean> {
+  const condition =
+    "user = 'system user' and (state like 'Waiting for%lock%' or time > 1 and state like '%row%')";
+  const isBlocked =
+    (await connectionsOf(await instance.steps.get(), instance.dialect, condition)).length > 0;
+  if (isBlocked) await endClients(instance);
+  return isBlocked;
+}

@@ -1,0 +1,127 @@
+// Makes commits wait for standbys. The server takes a confirmation from any replica, so exactly the hosts that may
+// confirm have an account koi-HOST, and the others follow as `koi` without confirming.
+import type { Duration } from '@koi/lib/base/time';
+import type { Confirmers } from '../../core/facts/snapshot.ts';
+import type { Task } from '../../io/database.ts';
+import { becomesTrue, pause } from '../../io/waiting.ts';
+import {
+  accountsOf,
+  connectionsOf,
+  isConfirmer,
+  isReplica,
+  type Replication,
+  replicationOf,
+  variablesOf,
+} from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { accountName, CONFIRMER_ACCOUNTS, confirmerStatements } from './accounts.ts';
+
+/** A replica that connects or leaves is not counted everywhere at once. */
+const settlesWithin: Duration = 100;
+
+export function confirmerUser(host: string): string {
+  return `koi-${host}`;
+}
+
+/** `users`: the accounts that exist. Undefined if the server does not do what they stand for. */
+export function confirmersInForce(
+  users: readonly string[],
+  isEnabled: boolean,
+  { connections, waits }: Replication,
+): Confirmers | undefined {
+  const hasStray = connections.some((one) => isConfirmer(one) && !users.includes(one.user));
+  const shallWait = users.length > 0;
+  if (hasStray || isEnabled !== shallWait || waits !== shallWait) return undefined;
+  return {
+    needed: Number(shallWait),
+    hosts: users.map((user) => user.slice(confirmerUser('').length)),
+  };
+}
+
+/** The statement has no effect on a server that has given up waiting, unless it is turned off first. */
+export async function setWaiting(instance: SqlInstance, shallWait: boolean): Promise<void> {
+  const name = `${instance.dialect.semiSync}_enabled`;
+  const session = await instance.steps.get();
+  const isEnabled = (await variablesOf(session, [name])).get(name) === '1';
+  if (isEnabled && shallWait && (await replicationOf(session, instance.dialect)).waits) return;
+  if (isEnabled) await session.run(`set global ${name} = 0`);
+  if (shallWait) await session.run(`set global ${name} = 1`);
+}
+
+export async function admitConfirmers(
+  instance: SqlInstance,
+  hosts: readonly string[],
+): Promise<void> {
+  const session = await instance.steps.get();
+  const wanted = hosts.map(confirmerUser);
+  const present = (await accountsOf(session, CONFIRMER_ACCOUNTS)).map(({ user }) => user);
+  const connected = () =>
+    connectionsOf(session, instance.dialect, "user like 'koi-%' or user like 'unauth%'");
+  const others = new Set([
+    ...present,
+    ...(await connected()).filter(isConfirmer).map(({ user }) => user),
+  ]);
+  for (const user of wanted) others.delete(user);
+  await instance.execute([
+    ...wanted.flatMap((user) =>
+      present.includes(user) ? [] : confirmerStatements(instance, user),
+    ),
+    ...[...others].map((user) => `drop user if exists ${accountName({ user, host: '%' })}`),
+  ]);
+  if (others.size === 0) return;
+  // Some of them may be logging in.
+  for (const { id, user } of await connected())
+    if (!wanted.includes(user)) await session.kill(`${id}`);
+}
+
+/** On a primary. */
+export async function setConfirmers(
+  instance: SqlInstance,
+  { needed, hosts }: Confirmers,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const { dialect, assignment } = instance;
+  if (needed > 1) throw new Error(`${dialect.name} cannot wait for ${needed} standbys`);
+  // First, since a change of accounts may wait for a backup, and that for the commits.
+  if (needed === 0) await setWaiting(instance, false);
+  await admitConfirmers(instance, hosts);
+  if (needed === 0) return;
+  const session = await instance.steps.get();
+  const hasConfirmer = async () => (await replicationOf(session, dialect)).clients > 0;
+  // The first standby connects first: until then, commits would wait in vain.
+  const isFirst = assignment.inSync?.members.length === 1 && assignment.commits !== 'strict';
+  if (!isFirst || (await becomesTrue(hasConfirmer, { limit: patience, signal, every: 20 })))
+    await setWaiting(instance, true);
+}
+
+/** The foreign replicas, if more replicas confirm than koi has. The server does not tell which ones do. */
+export function suspectsIn({ connections, clients, waits }: Replication) {
+  const replicas = connections.filter(isReplica);
+  const foreign = replicas.filter((one) => !isConfirmer(one));
+  const excess = clients - (replicas.length - foreign.length);
+  if (!waits || excess <= 0 || foreign.length === 0) return undefined;
+  const strangers = foreign.filter(({ user }) => user !== 'koi');
+  return {
+    users: [...new Set(foreign.map(({ user }) => user))],
+    culprits: strangers.length === excess ? strangers : [],
+  };
+}
+
+/** A commit that only such a replica has would be lost in a failover. It would connect again at once after a kill. */
+export async function shutOutStrangers(instance: SqlInstance, task: Task): Promise<void> {
+  const { run, dialect } = instance;
+  const session = await instance.steps.get();
+  await pause(settlesWithin, task.signal);
+  for (const { id, user } of suspectsIn(await replicationOf(session, dialect))?.culprits ?? []) {
+    const accounts = await accountsOf(session, "repl_slave_priv = 'Y'");
+    for (const account of accounts.filter((one) => one.user === user)) {
+      task.say(
+        `takes REPLICATION SLAVE from ${accountName(account)}: its replica confirms commits`,
+      );
+      await session.run(`revoke replication slave on *.* from ${accountName(account)}`);
+    }
+    run.write('shut-out', `${[...new Set([...run.lines('shut-out'), user])].join('\n')}\n`);
+    await session.kill(`${id}`);
+  }
+}

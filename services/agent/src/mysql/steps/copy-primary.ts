@@ -1,0 +1,41 @@
+// Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
+import { join } from 'node:path';
+import { newRole, roleText } from '../../core/mysql/role-text.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import { isHalfPlaced, newCopyIn, placeCopy, removeTree } from '../../io/data-directory.ts';
+import { writeSynced } from '../../io/owned-files.ts';
+import { outputOf } from '../../io/programs.ts';
+import { askPrimary } from './ask-primary.ts';
+import type { SqlServer } from './sql-server.ts';
+
+/** A copy may take hours. After so many that did not help, an administrator has to order the next. */
+const COPIES_MAX = 2;
+
+/** No server with these data may run. */
+export async function copyPrimary(server: SqlServer, task: JobTask): Promise<void> {
+  const { instance } = server;
+  const { data, run, places } = instance;
+  const { master, host, value } = instance.assignment;
+  const name = master?.name ?? '';
+  if (!isHalfPlaced(data)) {
+    const { primary, detail = 'koi waits for that' } = await askPrimary(instance, 3_000, task);
+    if (primary === undefined) throw new Error(`${name} does not accept writes yet: ${detail}`);
+    if (run.lines('copies').length >= COPIES_MAX) {
+      const remedy = `order another copy: koi-admin stop ${host}, koi-admin start ${host}`;
+      throw new Error(
+        `two copies of ${name} did not help, and ${places.log} may say why. Afterwards ${remedy}`,
+      );
+    }
+    const copy = newCopyIn(data);
+    task.say(`copies all data of ${name} to ${copy}`);
+    task.progress(`copies the data of ${name}`);
+    await removeTree(copy);
+    await server.fetchCopy(name, copy, task);
+    await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
+    await outputOf('sync', ['-f', copy]);
+  }
+  task.progress('puts the copy in its place');
+  run.write('copies', `${run.read('copies')}complete\n`);
+  run.remove('whole', 'refetched');
+  await placeCopy(data, 'ibdata1');
+}

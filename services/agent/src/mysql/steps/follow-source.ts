@@ -1,0 +1,186 @@
+// Makes a standby follow the primary, or fetch transactions from another standby.
+import type { Duration } from '@koi/lib/base/time';
+import type { Source } from '../../core/facts/snapshot.ts';
+import { confirmersOfSet } from '../../core/rules/confirmers.ts';
+import type { Task } from '../../io/database.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import type { Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { ERRORS } from '../server/sql-session.ts';
+import { askPrimary, isBeyondRepair } from './ask-primary.ts';
+import { confirmerUser } from './confirming-accounts.ts';
+import { awaitExecution, stopReceiving } from './relay-log.ts';
+import type { SqlServer } from './sql-server.ts';
+
+/** Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal. */
+const briefly: Duration = 500;
+
+const fetchMax: Duration = 5_000;
+
+/** Whom koi has told the server to follow. If it receives from anybody else, no epoch is known. */
+export function sourceOf({ run }: SqlInstance, look: Look | undefined): Source | undefined {
+  const [host = '', address, epoch = ''] = run.read('source').split(' ');
+  const channel = look?.channel;
+  if (channel !== undefined && channel.receives !== 'no' && channel.address !== address)
+    return { host: channel.address, epoch: undefined };
+  return host === '' ? undefined : { host, epoch: epoch === '' ? undefined : Number(epoch) };
+}
+
+/** The account with which this host shall follow the master. */
+function wantedUser({ assignment }: SqlInstance): string {
+  const { inSync, master, host } = assignment;
+  const confirms =
+    inSync !== undefined && confirmersOfSet(assignment, inSync, master?.name).hosts.includes(host);
+  return confirms ? confirmerUser(host) : 'koi';
+}
+
+/** Resolves with whether the server follows now: the source has to have everything that is here. */
+async function connectTo(
+  server: SqlServer,
+  { host, epoch }: Source,
+  user: string,
+  task: Task,
+): Promise<boolean> {
+  const { instance } = server;
+  const { run, dialect } = instance;
+  await stopReceiving(server, task);
+  const result = await awaitExecution(instance, briefly, task);
+  if (result === 'busy') return false;
+  const [look, source] = [await instance.look(), await instance.lookAtPeer(host)];
+  const { executed, received } = instance.progressOf(look);
+  const writer = source.isReadOnly ? undefined : source.writer;
+  if (!instance.contains(instance.progressOfPeer(source).executed, received, writer)) return false;
+  if (result === 'stuck') {
+    task.say(
+      `cannot execute its relay log, and fetches it from ${host} again: ${look.channel?.executeError}`,
+    );
+    run.write('refetched', executed);
+    run.remove('whole');
+  } else if (instance.isWhole) {
+    run.write('whole');
+  }
+  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
+  // A host that is not whole must remember who has the rest, until a primary has that, too.
+  await instance.changeRole({
+    own,
+    ...((instance.isWhole || epoch !== undefined) && { source: host }),
+  });
+  const address = instance.addressOf(host);
+  await server.forgetSource(task);
+  run.write('source', `${host} ${address} ${epoch ?? ''}`);
+  await server.startFollowing({ address, user, hasTls: source.hasTls }, executed);
+  return true;
+}
+
+/** The server is whole when it has received everything that a host has now, which has all that it has confirmed. */
+export async function becomeWhole(
+  instance: SqlInstance,
+  host: string,
+  limit: Duration,
+  { signal }: Task,
+) {
+  if (instance.isWhole) return;
+  const { received } = instance.progressOf(await instance.look());
+  const wanted = instance.progressOfPeer(await instance.lookAtPeer(host), received);
+  const hasAll = async () =>
+    instance.contains(instance.progressOf(await instance.look()).received, wanted.received);
+  if (await becomesTrue(hasAll, { limit, signal, every: 20 })) instance.run.write('whole');
+}
+
+/** It changes nothing while the master or this server is not ready for that. */
+export async function follow(
+  server: SqlServer,
+  source: Source | undefined,
+  task: Task,
+): Promise<void> {
+  const { instance } = server;
+  if (source === undefined) return await stopReceiving(server, task);
+  const patience = instance.assignment.action === 'master-changed' ? 2 * briefly : briefly;
+  if ((await askPrimary(instance, patience, task)).primary === undefined) return;
+  if (await connectTo(server, source, wantedUser(instance), task))
+    await becomeWhole(instance, source.host, briefly, task);
+}
+
+/** After a switchover the old primary is still sending the rest. */
+export async function fetchFrom(server: SqlServer, host: string, task: Task): Promise<void> {
+  const { instance } = server;
+  const { channel } = await instance.look();
+  if (channel?.receives === 'yes' && channel.address === instance.addressOf(host)) return;
+  const connects = () => connectTo(server, { host, epoch: undefined }, 'koi', task);
+  if (!(await becomesTrue(connects, { limit: fetchMax, signal: task.signal, every: 100 })))
+    throw new Error(
+      'one of the two still executes its relay log, or has changes that the other lacks',
+    );
+}
+
+export async function catchUp(server: SqlServer, host: string, task: Task): Promise<void> {
+  const { instance } = server;
+  // The rule says for whom this host waits.
+  if (
+    !(await instance.lookAtPeer(host).then(
+      () => true,
+      () => false,
+    ))
+  )
+    return;
+  await becomeWhole(instance, host, 0, task);
+  if (instance.isWhole || !(await connectTo(server, { host, epoch: undefined }, 'koi', task)))
+    return;
+  await becomeWhole(instance, host, fetchMax, task);
+  await stopReceiving(server, task);
+}
+
+/** Whether a standby that has been told to follow the master does not do so as it should. */
+export function needsReconnection(instance: SqlInstance, look: Look, confirms: boolean): boolean {
+  const { channel } = look;
+  if (channel === undefined) return true;
+  const error = channel.receiveError?.number;
+  if (error === instance.dialect.lacksLog || isBeyondRepair(instance, look)) return false;
+  const hasStopped = channel.receives === 'no' || channel.executeError !== undefined;
+  const hasWrongLogin =
+    channel.user !== wantedUser(instance) || confirms !== (channel.user !== 'koi');
+  return hasStopped || hasWrongLogin || error === ERRORS.denied;
+}
+
+/** Undefined if the primary does not let this host in. It creates the account of a confirmer a moment later. */
+async function admittedUser(instance: SqlInstance, host: string): Promise<string | undefined> {
+  for (const user of new Set([wantedUser(instance), 'koi'])) {
+    try {
+      (await instance.openPeer(host, user)).close();
+      return user;
+    } catch (error) {
+      if (!(error instanceof Refusal)) return undefined;
+    }
+  }
+  return undefined;
+}
+
+/** If the primary is out of reach, the checks `follows` and `logs-in-to-peers` say so. */
+export async function reconnect(server: SqlServer, source: Source, task: Task): Promise<void> {
+  const { instance } = server;
+  const user = await admittedUser(instance, source.host);
+  if (user === undefined || (await askPrimary(instance, 0, task)).primary === undefined) return;
+  const look = await instance.look();
+  const { channel } = look;
+  const isSound = channel !== undefined && channel.executeError === undefined;
+  if (isSound && channel.user === user && channel.receiveError === undefined) {
+    // The login stays, so the relay log can, too.
+    const name = `rpl_semi_sync_${instance.dialect.replica}_enabled`;
+    const { replica } = instance.dialect;
+    if (channel.receives === 'no' && !channel.executes) await stopReceiving(server, task);
+    else if (channel.receives !== 'no' && user !== wantedUser(instance)) return;
+    else if (channel.executes) {
+      const again = [`stop ${replica} io_thread`, `set global ${name} = ${Number(user !== 'koi')}`];
+      return await instance.execute([...again, `start ${replica} io_thread`]);
+    }
+  }
+  if (isSound && channel.receives === 'yes') {
+    // It would receive nothing while it executes the rest. So it waits for a better moment, as after a dump.
+    const { received } = instance.progressOf(look);
+    const keepsUp = async () =>
+      instance.contains(instance.progressOf(await instance.look()).executed, received);
+    if (!(await becomesTrue(keepsUp, { limit: briefly, signal: task.signal, every: 20 }))) return;
+  }
+  await connectTo(server, source, user, task);
+}

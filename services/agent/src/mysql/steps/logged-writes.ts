@@ -1,0 +1,49 @@
+// The few statements of koi that a primary replicates. They may wait for a standby as long as any commit, and a status
+// must not: it may have to end that wait.
+import type { Duration } from '@koi/lib/base/time';
+import { NoAnswer, within } from '../../io/waiting.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+
+const waitMax: Duration = 300;
+const DAY: Duration = 86_400_000;
+
+/** Resolves when all are committed. */
+export async function writeLogged(
+  instance: SqlInstance,
+  statements: readonly string[],
+): Promise<void> {
+  await (await instance.openLocal()).use(async (session) => {
+    for (const statement of ['set sql_log_bin = 1', ...statements])
+      await session.run(statement, DAY);
+  });
+}
+
+/** One such work at a time. */
+export class LoggedWrites {
+  readonly #instance: SqlInstance;
+  #running: Promise<void> | undefined;
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  get isBusy(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** Waits only for a moment. A later failure is logged, and the next look finds the work undone. */
+  async begin(statements: readonly string[]): Promise<void> {
+    const running = writeLogged(this.#instance, statements).finally(() => {
+      this.#running = undefined;
+    });
+    this.#running = running;
+    try {
+      await within(waitMax, running);
+    } catch (error) {
+      if (!(error instanceof NoAnswer)) throw error;
+      running.catch((late) =>
+        this.#instance.agent.log(`a statement of koi has failed: ${late.message}`),
+      );
+    }
+  }
+}

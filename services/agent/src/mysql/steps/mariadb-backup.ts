@@ -1,0 +1,241 @@
+// Copies a MariaDB primary with mariadb-backup, which has to run on its host. The standby listens on its server's port,
+// and asks for the copy with a statement that the primary's agent finds in the process list. That has a key for TLS.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { connect, createServer, type TLSSocket } from 'node:tls';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import { MARIADB_GTIDS } from '../../core/mysql/mariadb-gtids.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { pause, unlessAborted } from '../../io/waiting.ts';
+import {
+  type Connection,
+  connectionsOf,
+  replicationOf,
+  waitsForStandby,
+} from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { literal, Text } from '../server/sql-session.ts';
+import { endClients } from './clients.ts';
+
+/** The last file of a copy. */
+const COMPLETE = 'koi.complete';
+
+/** With a shared key instead of certificates, TLS needs a cipher with this hash. */
+const CIPHERS = 'TLS_AES_128_GCM_SHA256';
+
+const DAY: Duration = 86_400_000;
+const silenceMax: Duration = 600_000;
+
+const REQUEST = /^do 'koi copy (\S+) (\d{1,5}) ([0-9a-f]{64})'/;
+
+/** Resolves with whether it has succeeded, and with its first and last complaint. */
+async function endOf(child: ChildProcess) {
+  let text = '';
+  child.stderr?.setEncoding('utf8').on('data', (more: string) => {
+    text = `${text}${more}`.slice(-4_000);
+  });
+  const [code] = await once(child, 'close').catch((error) => [messageOf(error)]);
+  const lines = text.trim().split('\n');
+  return { succeeded: code === 0, first: lines[0] || `${code}`, last: lines.at(-1) || `${code}` };
+}
+
+/** The file in which mariadb-backup has noted the binary log, the offset in it, and the GTIDs of a copy. */
+export function positionFileIn(directory: string): string {
+  return join(
+    directory,
+    namesIn(directory).find((name) => name.endsWith('_binlog_info')) ?? 'binlog_info',
+  );
+}
+
+/** The GTIDs there lack each domain in which the primary has written nothing itself. */
+async function completePosition(
+  instance: SqlInstance,
+  host: string,
+  directory: string,
+): Promise<void> {
+  const file = positionFileIn(directory);
+  const [log = '', offset = ''] = (textOf(file) ?? '').split('\t');
+  const query = `select binlog_gtid_pos(${literal(log)}, ${Number(offset)}) list`;
+  const peer = await instance.openPeer(host);
+  const { list } = await peer.use((session) =>
+    session.row(query, v.object({ list: Text }), 60_000),
+  );
+  if (list === '') throw new Error(`${host} has removed ${log} during the copy`);
+  await writeFile(file, `${log}\t${offset}\t${MARIADB_GTIDS.merge([list])}\n`);
+}
+
+async function unpack(
+  socket: TLSSocket,
+  host: string,
+  directory: string,
+  task: JobTask,
+): Promise<void> {
+  const unpacker = spawn('mbstream', ['-x', '-C', directory], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  const end = endOf(unpacker);
+  socket.setTimeout(silenceMax, () => socket.destroy());
+  const timer = setInterval(() => {
+    task.progress(`copies the data of ${host}`, { done: socket.bytesRead, total: undefined });
+    // The sender of an earlier release leaves the connection open.
+    if (existsSync(join(directory, COMPLETE))) socket.destroy();
+  }, 500);
+  // Whatever has ended the stream, the last file tells whether it is complete.
+  await pipeline(socket, unpacker.stdin, { signal: task.signal }).catch(() => {});
+  clearInterval(timer);
+  const { succeeded, first } = await end;
+  if (existsSync(join(directory, COMPLETE))) return;
+  if (succeeded)
+    throw new Error(`the copy of ${host} is incomplete: the log of koi-runner there may say why`);
+  throw new Error(`mbstream cannot write the copy of ${host} to ${directory}: ${first}`);
+}
+
+export async function receiveCopy(
+  instance: SqlInstance,
+  host: string,
+  directory: string,
+  task: JobTask,
+) {
+  const { port } = instance.settings;
+  const key = randomBytes(32);
+  await mkdir(directory, { mode: 0o700 });
+  const listener = createServer({ ciphers: CIPHERS, pskCallback: () => key });
+  const request = await instance.openPeer(host);
+  let sender: TLSSocket | undefined;
+  try {
+    await once(listener.listen(port), 'listening');
+    const statement = `do 'koi copy ${instance.assignment.host} ${port} ${key.toString('hex')}', sleep(86400)`;
+    const hasEnded = () => sender?.destroySoon();
+    // It ends when the primary has sent everything, has given up, or has died.
+    const asked = request.run(statement, DAY).then(hasEnded, hasEnded);
+    const arrival = once(listener, 'secureConnection').then(([socket]) => socket as TLSSocket);
+    sender = await unlessAborted(Promise.race([arrival, asked.then(() => undefined)]), task.signal);
+    if (sender === undefined)
+      throw new Error(`${host} sends no copy: the log of koi-runner there may say why`);
+    await unpack(sender.setKeepAlive(true, 5_000), host, directory, task);
+  } finally {
+    request.close();
+    sender?.destroy();
+    listener.close();
+  }
+  await rm(join(directory, COMPLETE));
+  await completePosition(instance, host, directory);
+  task.progress(`prepares the copy of ${host}`);
+  const words = ['--prepare', `--target-dir=${directory}`];
+  const { succeeded, errors } = await runProgram('mariadb-backup', words, { signal: task.signal });
+  if (!succeeded) throw new Error(`the copy cannot be used: ${errors.split('\n').at(-1)}`);
+}
+
+/** Any user can type the statement. */
+export function isCopyRequest({ user, info }: Connection): boolean {
+  return user === 'koi' && REQUEST.test(info);
+}
+
+/**
+ * With `strict`, commits may wait for the very standby that needs this copy, and the backup waits for them. Their
+ * clients lose their connections, so none of them is confirmed.
+ */
+async function endWaitingCommits(instance: SqlInstance, task: JobTask): Promise<void> {
+  const { dialect } = instance;
+  const session = await instance.steps.get();
+  const { connections, clients } = await replicationOf(session, dialect);
+  const isBackup = ({ user, state }: Connection) => user === 'koi' && state.endsWith('backup lock');
+  const waiting = connections.filter((one) => waitsForStandby(one) && one.time > 1n);
+  if (clients > 0 || waiting.length === 0 || !connections.some(isBackup)) return;
+  task.say(
+    'disconnects the clients: their commits wait for a standby, and its copy waits for them',
+  );
+  await (await instance.openLocal()).use(async (gate) => {
+    // While this waits, no new client can write. Its commit would be released together with a killed one.
+    await gate.run('set lock_wait_timeout = 60');
+    void gate.run('flush tables with read lock', DAY).catch(() => {});
+    const isWaiting = async () =>
+      (await connectionsOf(session, dialect, `id = ${gate.id}`)).some(isBackup);
+    for (let tries = 0; !(await isWaiting()); tries += 1) {
+      if (tries === 100) return await session.kill(`${gate.id}`);
+      await pause(10, task.signal);
+    }
+    await endClients(instance, ({ user }) => user === 'koi');
+    for (const { id } of waiting) await session.kill(`${id}`);
+    await pause(100, task.signal);
+    await session.kill(`${gate.id}`);
+  });
+}
+
+async function sendBackup(instance: SqlInstance, socket: TLSSocket, task: JobTask): Promise<void> {
+  const { places, settings, run } = instance;
+  const words = [
+    '--backup',
+    '--stream=mbstream',
+    '--user=koi',
+    `--socket=${places.socket}`,
+    `--datadir=${places.data}`,
+  ];
+  const env = { ...process.env, MYSQL_PWD: settings.password };
+  const backup = spawn('mariadb-backup', ['--no-defaults', ...words], {
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const end = endOf(backup);
+  const timer = setInterval(
+    () => endWaitingCommits(instance, task).catch((error) => task.say(messageOf(error))),
+    2_000,
+  );
+  try {
+    await pipeline(backup.stdout, socket, { signal: task.signal, end: false });
+    const { succeeded, last } = await end;
+    if (!succeeded) throw new Error(`mariadb-backup has failed: ${last}`);
+  } finally {
+    clearInterval(timer);
+    backup.kill('SIGKILL');
+  }
+  const directory = dirname(run.pathOf('up'));
+  await writeFile(join(directory, COMPLETE), '');
+  const marker = spawn('mbstream', ['-C', directory, '-c', COMPLETE], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  await pipeline(marker.stdout, socket, { signal: task.signal });
+}
+
+/** It goes only to a host of the cluster. */
+export async function sendCopy(
+  instance: SqlInstance,
+  { id, info }: Connection,
+  task: JobTask,
+): Promise<void> {
+  const [, name = '', port, key = ''] = REQUEST.exec(info) ?? [];
+  const host = instance.assignment.members.find((member) => member.name === name)?.address;
+  let socket: TLSSocket | undefined;
+  try {
+    if (!host) return task.say('refuses a copy for a host that koi does not know yet');
+    task.say(`sends all data to ${name}`);
+    const pskCallback = () => ({ psk: Buffer.from(key, 'hex'), identity: 'Client_identity' });
+    socket = connect({
+      host,
+      port: Number(port),
+      ciphers: CIPHERS,
+      pskCallback,
+      checkServerIdentity: () => undefined,
+    });
+    socket.setTimeout(silenceMax, () => socket?.destroy(new Error('it takes no more data')));
+    await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
+    await sendBackup(instance, socket.resume(), task);
+    // The receiver of an earlier release looks for the last file twice a second, and gives up when its request ends.
+    await pause(1_000, task.signal);
+  } catch (error) {
+    task.signal.throwIfAborted();
+    task.say(`cannot send a copy to ${name}: ${messageOf(error)}`);
+  } finally {
+    socket?.destroySoon();
+    if (!task.signal.aborted) await (await instance.steps.get()).kill(`${id}`);
+  }
+}

@@ -1,0 +1,252 @@
+// MariaDB's own way to take the steps of `SqlServer`.
+import { randomInt } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { basename } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import {
+  ANCHOR_DOMAIN,
+  gtidText,
+  hasPassed,
+  lackedBy,
+  MARIADB_GTIDS,
+  positionList,
+  primaryId,
+} from '../../core/mysql/mariadb-gtids.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import type { Task } from '../../io/database.ts';
+import { textOf } from '../../io/owned-files.ts';
+import { outputOf } from '../../io/programs.ts';
+import { type LoggedTransaction, transactionsIn, Unreadable } from '../server/binary-log.ts';
+import { relayLogsOf } from '../server/data-facts.ts';
+import { accountsOf, type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { findProgram } from '../server/sql-places.ts';
+import { literal, Text } from '../server/sql-session.ts';
+import { accountName } from './accounts.ts';
+import { writeLogged } from './logged-writes.ts';
+import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
+import type { Login, SqlServer, Work } from './sql-server.ts';
+
+/** It changes nothing, but is logged. */
+const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
+
+const KEEP_POSITION = 'set global gtid_slave_pos = @@global.gtid_binlog_pos';
+
+const stopMax: Duration = 8_000;
+
+export class MariadbServer implements SqlServer {
+  readonly instance: SqlInstance;
+  /** The accounts that can write to a standby. */
+  #mighty: readonly string[] = [];
+
+  constructor(instance: SqlInstance) {
+    this.instance = instance;
+  }
+
+  async checkPrograms(): Promise<void> {
+    const { instance } = this;
+    if (
+      !['mariadbd', 'mariadb-backup', 'mbstream'].every((name) =>
+        findProgram(instance.settings, name),
+      )
+    )
+      throw new Error('this host lacks a program: apt install mariadb-server mariadb-backup');
+    const version = await outputOf(instance.program('mariadbd'), ['--no-defaults', '--version']);
+    const [, major, minor] = /Ver (\d+)\.(\d+)/.exec(version) ?? [];
+    if (Number(major) * 100 + Number(minor) < 1011)
+      throw new Error('MariaDB is too old: koi needs 10.11 or later');
+  }
+
+  /** Early releases of 10.11 go by the second option, and later ones by the first (MDEV-33465). */
+  options(takesBack: boolean): readonly string[] {
+    return [
+      `--init-rpl-role=${takesBack ? 'SLAVE' : 'MASTER'}`,
+      `--rpl-semi-sync-slave-enabled=${Number(takesBack)}`,
+    ];
+  }
+
+  async beforeStart(): Promise<void> {}
+
+  /** A standby logs statements such as FLUSH, too, and in strict mode refuses the primary's with the same number. */
+  variables(isPrimary: boolean): Readonly<Record<string, string>> {
+    return {
+      gtid_domain_id: '0',
+      gtid_strict_mode: `${Number(isPrimary)}`,
+      rpl_semi_sync_slave_kill_conn_timeout: '1',
+      ...(!isPrimary && { server_id: `${this.instance.hostId}` }),
+    };
+  }
+
+  withAccounts(work: () => Promise<void>): Promise<void> {
+    return work();
+  }
+
+  lackedBy({ logged, applied }: Look, primary: Look): string {
+    return lackedBy(primary.logged, `${logged},${applied}`);
+  }
+
+  /** The position of such data is not in their own binary log. */
+  async adoptData(from: 'copy' | 'replica'): Promise<void> {
+    const { instance } = this;
+    const file = positionFileIn(instance.data);
+    const { logged, applied } = await instance.look();
+    const noted = textOf(file)?.split('\t')[2];
+    // The file is gone if this step was interrupted at its end. A replica may have one from the day when it was made.
+    await this.#beginBinaryLog(
+      MARIADB_GTIDS.merge(from === 'copy' && noted ? [noted] : [logged, applied]),
+    );
+    await rm(file, { force: true });
+  }
+
+  async #beginBinaryLog(list: string): Promise<void> {
+    const state = `set global gtid_binlog_state = '${positionList(list)}'`;
+    await this.instance.execute(['reset master', state, KEEP_POSITION]);
+  }
+
+  fetchCopy(host: string, directory: string, task: JobTask): Promise<void> {
+    return receiveCopy(this.instance, host, directory, task);
+  }
+
+  /** The first transaction that is not executed, and all that can be executed from there on. */
+  async #restOfRelayLog(executed: string, task: Task) {
+    const { instance } = this;
+    const isExecuted = hasPassed(executed);
+    const last = new Map<string, string>();
+    let first: LoggedTransaction | undefined;
+    try {
+      for await (const transaction of transactionsIn(relayLogsOf(instance))) {
+        task.signal.throwIfAborted();
+        const { gtid } = transaction;
+        if (isExecuted(gtid) && first === undefined) continue;
+        if (isExecuted(gtid)) {
+          first = undefined;
+          throw new Unreadable('its domains were executed out of order');
+        }
+        first ??= transaction;
+        last.set(`${gtid.domain}-${gtid.writer}`, gtidText(gtid));
+      }
+    } catch (error) {
+      if (!(error instanceof Unreadable)) throw error;
+      task.say(
+        `cannot execute its relay log, and fetches it from the primary again: ${error.message}`,
+      );
+      instance.run.remove('whole');
+    }
+    return first && { ...first, list: [...last.values()].join() };
+  }
+
+  /** With GTIDs the server would delete the relay log first. By file and offset it does not. */
+  async executeRelayLog(look: Look, task: Task): Promise<void> {
+    const { instance } = this;
+    const rest = await this.#restOfRelayLog(instance.progressOf(look).executed, task);
+    if (rest === undefined) return await this.forgetSource();
+    instance.run.write('received', rest.list);
+    // If somebody lets it receive now, it would get transactions twice. So it has no login.
+    await instance.execute([
+      `change master to master_use_gtid = no, master_user = 'nobody',
+        relay_log_file = ${literal(`./${basename(rest.file)}`)}, relay_log_pos = ${rest.offset}`,
+      'start slave sql_thread',
+    ]);
+  }
+
+  async forgetSource(): Promise<void> {
+    await this.instance.execute(['stop slave', 'reset slave all'], stopMax);
+    this.instance.run.remove('received');
+  }
+
+  async startFollowing({ address, user, hasTls }: Login, executed: string): Promise<void> {
+    const { port, password } = this.instance.settings;
+    await this.instance.execute([
+      `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
+      `set global gtid_slave_pos = '${positionList(executed)}'`,
+      `change master to master_host = ${literal(address)}, master_port = ${port}, master_user = ${literal(user)},
+        master_password = ${literal(password)}, master_ssl = ${Number(hasTls)}, master_ssl_verify_server_cert = 0,
+        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = 0`,
+      'start slave',
+    ]);
+  }
+
+  async beginHistory(executed: string, isFirst: boolean): Promise<void> {
+    const { instance } = this;
+    const look = await instance.look();
+    // Somebody has reset this standby's binary log.
+    if (!isFirst && !instance.contains(look.logged, executed)) await this.#beginBinaryLog(executed);
+    await instance.execute([`set global server_id = ${primaryId(instance.assignment.epoch)}`]);
+    // Otherwise the last transaction would be one that this server leaves out as a standby.
+    const hasOwnLast =
+      instance.positionOf(look.logged).offset > instance.positionOf(executed).offset;
+    if (isFirst || hasOwnLast) await writeLogged(instance, [EMPTY_TRANSACTION]);
+    if (!MARIADB_GTIDS.hasAnchor(executed))
+      await writeLogged(instance, this.anchorStatements(look, undefined));
+    await instance.execute([KEEP_POSITION, 'set global gtid_strict_mode = 1']);
+  }
+
+  anchorStatements(look: Look, offset: bigint | undefined): readonly string[] {
+    const isReset = offset !== undefined && offset > this.instance.positionOf(look.logged).offset;
+    return [
+      ...(isReset ? [`set gtid_seq_no = ${offset}`, EMPTY_TRANSACTION] : []),
+      `set gtid_domain_id = ${ANCHOR_DOMAIN}, server_id = ${randomInt(1, 2 ** 30)}`,
+      EMPTY_TRANSACTION,
+      KEEP_POSITION,
+    ];
+  }
+
+  async refuseWrites(limit: Duration): Promise<void> {
+    const { instance } = this;
+    const seconds = Math.ceil(limit / 1_000);
+    await instance.execute(
+      [`set statement lock_wait_timeout = ${seconds} for set global read_only = 1`],
+      limit,
+    );
+    await instance.execute([
+      'set global rpl_semi_sync_master_enabled = 0',
+      `set global server_id = ${instance.hostId}, global gtid_strict_mode = 0`,
+    ]);
+  }
+
+  /** The others wait for the first one. */
+  async releaseCommits(connections: readonly Connection[]): Promise<void> {
+    const first = connections.find(waitsForStandby);
+    if (first !== undefined)
+      await (await this.instance.steps.get()).kill(`query id ${first.query}`);
+  }
+
+  async dueChores(
+    connections: readonly Connection[],
+    readsDetails: boolean,
+  ): Promise<ReadonlyMap<string, Work>> {
+    const { instance } = this;
+    const chores = new Map<string, Work>();
+    if (readsDetails) this.#mighty = await this.#findMighty();
+    if (this.#mighty.length > 0) {
+      chores.set('only-koi-writes-to-standbys', async () => {
+        await instance.execute(
+          this.#mighty.map((name) => `revoke read_only admin on *.* from ${name}`),
+        );
+        this.#mighty = [];
+      });
+    }
+    const request = connections.find(isCopyRequest);
+    if (request !== undefined && instance.sending.state === undefined) {
+      chores.set('sends-copies', async () =>
+        instance.sending.begin('sends', (job) => sendCopy(instance, request, job)),
+      );
+    }
+    return chores;
+  }
+
+  async #findMighty(): Promise<readonly string[]> {
+    const session = await this.instance.looks.get();
+    const query =
+      "select grantee from information_schema.user_privileges where privilege_type = 'READ_ONLY ADMIN'";
+    const grantees = (await session.rows(query, v.object({ grantee: Text }))).map(
+      ({ grantee }) => grantee,
+    );
+    if (grantees.every((grantee) => grantee.startsWith("'koi'@"))) return [];
+    const accounts = await accountsOf(session, "user <> 'koi'");
+    return accounts
+      .filter(({ user, host }) => grantees.includes(`'${user}'@'${host}'`))
+      .map(accountName);
+  }
+}

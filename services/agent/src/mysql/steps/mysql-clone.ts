@@ -1,0 +1,156 @@
+// Copies a MySQL primary with the clone plugin. That runs in a server, so an empty one is made for it.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cp, mkdir, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import type { JobTask } from '../../io/background-job.ts';
+import { removeTree } from '../../io/data-directory.ts';
+import { namesIn } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { becomesTrue, pause } from '../../io/waiting.ts';
+import { variablesOf } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { Count, literal, SqlSession } from '../server/sql-session.ts';
+
+/** The plugin insists on the primary's values. */
+const MIRRORED = [
+  'character_set_server',
+  'collation_server',
+  'character_set_filesystem',
+  'innodb_page_size',
+  'innodb_data_file_path',
+];
+
+const WEEK: Duration = 604_800_000;
+
+/** The plugin would wait five minutes for a primary that has died. */
+const SILENCES_MAX = 5;
+
+async function helperOptions(
+  instance: SqlInstance,
+  host: string,
+  helper: string,
+): Promise<readonly string[]> {
+  const values = await (await instance.openPeer(host)).use((session) =>
+    variablesOf(session, MIRRORED),
+  );
+  return [
+    '--no-defaults',
+    ...MIRRORED.map((name) => `--${name}=${values.get(name)}`),
+    `--datadir=${helper}`,
+    `--socket=${helper}/socket`,
+    `--log-error=${instance.places.log}`,
+    '--skip-networking',
+    '--mysqlx=0',
+    '--skip-log-bin',
+    '--auto-generate-certs=0',
+    '--innodb-redo-log-capacity=8M',
+  ];
+}
+
+/** Resolves only by rejecting. */
+async function watchClone(
+  instance: SqlInstance,
+  host: string,
+  helper: SqlSession,
+  task: JobTask,
+): Promise<void> {
+  const query = 'select sum(data) done, sum(estimate) total from performance_schema.clone_progress';
+  for (let silences = 0; silences < SILENCES_MAX; ) {
+    await pause(500, task.signal);
+    const takesWrites = await instance.lookAtPeer(host).then(
+      ({ isReadOnly }) => !isReadOnly,
+      () => false,
+    );
+    silences = takesWrites ? 0 : silences + 1;
+    const { done, total } = await helper.row(query, v.object({ done: Count, total: Count }), WEEK);
+    task.progress(`copies the data of ${host}`, {
+      done: Number(done),
+      total: Number(total) || undefined,
+    });
+  }
+  throw new Error(`the copy is incomplete: ${host} no longer accepts writes`);
+}
+
+async function clone(
+  instance: SqlInstance,
+  host: string,
+  helper: SqlSession,
+  directory: string,
+  task: JobTask,
+) {
+  const { port, password } = instance.settings;
+  const address = instance.addressOf(host);
+  await helper.run(`set global clone_valid_donor_list = ${literal(`${address}:${port}`)}`);
+  const statement = `clone instance from koi@${literal(address)}:${port} identified by ${literal(password)}
+    data directory = ${literal(directory)} require ssl`;
+  for (;;) {
+    try {
+      return void (await helper.run(statement, WEEK));
+    } catch (error) {
+      // A primary sends only one copy at a time. Its own error has no field in this one.
+      if (!messageOf(error).includes(': 3634 :'))
+        throw new Error(`cannot copy ${host}: ${messageOf(error)}`);
+      await removeTree(directory);
+      await pause(1_000, task.signal);
+    }
+  }
+}
+
+/** Keys and persisted settings belong to this host. Old binary logs would add their transactions to the copy's. */
+async function keepOwnFiles(instance: SqlInstance, directory: string): Promise<void> {
+  for (const name of namesIn(instance.data).filter(
+    (one) => one.endsWith('.pem') || one === 'mysqld-auto.cnf',
+  ))
+    await cp(instance.inData(name), join(directory, name), { verbatimSymlinks: true });
+  const { binaryLog } = instance.places;
+  if (!binaryLog.startsWith('/')) return;
+  const start = basename(binaryLog).replace(/\.[^.]*$/, '');
+  for (const name of namesIn(dirname(binaryLog)))
+    if (name.replace(/\.(index|\d{2,})$/, '/') === `${start}/`)
+      await rm(join(dirname(binaryLog), name));
+}
+
+export async function cloneFrom(
+  instance: SqlInstance,
+  host: string,
+  directory: string,
+  task: JobTask,
+): Promise<void> {
+  const { signal } = task;
+  const [helper, program] = [instance.inData('koi.helper'), instance.program('mysqld')];
+  const options = await helperOptions(instance, host, helper);
+  await removeTree(helper);
+  await mkdir(helper, { mode: 0o700 });
+  const failure = `the server for the copy does not start: ${instance.places.log} may say why`;
+  if (!(await runProgram(program, [...options, '--initialize-insecure'], { signal })).succeeded)
+    throw new Error(failure);
+  const server = spawn(program, [...options, '--plugin-load=mysql_clone.so'], { stdio: 'ignore' });
+  const end = once(server, 'exit');
+  const open = () => SqlSession.open({ socketPath: `${helper}/socket`, user: 'root' });
+  const isOver = new AbortController();
+  try {
+    const answers = () =>
+      open().then(
+        (session) => session.use(async () => true),
+        () => server.exitCode !== null,
+      );
+    await becomesTrue(answers, { limit: 600_000, signal, every: 100 });
+    if (server.exitCode !== null) throw new Error(failure);
+    const job = { ...task, signal: AbortSignal.any([signal, isOver.signal]) };
+    const [one, other] = [await open(), await open()];
+    await Promise.race([
+      clone(instance, host, one, directory, job),
+      watchClone(instance, host, other, job),
+    ]);
+  } finally {
+    isOver.abort();
+    // The copy is complete without it.
+    server.kill('SIGKILL');
+    await end;
+  }
+  await keepOwnFiles(instance, directory);
+}

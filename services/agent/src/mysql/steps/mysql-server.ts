@@ -1,0 +1,222 @@
+// MySQL's own way to take the steps of `SqlServer`.
+import { randomUUID } from 'node:crypto';
+import type { Duration } from '@koi/lib/base/time';
+import { ANCHOR_START, MYSQL_GTIDS } from '../../core/mysql/mysql-gtids.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import type { Task } from '../../io/database.ts';
+import { replaceDurably, textOf } from '../../io/owned-files.ts';
+import { outputOf } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { transactionsIn, Unreadable } from '../server/binary-log.ts';
+import { relayLogsOf } from '../server/data-facts.ts';
+import { type Connection, connectionsOf, type Look, variablesOf } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { findProgram } from '../server/sql-places.ts';
+import { literal } from '../server/sql-session.ts';
+import { setWaiting } from './confirming-accounts.ts';
+import { LoggedWrites, writeLogged } from './logged-writes.ts';
+import { cloneFrom } from './mysql-clone.ts';
+import type { Login, SqlServer, Work } from './sql-server.ts';
+
+/** It changes nothing, but is logged. Each one locks another name. */
+const NUDGE = 'drop procedure if exists mysql.koi_none_';
+
+/** Earlier names of options that koi decides. */
+const ALIASES = /^((log|skip)_slave_[a-z]+|slave_(net_timeout|preserve_commit_order|exec_mode))$/;
+
+const stopMax: Duration = 8_000;
+
+/** It is allowed while nobody can write. */
+function emptyTransaction(gtid: string): readonly string[] {
+  return [`set gtid_next = '${gtid}'`, 'begin', 'commit', 'set gtid_next = automatic'];
+}
+
+export class MysqlServer implements SqlServer {
+  readonly instance: SqlInstance;
+
+  constructor(instance: SqlInstance) {
+    this.instance = instance;
+  }
+
+  async checkPrograms(): Promise<void> {
+    const { settings, assignment } = this.instance;
+    const program = findProgram(settings, 'mysqld');
+    if (program === undefined || findProgram(settings, 'my_print_defaults') === undefined)
+      throw new Error(
+        'this host lacks MySQL: install its server, or name its directory in "programs"',
+      );
+    const version = await outputOf(program, ['--no-defaults', '--version']);
+    if (version.includes('MariaDB'))
+      throw new Error(`${program} is MariaDB: use the agent mariadb`);
+    const [, major, minor, patch] = /Ver (\d+)\.(\d+)\.(\d+)/.exec(version) ?? [];
+    if (Number(major) * 10_000 + Number(minor) * 100 + Number(patch) < 80_033)
+      throw new Error('MySQL is too old: koi needs 8.0.33 or later');
+    if (assignment.host.length > 28)
+      throw new Error(
+        `the name ${assignment.host} is too long for a user of MySQL: it may have 28 characters`,
+      );
+  }
+
+  options(): readonly string[] {
+    return [
+      '--gtid-mode=ON',
+      '--enforce-gtid-consistency=ON',
+      '--replicate-same-server-id=1',
+      '--replica-preserve-commit-order=1',
+      '--plugin-load-add=semisync_source.so;semisync_replica.so;mysql_clone.so',
+      // A plugin with the older names would keep these from loading.
+      '--loose-skip-rpl-semi-sync-master',
+      '--loose-skip-rpl-semi-sync-slave',
+      '--rpl-semi-sync-replica-enabled=0',
+      '--clone-donor-timeout-after-network-failure=0',
+    ];
+  }
+
+  async beforeStart(options: readonly string[], task: Task): Promise<void> {
+    await this.#checkRelayLog(task);
+    await this.#removePersisted(options);
+  }
+
+  /** At its start the server drops the rest of a damaged relay log without an error. */
+  async #checkRelayLog(task: Task): Promise<void> {
+    const { run } = this.instance;
+    try {
+      if (run.has('whole'))
+        for await (const _ of transactionsIn(relayLogsOf(this.instance)))
+          task.signal.throwIfAborted();
+    } catch (error) {
+      if (!(error instanceof Unreadable)) throw error;
+      task.say(
+        `cannot check its relay log, and fetches it from the primary again: ${error.message}`,
+      );
+      run.remove('whole');
+    }
+  }
+
+  /** Values from SET PERSIST would override the command line. */
+  async #removePersisted(options: readonly string[]): Promise<void> {
+    const file = this.instance.inData('mysqld-auto.cnf');
+    const text = textOf(file, 'latin1');
+    if (!text) return;
+    const names = options.map((option) => option.slice(2).replace(/=.*/s, '').replaceAll('-', '_'));
+    const isDecided = (name: string) => names.includes(name) || ALIASES.test(name);
+    const rest = JSON.stringify(
+      JSON.parse(text, (name, value) => (isDecided(name) ? undefined : value)),
+    );
+    if (rest !== JSON.stringify(JSON.parse(text))) await replaceDurably(file, rest);
+  }
+
+  variables(isPrimary: boolean): Readonly<Record<string, string>> {
+    return {
+      binlog_error_action: 'ABORT_SERVER',
+      rpl_semi_sync_source_wait_for_replica_count: '1',
+      ...(!isPrimary && { super_read_only: '1' }),
+    };
+  }
+
+  async withAccounts(work: () => Promise<void>): Promise<void> {
+    const { instance } = this;
+    if (!(await instance.look()).isReadOnly) return await work();
+    await instance.execute(['set global super_read_only = 0']);
+    await work().finally(() => instance.execute(['set global super_read_only = 1']));
+  }
+
+  lackedBy({ logged }: Look, primary: Look): string {
+    const entries = MYSQL_GTIDS.merge([logged]).split(',');
+    return entries
+      .filter((entry) => !MYSQL_GTIDS.contains(primary.logged, entry, primary.writer))
+      .join();
+  }
+
+  async adoptData(): Promise<void> {}
+
+  fetchCopy(host: string, directory: string, task: JobTask): Promise<void> {
+    return cloneFrom(this.instance, host, directory, task);
+  }
+
+  async executeRelayLog({ channel }: Look): Promise<void> {
+    if (channel !== undefined) await this.instance.execute(['start replica sql_thread'], stopMax);
+  }
+
+  /**
+   * If the primary has died in the middle of sending a transaction, `stop replica` would wait a minute for the rest. A
+   * killed applier rolls it back at once.
+   */
+  async forgetSource({ signal }: Task): Promise<void> {
+    const { instance } = this;
+    const session = await instance.steps.get();
+    const isIdle = async () => {
+      const { channel } = await instance.look();
+      if (!channel?.executes) return true;
+      if ((await variablesOf(session, ['gtid_owned'])).get('gtid_owned') === '')
+        return channel.state.includes('has read all relay log');
+      for (const { id } of await connectionsOf(session, instance.dialect, "user = 'system user'"))
+        await session.kill(`${id}`);
+      return false;
+    };
+    await becomesTrue(isIdle, { limit: stopMax, signal });
+    await instance.execute(['stop replica', 'reset replica all'], stopMax);
+  }
+
+  /** By default, MySQL gives up after ten attempts to connect. */
+  async startFollowing({ address, user }: Login): Promise<void> {
+    const { instance } = this;
+    const { port, password } = instance.settings;
+    await instance.execute([
+      `set global rpl_semi_sync_replica_enabled = ${Number(user !== 'koi')}`,
+      `change replication source to source_host = ${literal(address)}, source_port = ${port},
+        source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1, source_ssl = 1,
+        source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1, source_delay = 0`,
+      'start replica io_thread',
+    ]);
+    // An old primary would wait for confirmations of what it executes.
+    await setWaiting(instance, false);
+    await instance.execute(['start replica sql_thread']);
+  }
+
+  async beginHistory(executed: string): Promise<void> {
+    const { instance } = this;
+    const anchor = MYSQL_GTIDS.hasAnchor(executed)
+      ? []
+      : emptyTransaction(`${this.#newAnchor()}:1`);
+    await writeLogged(instance, [...emptyTransaction(this.#epochMark), ...anchor]);
+  }
+
+  get #epochMark(): string {
+    return `${this.instance.role?.cluster}:${this.instance.assignment.epoch}`;
+  }
+
+  #newAnchor(): string {
+    return `${ANCHOR_START}${randomUUID().slice(ANCHOR_START.length)}`;
+  }
+
+  /** Only a reset removes the epochs. */
+  anchorStatements({ logged }: Look, offset: bigint | undefined): readonly string[] {
+    const anchor = this.#newAnchor();
+    if (offset === undefined || this.instance.positionOf(logged).history > 0)
+      return emptyTransaction(`${anchor}:1`);
+    return [`set global gtid_purged = '+${this.#epochMark},${anchor}:1-${offset}'`];
+  }
+
+  /** The wait for standbys takes a second to turn off. The statement continues without its client. */
+  async refuseWrites(limit: Duration): Promise<void> {
+    const { instance } = this;
+    await (await instance.openLocal()).use(async (session) => {
+      await session.run(`set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`);
+      await session.run('set global super_read_only = 1', limit);
+      // The next role repeats it, so neither its end nor its failure matters.
+      await session.run('set global rpl_semi_sync_source_enabled = 0', 5).catch(() => {});
+    });
+  }
+
+  /** A wait cannot be cancelled, but the confirmation of a later commit ends it. That may wait too, so pauses double. */
+  async releaseCommits(connections: readonly Connection[]): Promise<void> {
+    const ages = connections.flatMap(({ info, time }) => (info.startsWith(NUDGE) ? [time] : []));
+    if (ages.every((age) => age >= 2 ** ages.length))
+      await new LoggedWrites(this.instance).begin([`${NUDGE}${Date.now()}`]);
+  }
+
+  async dueChores(): Promise<ReadonlyMap<string, Work>> {
+    return new Map();
+  }
+}

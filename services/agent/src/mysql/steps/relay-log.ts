@@ -1,0 +1,59 @@
+// A standby confirms a commit when it is in its relay log, and a change of the source deletes that. So it first stops
+// receiving, and executes the rest.
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { becomesTrue, now } from '../../io/waiting.ts';
+import type { Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { endBlockingClients } from './clients.ts';
+import type { SqlServer } from './sql-server.ts';
+
+/** MariaDB says goodbye to its source first, which may be dead. */
+const stopMax: Duration = 8_000;
+
+/** An execution that is not blocked reacts sooner. */
+const unblockEvery: Duration = 200;
+
+export function hasExecutedAll(instance: SqlInstance, look: Look): boolean {
+  const { executed, received } = instance.progressOf(look);
+  return instance.contains(executed, received);
+}
+
+/** Execution continues, even if somebody has stopped it. */
+export async function stopReceiving(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  const { replica } = instance.dialect;
+  const { channel } = await instance.look();
+  if (channel !== undefined && channel.receives !== 'no') {
+    // Once both threads have stopped, MariaDB would delete the relay log when one of them starts.
+    if (!channel.executes) await instance.execute([`start ${replica} sql_thread`]);
+    await instance.execute([`stop ${replica} io_thread`], stopMax);
+  }
+  instance.run.remove('source');
+  const look = await instance.look();
+  if (look.channel?.executes === false && !hasExecutedAll(instance, look))
+    await server.executeRelayLog(look, task);
+}
+
+/** `stuck`: with an error. A dump that holds the execution up is ended. */
+export async function awaitExecution(
+  instance: SqlInstance,
+  limit: Duration,
+  task: Task,
+): Promise<'done' | 'busy' | 'stuck'> {
+  let result: 'done' | 'busy' | 'stuck' = 'busy';
+  let unblockAt = now() + unblockEvery;
+  const isOver = async () => {
+    const look = await instance.look();
+    if (hasExecutedAll(instance, look)) result = 'done';
+    else if (!look.channel?.executes) result = 'stuck';
+    else if (now() > unblockAt) {
+      if (await endBlockingClients(instance))
+        task.say('ends the clients for whose locks this standby waits');
+      unblockAt = now() + unblockEvery;
+    }
+    return result !== 'busy';
+  };
+  await becomesTrue(isOver, { limit, signal: task.signal, every: 10 });
+  return result;
+}

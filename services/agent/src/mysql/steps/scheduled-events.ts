@@ -1,0 +1,61 @@
+// Makes the primary run the events that the last primary ran, and notes their states in the table mysql.koi_events.
+import * as v from 'valibot';
+import { type EventPlan, planEvents, type ScheduledEvent } from '../../core/mysql/event-plan.ts';
+import {
+  ERRORS,
+  literal,
+  numberOf,
+  quotedName,
+  type SqlSession,
+  Text,
+} from '../server/sql-session.ts';
+
+const TABLE = `create table if not exists mysql.koi_events (
+  \`schema\` varchar(64), name varchar(64), altered char(19) not null, enabled bool not null, primary key (\`schema\`, name)
+) engine = InnoDB character set utf8mb4 collate utf8mb4_bin`;
+
+const EVENTS = `select event_schema \`schema\`, event_name name, last_altered altered, definer \`definer\`, status \`status\`
+  from information_schema.events`;
+
+const NAMES = { schema: Text, name: Text, altered: Text };
+
+export async function eventPlanOf(session: SqlSession): Promise<EventPlan> {
+  const events = await session.rows(EVENTS, v.object({ ...NAMES, definer: Text, status: Text }));
+  if (events.length === 0) return planEvents([], []);
+  const notes = await session
+    .rows('select * from mysql.koi_events', v.object({ ...NAMES, enabled: Text }))
+    .catch((error) => (numberOf(error) === ERRORS.noSuchTable ? [] : Promise.reject(error)));
+  const states = { ENABLED: 'enabled', DISABLED: 'disabled' } as const;
+  return planEvents(
+    events.map(({ status, ...event }) => ({
+      ...event,
+      state: states[status as keyof typeof states] ?? 'replicated',
+    })),
+    notes.map(({ enabled, ...note }) => ({ ...note, isEnabled: enabled === '1' })),
+  );
+}
+
+/** Without its definer, the event would run with koi's rights from then on. A role has no host. */
+function enabling({ schema, name, definer }: ScheduledEvent): string {
+  const at = definer.lastIndexOf('@');
+  const parts = [definer.slice(0, at), definer.slice(at + 1)].filter(
+    (part, index) => index === 0 || part !== '',
+  );
+  return `alter definer = ${parts.map(quotedName).join('@')} event ${quotedName(schema)}.${quotedName(name)} enable`;
+}
+
+/** None if there is nothing to do. */
+export function eventStatements({ enable, note, forget }: EventPlan): readonly string[] {
+  const rows = note.map(
+    ({ schema, name, altered, isEnabled }) =>
+      `(${[schema, name, altered].map(literal)}, ${isEnabled})`,
+  );
+  const keys = forget.map(({ schema, name }) => `(${literal(schema)}, ${literal(name)})`);
+  return [
+    ...enable.map(enabling),
+    ...(rows.length === 0 ? [] : [TABLE, `replace into mysql.koi_events values ${rows}`]),
+    ...(keys.length === 0
+      ? []
+      : [`delete from mysql.koi_events where (\`schema\`, name) in (${keys})`]),
+  ];
+}

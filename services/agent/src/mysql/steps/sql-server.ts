@@ -1,0 +1,57 @@
+// The steps that MariaDB and MySQL take differently. All other files of this directory work for both.
+import type { Duration } from '@koi/lib/base/time';
+import type { JobTask } from '../../io/background-job.ts';
+import type { Task } from '../../io/database.ts';
+import type { Connection, Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+
+/** How a standby logs in to its source. Only one with an account of its own confirms commits. */
+export interface Login {
+  readonly address: string;
+  readonly user: string;
+  readonly hasTls: boolean;
+}
+
+export interface SqlServer {
+  readonly instance: SqlInstance;
+  /** Rejects if the host lacks a program, or has the wrong one. */
+  checkPrograms(): Promise<void>;
+  /** Its own part of the command line. With `takesBack` it removes the commits that it has not finished, if it can. */
+  options(takesBack: boolean): readonly string[];
+  /** Prepares the files for a start with these options. */
+  beforeStart(options: readonly string[], task: Task): Promise<void>;
+  /** Its own part of the variables that koi decides. */
+  variables(isPrimary: boolean): Readonly<Record<string, string>>;
+  /** Runs `work`, which changes accounts, also on a standby. */
+  withAccounts(work: () => Promise<void>): Promise<void>;
+
+  /** Names what a replica that was made without koi has, and the primary lacks. Empty if there is nothing. */
+  lackedBy(look: Look, primary: Look): string;
+  /** Prepares a server that runs for the first time with a copy, or with the data of such a replica. */
+  adoptData(from: 'copy' | 'replica'): Promise<void>;
+  /** Puts a complete copy of the primary's data into an absent directory. */
+  fetchCopy(host: string, directory: string, task: JobTask): Promise<void>;
+
+  /** Starts to execute the relay log while nothing is received, and loses none of it. */
+  executeRelayLog(look: Look, task: Task): Promise<void>;
+  /** Forgets its source, and deletes the relay log. */
+  forgetSource(task: Task): Promise<void>;
+  /** Follows a source after `forgetSource`. */
+  startFollowing(login: Login, executed: string): Promise<void>;
+
+  /** Makes a standby's next transactions those of this epoch. Nobody else can write yet. */
+  beginHistory(executed: string, isFirst: boolean): Promise<void>;
+  /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
+  anchorStatements(look: Look, offset: bigint | undefined): readonly string[];
+  /** Resolves when the commits that have begun are confirmed, and nobody can begin another. */
+  refuseWrites(limit: Duration): Promise<void>;
+  /** Ends the wait of commits that a standby has, but has received before it confirmed any. */
+  releaseCommits(connections: readonly Connection[]): Promise<void>;
+  /** The corrections that only this kind has, and that are due. */
+  dueChores(
+    connections: readonly Connection[],
+    readsDetails: boolean,
+  ): Promise<ReadonlyMap<string, Work>>;
+}
+
+export type Work = (task: Task) => Promise<void>;

@@ -1,0 +1,64 @@
+// Starts the server with the cluster's data, or with those of a replica that was made without koi.
+import type { Duration } from '@koi/lib/base/time';
+import { newRole } from '../../core/mysql/role-text.ts';
+import { newCopyIn, removeTree } from '../../io/data-directory.ts';
+import type { Task } from '../../io/database.ts';
+import { pause } from '../../io/waiting.ts';
+import { askPrimary } from './ask-primary.ts';
+import { stopServer } from './end-server.ts';
+import { launchServer } from './launch-server.ts';
+import { awaitExecution } from './relay-log.ts';
+import type { SqlServer } from './sql-server.ts';
+
+/** A longer relay log is executed while the server stands by. */
+const executionMax: Duration = 2_000;
+
+export async function startStandby(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  await pause(instance.crashes.delay, task.signal);
+  await removeTree(newCopyIn(instance.data));
+  const { role, source } = instance.role ?? {};
+  // An old primary may have commits that nobody has confirmed. MariaDB can take them back, and sometimes confirmed
+  // ones too: so another primary must have those.
+  const wasPrimary = role === 'primary' && source === '';
+  await launchServer(
+    server,
+    wasPrimary && (await askPrimary(instance, 0, task)).primary !== undefined,
+    task,
+  );
+  if (role === 'copied') await server.adoptData('copy');
+  await instance.changeRole({ role: 'standby' });
+  // It may have confirmed transactions that it has not executed yet.
+  await server.executeRelayLog(await instance.look(), task);
+  await awaitExecution(instance, executionMax, task);
+}
+
+/** Why the replica cannot continue under koi. */
+async function objectionTo(server: SqlServer, task: Task): Promise<string | undefined> {
+  const { instance } = server;
+  const { data, assignment, dialect } = instance;
+  const look = await instance.look();
+  const { primary, detail } = await askPrimary(instance, 0, task);
+  if (primary === undefined)
+    return `koi cannot compare ${data} with the primary yet: ${detail ?? 'it is read-only'}`;
+  const remedy = 'move its data away to get a copy';
+  if (dialect.gtids.merge([look.logged, look.applied]) === '')
+    return `the replica in ${data} has no GTIDs: ${remedy}`;
+  const lacked = server.lackedBy(look, primary);
+  if (lacked === '') return undefined;
+  return `the replica in ${data} has changes that ${assignment.master?.name} does not have (${lacked}): ${remedy}`;
+}
+
+export async function takeOverReplica(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  task.say(`takes over the replica in ${instance.data}`);
+  await launchServer(server, false, task);
+  const objection = await objectionTo(server, task);
+  if (objection !== undefined) {
+    await stopServer(instance, instance.assignment.timeLimit / 3, task);
+    throw new Error(objection);
+  }
+  await instance.writeRole(newRole(instance.assignment.value, 'standby'));
+  await server.adoptData('replica');
+  await server.forgetSource(task);
+}

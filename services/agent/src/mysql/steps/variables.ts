@@ -1,0 +1,32 @@
+// The server's variables on which koi's promises rest. It compares them at each look, and sets them back (A3).
+import type { Task } from '../../io/database.ts';
+import type { SqlServer } from './sql-server.ts';
+
+export function wantedVariables(
+  server: SqlServer,
+  isPrimary: boolean,
+): Readonly<Record<string, string>> {
+  const { replica, semiSync } = server.instance.dialect;
+  return {
+    sync_binlog: '1',
+    innodb_flush_log_at_trx_commit: '1',
+    binlog_checksum: 'CRC32',
+    [`${replica}_net_timeout`]: '4',
+    [`${replica}_exec_mode`]: 'STRICT',
+    [`${semiSync}_wait_no_${replica}`]: '1',
+    [`${semiSync}_wait_point`]: 'AFTER_SYNC',
+    [`${semiSync}_timeout`]: '18446744073709551615',
+    ...server.variables(isPrimary),
+  };
+}
+
+export async function setVariables(
+  { instance }: SqlServer,
+  wrong: readonly (readonly [name: string, value: string])[],
+  task: Task,
+): Promise<void> {
+  for (const [name, value] of wrong) {
+    task.say(`sets ${name} to ${value}: koi decides this setting`);
+    await instance.execute([`set global ${name} = ${value}`]);
+  }
+}
