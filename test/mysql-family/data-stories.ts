@@ -185,6 +185,10 @@ export function testData(kind: ServerKind): void {
     trial.sql('c', 'create database test; create table test.own (number int)');
     await end();
     t.regex(trial.run('c', 'start', { KOI_VALUE: 'cluster' }).said, /a copy would replace: test\./);
+    t.regex(trial.run('c', 'dry-run').said, /^refused: .* a copy would replace: test\./);
+    t.regex(trial.run('a', 'dry-run').said, /^kept: /);
+    trial.configure('a', `${kind.replica}_skip_errors = 1062`);
+    t.regex(trial.run('a', 'start').said, /remove \w+_skip_errors=1062/);
     trial.configure('c', 'replicate_ignore_db = shop');
     t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
   });

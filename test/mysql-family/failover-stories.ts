@@ -6,16 +6,22 @@ import { FAULTS, playFault } from '../bench/database-faults.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlCluster } from './sql-cluster.ts';
 
-let servers: SqlCluster;
-
 /** When the last row of a host and the first one of any other were confirmed. */
-function changeFrom(primary: string, since: number): readonly [number, number] {
+function changeFrom(
+  servers: SqlCluster,
+  primary: string,
+  since: number,
+): readonly [number, number] {
   const after = servers.confirmed.filter(({ at }) => at > since);
   const first = after.find(({ host }) => host !== primary)?.at ?? Number.POSITIVE_INFINITY;
   return [after.findLast(({ host }) => host === primary)?.at ?? since, first];
 }
 
-async function survive(t: ExecutionContext, name: string): Promise<void> {
+export async function survive(
+  t: ExecutionContext,
+  servers: SqlCluster,
+  name: string,
+): Promise<void> {
   const fault = FAULTS.find((one) => one.name === name);
   if (fault === undefined) throw new Error(`there is no fault ${name}`);
   const primary = await servers.untilReady();
@@ -25,18 +31,19 @@ async function survive(t: ExecutionContext, name: string): Promise<void> {
   const gap = await playFault(fault, { network, servers, confirmed, primary, standby });
   t.log(`${Math.round(gap)} ms without a confirmed row`);
   t.deepEqual(await servers.lost(), []);
-  const [last, first] = changeFrom(primary, since);
+  const [last, first] = changeFrom(servers, primary, since);
   t.true(last < first, `two servers accept writes for ${last - first} ms`);
   t.deepEqual(servers.koi.faults(), []);
 }
 
 export function testFailover(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
+  let servers: SqlCluster;
   anyTest.before('start', async () => {
     servers = await SqlCluster.open(kind);
   });
   anyTest.after.always('remove', () => servers?.close());
-  test('a planned switchover', (t) => survive(t, 'switchover'));
-  test('the server is killed', (t) => survive(t, 'server-killed'));
-  test('its host dies, and comes back', (t) => survive(t, 'host-killed'));
+  test('a planned switchover', (t) => survive(t, servers, 'switchover'));
+  test('the server is killed', (t) => survive(t, servers, 'server-killed'));
+  test('its host dies, and comes back', (t) => survive(t, servers, 'host-killed'));
 }

@@ -1,8 +1,8 @@
 // Tests what the agent `mariadb` does with the data of hosts: it keeps those of the cluster and those that are not the
 // cluster's, and copies only what is missing.
 
-import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
@@ -78,6 +78,11 @@ test('replication made by hand continues without a copy, and other data are not 
   await trial.untilAnswer('b', 'select text from shop.deed', 'before');
   for (const end of servers) await end();
 
+  // As in a replica that was once made with mariadb-backup.
+  writeFileSync(
+    join(trial.files.folder, 'b/data/xtrabackup_binlog_info'),
+    'bin.000001\t4\t0-1-1\n',
+  );
   const before = trial.filesOf('b');
   for (const host of ['a', 'b', 'c'] as const) trial.run(host, 'start');
   trial.mustPromote('a');
@@ -94,7 +99,17 @@ test('replication made by hand continues without a copy, and other data are not 
   const end = await trial.startByHand('c');
   t.is(trial.rows('c'), 'only here');
   await end();
-  rmSync(join(trial.files.folder, 'c', 'data/shop'), { recursive: true });
+
+  // A replica with a change of its own has such data, too.
+  trial.configure('c', 'log_bin\nserver_id = 3');
+  const endReplica = await trial.startByHand('c');
+  trial.sql('c', `delete from shop.deed; change master to ${source}`);
+  await endReplica();
+  t.regex(
+    trial.run('c', 'start').said,
+    /has changes that a does not have \(0-3-1\): move its data away/,
+  );
+  trial.files.wipe('c');
   await trial.untilHas('c', 'a');
   t.is(trial.rows('c'), 'before later');
 });
@@ -102,11 +117,12 @@ test('replication made by hand continues without a copy, and other data are not 
 test('a copy that cannot be written ends with the cause, and is tried again', async (t) => {
   const trial = await SqlTrial.openFor(t, MARIADB);
   trial.mustPromote('a');
-  // As on a full disk, a write fails.
-  trial.enter('b', ['env', '--ignore-signal=XFSZ', 'prlimit', '--fsize=1000000']);
-  const hasFailed = () => /mbstream cannot write the copy .*File too large/.test(trial.said('b'));
-  await trial.until('the copy fails', hasFailed, ['a', 'b']);
-  trial.enter('b');
+  const data = join(trial.files.folder, 'b/data');
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4m,uid=mysql,mode=700', 'tmpfs', data]);
+  const hasFailed = () => /mbstream cannot write the copy .*No space left/.test(trial.said('b'));
+  await trial
+    .until('the copy fails', hasFailed, ['a', 'b'])
+    .finally(() => execFileSync('umount', ['--lazy', data]));
   await trial.untilInStep('a', 'b');
   t.is(trial.sql('b', 'select @@read_only'), '1');
 });
@@ -127,7 +143,7 @@ test('commits that the standbys received before they confirmed any do not wait f
   t.is(trial.rows('a'), '1 2 3');
 });
 
-test('a standby that cannot read its relay log starts only while a primary has everything', async (t) => {
+test('a standby that cannot read its relay log does not seal before it has fetched it again', async (t) => {
   const trial = await SqlTrial.openFor(t, MARIADB);
   await trial.settle();
   trial.sql('b', 'stop slave sql_thread');
@@ -138,11 +154,10 @@ test('a standby that cannot read its relay log starts only while a primary has e
   // Only the checksum shows this damage.
   writeFileSync(log, readFileSync(log, 'latin1').replaceAll('first', 'worst'), 'latin1');
   const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
-  t.regex(alone.said, /not ready to follow/);
-  trial.kill('b');
-  const { code, said } = trial.run('b', 'start');
-  t.is(code, 0, said);
-  t.regex(said, /cannot execute its relay log, and fetches it from a again/);
+  t.regex(alone.said, /cannot execute its relay log, and fetches it .* is damaged at byte/);
+  trial.network.unplug('b');
+  t.regex(trial.run('b', 'status', { KOI_SEAL: '1' }).said, /may have lost commits.* waits for a/);
+  trial.network.plug('b');
   await trial.untilHas('b', 'a');
   t.is(trial.rows('b'), 'first');
 });
@@ -153,13 +168,18 @@ test("users order neither copies nor commands of koi's client", async (t) => {
   trial.sql('a', "create user guest identified by 'guest'; grant all on shop.* to guest");
   const login = ['mariadb', '--no-defaults', `--host=${trial.network.addressOf('a')}`];
   const order = (user: string, password: string, host: string) => {
-    const statement = `do 'koi copy ${host} 4444 ${'0'.repeat(64)}', sleep(3)`;
+    const statement = `do 'koi copy ${host} 4444 ${'0'.repeat(64)}', sleep(60)`;
     const words = [`--user=${user}`, `--password=${password}`, '-e', statement];
-    trial.network.run('c', ...login, ...words);
+    return trial.network.start('c', 'env', ...login, ...words);
   };
   const before = trial.said('a').length;
+  const asked =
+    "select count(*) from information_schema.processlist where info like 'do _koi copy%'";
   order('guest', 'guest', 'c');
-  t.throws(() => order('koi', PASSWORD, 'stranger'), { message: /ERROR (1927|2013)/ });
+  await trial.untilAnswer('a', asked, '1');
+  trial.run('a', 'status');
+  const stranger = order('koi', PASSWORD, 'stranger');
+  await trial.until('it is refused', () => stranger.exitCode === 1, ['a']);
   t.is(trial.said('a').slice(before), 'refuses a copy for a host that koi does not know yet\n');
 
   // The server ends this text at the backslash. The client does not, and takes the next text for its own command.

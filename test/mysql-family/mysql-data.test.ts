@@ -115,11 +115,10 @@ test('a standby keeps a relay log that it cannot execute, until a primary has ev
   await trial.until('b has both rows', hasRest, ['a']);
   trial.kill('b');
   const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
-  t.regex(alone.said, /not ready to follow a primary: .*failed executing transaction/);
+  t.is(alone.code, 0, alone.said);
   t.true(hasRest());
-  trial.kill('b');
-  t.regex(trial.run('b', 'start').said, /cannot execute its relay log, and fetches it from a/);
   await trial.untilHas('b', 'a');
+  t.regex(trial.said('b'), /cannot execute its relay log, and fetches it from a/);
   t.is(trial.rows('b'), 'first second');
   t.is(trial.sql('b', 'select count(*) from shop.old'), '0', 'a copy has only the rows of InnoDB');
 });

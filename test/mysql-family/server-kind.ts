@@ -1,6 +1,8 @@
 // The differences between MariaDB and MySQL that the tests of their agents have to know.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { MARIADB_GTIDS } from '../../services/agent/src/core/mysql/mariadb-gtids.ts';
+import { MYSQL_GTIDS } from '../../services/agent/src/core/mysql/mysql-gtids.ts';
 import { missingNetwork } from '../cluster/test-network.ts';
 
 export interface ServerKind {
@@ -10,6 +12,7 @@ export interface ServerKind {
   readonly missing: string | undefined;
   readonly server: string;
   readonly client: string;
+  readonly logReader: string;
   /** The command that creates an empty database. */
   readonly initialize: readonly [string, ...string[]];
   /** The lines of my.cnf, and the settings of the service, that only this kind has. */
@@ -19,6 +22,11 @@ export interface ServerKind {
   readonly replica: string;
   /** The variable that shows how far a server has executed transactions. */
   readonly executed: string;
+  /** Whether one value of that has all transactions of another. */
+  hasAll(whole: string, part: string): boolean;
+  /** The word in `rpl_semi_sync_master_timeout`, and the statement that empties the binary log. */
+  readonly source: string;
+  readonly reset: string;
 }
 
 function missingOf(files: readonly string[], remedy: string): string | undefined {
@@ -30,6 +38,7 @@ export const MARIADB: ServerKind = {
   name: 'MariaDB',
   server: 'mariadbd',
   client: 'mariadb',
+  logReader: 'mariadb-binlog',
   missing: missingOf(
     ['/usr/sbin/mariadbd', '/usr/bin/mariadb-backup'],
     'MariaDB (apt install mariadb-server mariadb-backup)',
@@ -38,7 +47,10 @@ export const MARIADB: ServerKind = {
   configuration: 'innodb_log_file_size = 16M\n',
   settings: {},
   replica: 'slave',
-  executed: '@@gtid_binlog_pos',
+  executed: '@@gtid_binlog_state',
+  hasAll: (whole, part) => MARIADB_GTIDS.contains(whole, part, ''),
+  source: 'master',
+  reset: 'reset master',
 };
 
 /** Debian has no MySQL. .ci/run installs conda-forge's here. */
@@ -50,10 +62,14 @@ export const MYSQL: ServerKind = {
   name: 'MySQL',
   server,
   client: join(MYSQL_PROGRAMS, 'mysql'),
+  logReader: join(MYSQL_PROGRAMS, 'mysqlbinlog'),
   missing: missingOf([server], 'MySQL (set KOI_TEST_MYSQL to the directory of its programs)'),
   initialize: [server, '--no-defaults', '--initialize-insecure', '--innodb-redo-log-capacity=8M'],
   configuration: 'innodb_redo_log_capacity = 8M\nmysqlx = OFF\n',
   settings: { programs: MYSQL_PROGRAMS },
   replica: 'replica',
-  executed: '@@gtid_executed',
+  executed: "replace(@@gtid_executed, '\\n', '')",
+  hasAll: (whole, part) => MYSQL_GTIDS.contains(whole, part, 'nobody'),
+  source: 'source',
+  reset: 'reset binary logs and gtids',
 };

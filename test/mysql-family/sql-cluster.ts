@@ -12,12 +12,13 @@ import {
 } from '../bench/host-writer.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import type { ReleasedHosts } from '../cluster/released-hosts.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlFiles } from './sql-files.ts';
 
-const hosts = ['a', 'b', 'c'] as const;
+export const hosts = ['a', 'b', 'c'] as const;
 export const patience: Duration = 120_000;
 
 /** The table and the user for the clients. */
@@ -41,22 +42,24 @@ export class SqlCluster {
   readonly confirmed: Confirmation[] = [];
   readonly network: TestNetwork;
   readonly koi: TestCluster;
-  readonly #files: SqlFiles;
+  readonly files: SqlFiles;
   #writers: readonly HostWriter[] = [];
 
   private constructor(network: TestNetwork, koi: TestCluster, files: SqlFiles) {
     this.network = network;
     this.koi = koi;
-    this.#files = files;
+    this.files = files;
   }
 
-  static async open(kind: ServerKind): Promise<SqlCluster> {
+  /** With `released`, the hosts start with the last release. */
+  static async open(kind: ServerKind, released?: ReleasedHosts): Promise<SqlCluster> {
     const files = new SqlFiles(kind, hosts);
     const network = await TestNetwork.open(hosts);
     const koi = await TestCluster.start({
       network,
       patience,
       web: false,
+      ...(released && { programsOf: released.programsOf }),
       addServices: (host, services) => {
         // The database must be the only service, since only it is measured.
         rmSync(join(services, '10-store'), { recursive: true });
@@ -78,7 +81,7 @@ export class SqlCluster {
     const confirmers =
       "select count(*) from information_schema.processlist where user like 'koi-%' and state like '%has sent all%'";
     const deadline = performance.now() + patience;
-    while (this.#files.sql(primary, confirmers) !== '2') {
+    while (this.files.sql(primary, confirmers) !== '2') {
       if (performance.now() > deadline) throw new Error(`not all standbys follow ${primary}`);
       await sleep(100);
     }
@@ -90,7 +93,7 @@ export class SqlCluster {
   async lost(): Promise<readonly string[]> {
     const primary = await this.untilReady();
     const rows = this.confirmed.map(({ row }) => row);
-    const there = new Set(this.#files.sql(primary, 'select text from shop.deed').split('\n'));
+    const there = new Set(this.files.sql(primary, 'select text from shop.deed').split('\n'));
     return rows.filter((row) => !there.has(row));
   }
 
@@ -107,14 +110,14 @@ export class SqlCluster {
   }
 
   killServer(host: string): void {
-    signalProcess(this.#files.serverOf(host), 'SIGKILL');
+    signalProcess(this.files.serverOf(host), 'SIGKILL');
   }
 
   async close(): Promise<void> {
     for (const writer of this.#writers) writer.end();
     await this.koi.close();
     this.network.close();
-    this.#files.remove();
+    this.files.remove();
     for (const name of readdirSync('/run')) {
       if (name.startsWith(`koi-${this.koi.name}-`)) {
         rmSync(join('/run', name), { recursive: true, force: true });

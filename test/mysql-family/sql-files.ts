@@ -85,7 +85,7 @@ export class SqlFiles {
   /** The command that runs a statement as root on a host's server. */
   clientOf(host: string, statement: string): readonly string[] {
     const options = ['--no-defaults', '--user=root', `--socket=${this.#place(host, 'socket')}`];
-    return ['timeout', '30', this.kind.client, ...options, '-NB', '-e', statement];
+    return ['timeout', '30', this.kind.client, ...options, '--binary-mode', '-NB', '-e', statement];
   }
 
   /** Runs it; throws if it fails. */

@@ -1,5 +1,5 @@
 // Runs the scripts of the agent `mariadb` or `mysql` on three hosts with real servers, as koi would.
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,9 +19,14 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     kind: ServerKind,
     settings: Settings = {},
   ): Promise<SqlTrial> {
+    const trial = await SqlTrial.open(kind, settings);
+    t.teardown(() => trial.close());
+    return trial;
+  }
+
+  static async open(kind: ServerKind, settings: Settings = {}): Promise<SqlTrial> {
     const network = await TestNetwork.open(HOSTS);
     const trial = new SqlTrial(kind.agent, network, new SqlFiles(kind, HOSTS));
-    t.teardown(() => trial.close());
     for (const host of HOSTS) trial.enter(host, [], settings);
     return trial;
   }
@@ -67,6 +72,14 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     return join(data, readdirSync(data).findLast((name) => /^koi-relay\.0/.test(name)) ?? '');
   }
 
+  /** Starts a client of a host's server, which the test's end kills. */
+  begin(t: ExecutionContext, host: Host, statement: string): ChildProcess {
+    const [command = '', ...words] = this.files.clientOf(host, statement);
+    const client = spawn(command, words, { stdio: 'ignore' });
+    t.teardown(() => client.kill());
+    return client;
+  }
+
   /** Starts a statement on a whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
   async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
     const [command = '', ...words] = this.files.clientOf('a', statement);
@@ -79,7 +92,7 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
   }
 
   /** Waits for an answer of a server, and runs no script meanwhile. */
-  async untilAnswer(host: Host, statement: string, wanted: string): Promise<void> {
+  async untilAnswer(host: Host, statement: string, wanted: string | RegExp): Promise<void> {
     const deadline = performance.now() + 30_000;
     for (;;) {
       let answer: string;
@@ -88,7 +101,7 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
       } catch (error) {
         answer = String(error);
       }
-      if (answer === wanted) return;
+      if (typeof wanted === 'string' ? answer === wanted : wanted.test(answer)) return;
       if (performance.now() > deadline) throw new Error(`${statement}: ${answer}\n${this.tell()}`);
       await sleep(50);
     }
@@ -122,7 +135,7 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     const position = this.sql(source, question);
     const has = () => {
       try {
-        return this.sql(host, question) === position;
+        return this.files.kind.hasAll(this.sql(host, question), position);
       } catch {
         return false;
       }

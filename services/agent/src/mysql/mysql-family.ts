@@ -7,14 +7,14 @@ import { newRole, withMark } from '../core/mysql/role-text.ts';
 import { makeDirectory } from '../io/data-directory.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import type { Environment } from '../io/stub-link.ts';
-import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { wasReplica } from './server/data-facts.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 import { SqlInstance } from './server/sql-instance.ts';
 import { sqlSettingsIn } from './server/sql-settings.ts';
 import { SqlObserver } from './sql-observer.ts';
 import { askPrimary, compare, type Findings } from './steps/ask-primary.ts';
 import { demoteServer, makeFirst, promoteServer } from './steps/change-role.ts';
-import { checkHost } from './steps/check-host.ts';
+import { checkHost, checkNothingIsLost } from './steps/check-host.ts';
 import { endBlockingClients } from './steps/clients.ts';
 import { setConfirmers } from './steps/confirming-accounts.ts';
 import { copyPrimary } from './steps/copy-primary.ts';
@@ -85,18 +85,22 @@ class SqlDatabase implements Database {
       return task.say(
         `kept: the replica in ${data} continues, if the primary has all its transactions`,
       );
-    const own = role === undefined ? ownDatabases(instance) : [];
-    if (own.length > 0)
-      throw new Error(`${data} has databases that a copy would replace: ${own.join(' ')}`);
+    checkNothingIsLost(instance);
     task.say(`copied: a copy of the primary replaces the data in ${data}`);
   }
 
   async perform(step: Step, task: Task): Promise<Findings | undefined> {
     const { instance } = this.#assigned.server;
     if (step.kind === 'compare') return await compare(instance, step.patience, task);
-    if (step.kind !== 'ask-master') return void (await this.#change(step, task));
-    const { primary, ...findings } = await askPrimary(instance, 0, task);
-    return findings;
+    if (step.kind === 'ask-master') {
+      const { primary, ...findings } = await askPrimary(instance, 0, task);
+      return findings;
+    }
+    // A statement may be waiting for a lock, and would change something later (A5).
+    const cancel = () => instance.cancelStatement();
+    task.signal.addEventListener('abort', cancel);
+    await this.#change(step, task).finally(() => task.signal.removeEventListener('abort', cancel));
+    return undefined;
   }
 
   async #mark(mark: Mark): Promise<void> {
@@ -114,7 +118,8 @@ class SqlDatabase implements Database {
     const { instance } = server;
     switch (step.kind) {
       case 'inspect-host':
-        return await checkHost(server, task);
+        await checkHost(server, task);
+        return instance.assignment.value === '' ? undefined : checkNothingIsLost(instance);
       case 'check-takeover':
         return await takeOverReplica(server, task);
       case 'mark':

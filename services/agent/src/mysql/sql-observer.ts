@@ -11,13 +11,7 @@ import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
-import {
-  accountsOf,
-  binaryLogsOf,
-  type Look,
-  replicationOf,
-  variablesOf,
-} from './server/server-look.ts';
+import { accountsOf, type Look, replicationOf, variablesOf } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
@@ -187,7 +181,7 @@ export class SqlObserver {
     };
     if (!isMaster) return { server, look };
     const session = await instance.looks.get();
-    const followers = this.#standbys.followersOf(look, await binaryLogsOf(session));
+    const followers = this.#standbys.followersOf(look);
     const replication = await replicationOf(session, instance.dialect);
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variablesOf(session, [name])).get(name) === '1';

@@ -93,7 +93,7 @@ export class SqlUpkeep {
     if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
     if (look.isReadOnly && values.get(waits) === '1')
       chores.set('waits-for-nobody', () => setWaiting(instance, false));
-    const own = await this.#readDetails(`${settings.password} ${primary !== undefined}`, primary);
+    const own = await this.#readDetails(`${settings.password} ${primary?.eventChanges}`, primary);
     if (
       this.#details.accounts !== instance.accounts &&
       this.#trouble === undefined &&

@@ -1,7 +1,10 @@
 // A primary does not know how far its standbys have got. So its agent asks their servers at each look.
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Follower } from '../core/facts/snapshot.ts';
 import { now, within } from '../io/waiting.ts';
+import { binaryLogsOf } from './server/data-facts.ts';
 import type { LogPlace, Look } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 
@@ -65,8 +68,12 @@ export class StandbyWatch {
   }
 
   /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
-  followersOf(own: Look, logs: readonly LogPlace[]): readonly Follower[] {
+  followersOf(own: Look): readonly Follower[] {
     const instance = this.#instance;
+    const logs = binaryLogsOf(instance, own).map((path) => ({
+      file: basename(path),
+      offset: statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n,
+    }));
     const { members = [], next = [] } = instance.assignment.inSync ?? {};
     return [...this.#peers].flatMap(([host, { answer }]) => {
       const channel = answer?.look.channel;

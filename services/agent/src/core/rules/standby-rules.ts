@@ -161,7 +161,7 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       const { server, assignment, inSync } = situation;
       const host = server.mayLackFrom;
       if (!assignment.isSealing || host === undefined || inSync.commits === 'off') return undefined;
-      const why = `may have lost commits with its power, and waits for ${host}, which has them`;
+      const why = `may have lost commits that it has confirmed, and waits for ${host}, which has them`;
       return (
         once(situation, { kind: 'catch-up', host }) ??
         end('live', why, { data: positionText(server.position), asksStatus: true })

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { namesIn, textOf } from '../../io/owned-files.ts';
+import type { Look } from './server-look.ts';
 import type { SqlInstance } from './sql-instance.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
@@ -20,6 +21,11 @@ export function ownDatabases(instance: SqlInstance): readonly string[] {
 function filesInIndex(instance: SqlInstance, index: string): readonly string[] {
   const lines = (textOf(resolve(instance.inData(), index)) ?? '').split('\n');
   return lines.filter((line) => line !== '').map((line) => resolve(instance.inData(), line));
+}
+
+/** The server's own answer would have to wait as long as its commits do. */
+export function binaryLogsOf(instance: SqlInstance, { logIndex }: Look): readonly string[] {
+  return filesInIndex(instance, logIndex);
 }
 
 export function relayLogsOf(instance: SqlInstance): readonly string[] {

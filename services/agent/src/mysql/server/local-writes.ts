@@ -1,9 +1,9 @@
 // Finds out whether the transactions that a standby has written itself have changed data.
-import { dirname, join } from 'node:path';
 import { isHarmless } from '../../core/mysql/harmless-statements.ts';
 import { writtenAt } from '../../io/owned-files.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
-import { binaryLogsOf, type Look, variablesOf } from './server-look.ts';
+import { binaryLogsOf } from './data-facts.ts';
+import type { Look } from './server-look.ts';
 import type { SqlInstance } from './sql-instance.ts';
 
 /** A file's time may lag behind the clock. */
@@ -20,7 +20,8 @@ export class LocalWrites {
   }
 
   /** About the transactions that koi.role does not know yet; undefined if there are none. */
-  async judge({ logged, writer }: Look) {
+  async judge(look: Look) {
+    const { logged, writer } = look;
     const { role, dialect, hostId } = this.#instance;
     const isMariadb = dialect.name === 'MariaDB';
     const last = dialect.gtids.lastOf(logged, isMariadb ? `${hostId}` : writer);
@@ -31,17 +32,15 @@ export class LocalWrites {
       this.#cleanAt = Date.now();
       this.#verdict = undefined;
     } else if (this.#verdict?.last !== last) {
-      this.#verdict = { last, areHarmless: await this.#areHarmless(known, last) };
+      this.#verdict = {
+        last,
+        areHarmless: await this.#areHarmless(binaryLogsOf(this.#instance, look), known, last),
+      };
     }
     return this.#verdict;
   }
 
-  async #areHarmless(known: bigint, last: bigint): Promise<boolean> {
-    const session = await this.#instance.looks.get();
-    const directory = dirname(
-      (await variablesOf(session, ['log_bin_basename'])).get('log_bin_basename') ?? '',
-    );
-    const files = (await binaryLogsOf(session)).map(({ file }) => join(directory, file));
+  async #areHarmless(files: readonly string[], known: bigint, last: bigint): Promise<boolean> {
     const recent = files.filter((file) => writtenAt(file) >= this.#cleanAt - CLOCK_SLACK);
     let hasSeenLast = false;
     try {

@@ -17,6 +17,8 @@ const State = v.object({
   /** Its own name in GTIDs. */
   writer: v.pipe(v.string(), v.regex(/^[0-9a-f-]{1,36}$/)),
   hasTls: Flag,
+  /** The file that lists its binary logs. */
+  logIndex: Text,
 });
 
 /** In MariaDB's words. */
@@ -101,7 +103,7 @@ export async function lookAt(
   );
   const own = channels.find((row) => !row['Channel_Name']);
   const state = await session.row(
-    `select @@global.read_only isReadOnly, ${dialect.columns}`,
+    `select @@global.read_only isReadOnly, @@log_bin_index logIndex, ${dialect.columns}`,
     State,
     limit,
   );
@@ -156,6 +158,8 @@ export interface Replication {
   /** Whether commits wait now, and how many replicas confirm them. */
   readonly waits: boolean;
   readonly clients: number;
+  /** It changes when somebody creates, alters or drops an event. */
+  readonly eventChanges: string;
 }
 
 export async function replicationOf(session: SqlSession, dialect: Dialect): Promise<Replication> {
@@ -163,7 +167,10 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
     "command like 'Binlog Dump%' or user like 'koi%' or state like 'Waiting for semi%'";
   const connections = await connectionsOf(session, dialect, condition);
   const Variable = v.object({ Variable_name: Text, Value: Text });
-  const status = await session.rows(`show global status like '${dialect.semiSync}%'`, Variable);
+  const status = await session.rows(
+    `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'`,
+    Variable,
+  );
   const statusOf = (name: string) =>
     status.find(
       ({ Variable_name }) => Variable_name.toLowerCase() === `${dialect.semiSync}_${name}`,
@@ -172,15 +179,11 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
     connections,
     waits: statusOf('status') === 'ON',
     clients: Number(statusOf('clients') ?? 0),
+    eventChanges: status
+      .filter(({ Variable_name }) => /^Com_(?!show)/.test(Variable_name))
+      .map(({ Value }) => Value)
+      .join(),
   };
-}
-
-export async function binaryLogsOf(session: SqlSession): Promise<readonly LogPlace[]> {
-  const logs = await session.rows(
-    'show binary logs',
-    v.object({ Log_name: Text, File_size: Count }),
-  );
-  return logs.map(({ Log_name, File_size }) => ({ file: Log_name, offset: File_size }));
 }
 
 const Account = v.object({ user: Text, host: Text, secret: Text });

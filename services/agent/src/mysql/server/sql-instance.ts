@@ -12,6 +12,7 @@ import { BackgroundJob } from '../../io/background-job.ts';
 import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
 import { RunDirectory } from '../../io/run-directory.ts';
 import { processesNamed, processText } from '../../io/server-processes.ts';
 import type { Dialect } from './dialect.ts';
@@ -73,6 +74,7 @@ export class SqlInstance {
   /** The password and the accounts as they were when koi last set them. */
   accounts = '';
   readonly #peers = new Map<string, KeptSession>();
+  readonly #hasTls = new Map<string, boolean>();
   #process: number | undefined;
 
   constructor(
@@ -170,16 +172,28 @@ export class SqlInstance {
     return SqlSession.open({ ...options, connectTimeout: 3_000 }, this.dialect.unlogged);
   }
 
-  /** With TLS if that server has it. The servers do not check each other's certificates either. */
+  /**
+   * With TLS once that server is known to have it: it logs each vain attempt. The servers do not check each other's
+   * certificates either.
+   */
   async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
     const { port, password } = this.settings;
-    const options = { host: this.addressOf(host), port, user, password };
+    const plain = { host: this.addressOf(host), port, user, password };
+    const secure = { ...plain, ssl: { rejectUnauthorized: false } };
+    const lacksTls = (error: unknown) =>
+      error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');
+    if (this.#hasTls.get(host) ?? this.dialect.name === 'MySQL')
+      return await SqlSession.open(secure).catch((error) =>
+        lacksTls(error) ? SqlSession.open(plain) : Promise.reject(error),
+      );
     try {
-      return await SqlSession.open({ ...options, ssl: { rejectUnauthorized: false } });
-    } catch (error) {
-      if (!(error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT')))
-        throw error;
-      return await SqlSession.open(options);
+      return await SqlSession.open(plain);
+    } catch (refusal) {
+      // With require_secure_transport, MariaDB may only say that it denies access.
+      if (!(refusal instanceof Refusal)) throw refusal;
+      return await SqlSession.open(secure).catch((error) =>
+        Promise.reject(lacksTls(error) ? refusal : error),
+      );
     }
   }
 
@@ -187,13 +201,25 @@ export class SqlInstance {
   async lookAtPeer(host: string): Promise<Look> {
     const kept = this.#peers.get(host) ?? new KeptSession(() => this.openPeer(host));
     this.#peers.set(host, kept);
-    return await lookAt(await kept.get(), this.dialect, peerAnswerMax);
+    const look = await lookAt(await kept.get(), this.dialect, peerAnswerMax);
+    this.#hasTls.set(host, look.hasTls);
+    return look;
   }
 
   /** Executes statements on this host's server, which it does not replicate. */
   async execute(statements: readonly string[], limit?: Duration): Promise<void> {
     const session = await this.steps.get();
     for (const statement of statements) await session.run(statement, limit);
+  }
+
+  /** If that fails, the statement has its limit, and the agent ends if that is too long. */
+  cancelStatement(): void {
+    const { id } = this.steps;
+    if (id === undefined) return;
+    this.looks
+      .get()
+      .then((session) => session.kill(`query ${id}`))
+      .catch(() => {});
   }
 
   async look(limit?: Duration): Promise<Look> {

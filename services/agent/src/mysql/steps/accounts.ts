@@ -22,6 +22,11 @@ export function localAccountStatements({ dialect, settings }: SqlInstance): read
   ];
 }
 
+/** The server may still know an account that a dump has removed from its table, and then refuses to create it. */
+export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
+  return `drop user if exists ${accountName(account)}`;
+}
+
 export function confirmerStatements(
   { dialect, settings }: SqlInstance,
   user: string,
@@ -42,10 +47,13 @@ export async function setAccounts(server: SqlServer, task: Task): Promise<void> 
   await server.withAccounts(async () => {
     for (const account of await accountsOf(session, LOCKS_OUT)) {
       task.say(`removes the anonymous account for ${account.host}, which would lock koi out`);
-      await instance.execute([`drop user if exists ${accountName(account)}`]);
+      await instance.execute([dropStatement(account)]);
     }
     const confirmers = await accountsOf(session, CONFIRMER_ACCOUNTS);
+    const present = (await accountsOf(session, "user = 'koi'")).map(({ host }) => host);
+    const missing = ['localhost', '%'].filter((host) => !present.includes(host));
     await instance.execute([
+      ...missing.map((host) => dropStatement({ user: 'koi', host })),
       ...localAccountStatements(instance),
       ...dialect.account("koi@'%'", settings.password, dialect.peerRights),
       ...confirmers.flatMap(({ user }) => confirmerStatements(instance, user)),

@@ -1,7 +1,8 @@
 // Refuses a host on which no server of koi can work, before anything is changed there.
 import { resolve } from 'node:path';
-import { realPathOf, whyUnmounted } from '../../io/data-directory.ts';
+import { isHalfPlaced, realPathOf, whyUnmounted } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
+import { ownDatabases, wasReplica } from '../server/data-facts.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { optionsOf, unreadableFiles } from '../server/sql-places.ts';
 import type { SqlServer } from './sql-server.ts';
@@ -57,4 +58,15 @@ export async function checkHost(server: SqlServer, task: Task): Promise<void> {
   }
   const absence = await whyUnmounted(data);
   if (absence !== undefined) throw new Error(absence);
+}
+
+/** A host that joins gets a copy, unless it has the cluster's data or is a replica. */
+export function checkNothingIsLost(instance: SqlInstance): void {
+  const { role, data } = instance;
+  const own =
+    role !== undefined || wasReplica(instance) || isHalfPlaced(data) ? [] : ownDatabases(instance);
+  if (own.length > 0)
+    throw new Error(
+      `${data} has databases that a copy would replace: ${own.join(' ')}. Move them away`,
+    );
 }

@@ -14,7 +14,7 @@ import {
   variablesOf,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
-import { accountName, CONFIRMER_ACCOUNTS, confirmerStatements } from './accounts.ts';
+import { accountName, CONFIRMER_ACCOUNTS, confirmerStatements, dropStatement } from './accounts.ts';
 
 /** A replica that connects or leaves is not counted everywhere at once. */
 const settlesWithin: Duration = 100;
@@ -62,11 +62,10 @@ export async function admitConfirmers(
     ...(await connected()).filter(isConfirmer).map(({ user }) => user),
   ]);
   for (const user of wanted) others.delete(user);
+  const missing = wanted.filter((user) => !present.includes(user));
   await instance.execute([
-    ...wanted.flatMap((user) =>
-      present.includes(user) ? [] : confirmerStatements(instance, user),
-    ),
-    ...[...others].map((user) => `drop user if exists ${accountName({ user, host: '%' })}`),
+    ...[...missing, ...others].map((user) => dropStatement({ user, host: '%' })),
+    ...missing.flatMap((user) => confirmerStatements(instance, user)),
   ]);
   if (others.size === 0) return;
   // Some of them may be logging in.

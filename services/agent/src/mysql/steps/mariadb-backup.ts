@@ -94,7 +94,7 @@ async function unpack(
   clearInterval(timer);
   const { succeeded, first } = await end;
   if (existsSync(join(directory, COMPLETE))) return;
-  if (succeeded)
+  if (succeeded || first.includes('xb_stream_read_chunk'))
     throw new Error(`the copy of ${host} is incomplete: the log of koi-runner there may say why`);
   throw new Error(`mbstream cannot write the copy of ${host} to ${directory}: ${first}`);
 }
@@ -121,6 +121,7 @@ export async function receiveCopy(
     sender = await unlessAborted(Promise.race([arrival, asked.then(() => undefined)]), task.signal);
     if (sender === undefined)
       throw new Error(`${host} sends no copy: the log of koi-runner there may say why`);
+    listener.close();
     await unpack(sender.setKeepAlive(true, 5_000), host, directory, task);
   } finally {
     request.close();

@@ -145,7 +145,7 @@ export class MariadbServer implements SqlServer {
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
       `change master to master_use_gtid = no, master_user = 'nobody',
-        relay_log_file = ${literal(`./${basename(rest.file)}`)}, relay_log_pos = ${rest.offset}`,
+        relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
       'start slave sql_thread',
     ]);
   }

@@ -1,0 +1,118 @@
+// Gives each host of a cluster its own installation of koi, laid out as in the package. It starts as the last release,
+// and is upgraded in place.
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  globSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration } from '@koi/lib/base/time';
+import { ROOT } from '../../packaging/bundles.ts';
+import { buildRelease, LAST_RELEASE } from '../systemd/released-programs.ts';
+import type { TestCluster } from './test-cluster.ts';
+
+/** dpkg restarts the daemons only after it has unpacked all packages. Long enough for a status to run meanwhile. */
+const UNPACKED_FOR: Duration = 1_500;
+
+const IS_BACK = { elector: /listening on/, runner: /electors are heard/ };
+
+export class ReleasedHosts {
+  #place = '';
+
+  async install(hosts: readonly string[]): Promise<void> {
+    this.#place = mkdtempSync(join(tmpdir(), 'koi-installed-'));
+    chmodSync(this.#place, 0o755);
+    const release = join(this.#place, 'release');
+    mkdirSync(release);
+    await buildRelease(LAST_RELEASE, release);
+    copyFileSync(process.execPath, join(this.#place, 'node'));
+    for (const host of hosts) this.#unpack(release, host);
+  }
+
+  remove(): void {
+    if (this.#place !== '') rmSync(this.#place, { recursive: true, force: true });
+  }
+
+  readonly programsOf = (host: string) => {
+    const programs = join(this.#place, host, 'lib/koi');
+    return {
+      elector: join(programs, 'koi-elector.js'),
+      runner: join(programs, 'koi-runner.js'),
+      get launcher() {
+        return readFileSync(join(programs, 'koi-daemon'), 'utf8');
+      },
+    };
+  };
+
+  /** Replaces a host's files with those of this checkout, and restarts its daemons as the package's postinst does. */
+  async upgrade(cluster: TestCluster, name: string): Promise<void> {
+    this.#unpack(ROOT, name);
+    await sleep(UNPACKED_FOR);
+    const host = cluster.host(name);
+    await host.stop('elector');
+    await restartDaemon(cluster, name, 'elector');
+    host.signal('runner', 'SIGUSR2');
+    await cluster.until(`the runner of ${name} has ended`, () => !host.runs('runner'));
+    await restartDaemon(cluster, name, 'runner');
+  }
+
+  /** As dpkg does, it renames each new file over the old one, and then removes the files that the new version lacks. */
+  #unpack(checkout: string, host: string): void {
+    const [staged, installed] = [join(this.#place, 'staged'), join(this.#place, host)];
+    layOut(checkout, staged, join(this.#place, 'node'));
+    const wanted = filesIn(staged);
+    for (const file of wanted) {
+      mkdirSync(dirname(join(installed, file)), { recursive: true });
+      renameSync(join(staged, file), join(installed, file));
+    }
+    for (const file of filesIn(installed))
+      if (!wanted.includes(file)) rmSync(join(installed, file));
+    rmSync(staged, { recursive: true });
+  }
+}
+
+/** The leader still shows a restarted daemon as it was, so only its log says that it is back. */
+async function restartDaemon(
+  cluster: TestCluster,
+  name: string,
+  daemon: 'elector' | 'runner',
+): Promise<void> {
+  const host = cluster.host(name);
+  const before = host.lines(daemon).length;
+  host.startDaemon(daemon);
+  await cluster.until(`the ${daemon} of ${name} is back`, () => {
+    return host
+      .lines(daemon)
+      .slice(before)
+      .some((line) => IS_BACK[daemon].test(line));
+  });
+  await cluster.untilSettled();
+}
+
+function layOut(checkout: string, usr: string, node: string): void {
+  const copy = (from: string, folder: string) =>
+    cpSync(join(checkout, from), join(usr, folder, basename(from)), { recursive: true });
+  for (const file of globSync('services/*/dist/*', { cwd: checkout })) copy(file, 'lib/koi');
+  copy('packaging/koi-daemon', 'lib/koi');
+  copy('packaging/koi-service.sh', 'share/koi');
+  copy('agents', 'share/koi');
+  linkSync(node, join(usr, 'lib/koi/node'));
+  writeFileSync(join(usr, 'lib/koi/package.json'), '{ "type": "module" }\n');
+}
+
+function filesIn(folder: string): readonly string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => statSync(join(folder, name)).isFile());
+}

@@ -1,0 +1,237 @@
+// What administrators, backups and applications do to a cluster. One cluster goes through all of it, and each test
+// leaves it with all hosts in sync.
+import { execFileSync, spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest, { type ExecutionContext } from 'ava';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
+import type { ServerKind } from './server-kind.ts';
+import { COPIES, SqlTrial } from './sql-trial.ts';
+
+let trial: SqlTrial;
+
+/** Waits until both standbys confirm and have everything. Returns the primary, and then them. */
+async function settled(): Promise<readonly [Host, Host, Host]> {
+  const primary = trial.master || 'a';
+  const [one = 'b', other = 'c'] = HOSTS.filter((host) => host !== primary);
+  await trial.untilInStep(...HOSTS);
+  for (const host of [one, other]) await trial.untilConfirmed(host);
+  for (const host of [one, other]) await trial.untilHas(host, primary);
+  return [primary, one, other];
+}
+
+function switchOver(t: ExecutionContext, from: Host, to: Host): void {
+  for (const action of ['before-demote', 'demote'] as const)
+    t.is(trial.run(from, action, { KOI_REASON: 'planned' }).code, 0);
+  trial.mustPromote(to);
+}
+
+const copies = () => HOSTS.map((host) => trial.said(host).split(COPIES).length).join();
+
+function requireTls(): void {
+  const [key, certificate] = ['key.pem', 'certificate.pem'].map((name) =>
+    join(trial.files.folder, name),
+  );
+  const words = `req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout ${key} -out ${certificate}`;
+  execFileSync('openssl', words.split(' '), { stdio: 'ignore' });
+  execFileSync('chown', ['mysql', `${key}`]);
+  for (const host of HOSTS)
+    trial.configure(
+      host,
+      `ssl_key = ${key}\nssl_cert = ${certificate}\nrequire_secure_transport = ON`,
+    );
+}
+
+export function testActs(kind: ServerKind): void {
+  const test = skipIfMissing(anyTest.serial, kind.missing);
+  const { replica } = kind;
+  anyTest.after.always('remove', () => trial?.close());
+
+  test('with `strict` and TLS required, the first standbys get their copies while a commit waits', async (t) => {
+    trial = await SqlTrial.open(kind, { synchronous: 'strict' });
+    requireTls();
+    for (const host of HOSTS) trial.configure(host, 'max_connections = 30\nevent_scheduler = OFF');
+    trial.enter('a', [], { synchronous: 'off' });
+    trial.mustPromote('a');
+    trial.sql('a', 'create database shop; create table shop.deed (text varchar(100) primary key)');
+    trial.enter('a', [], { synchronous: 'strict' });
+    await trial.until(
+      'commits wait',
+      () => trial.sql('a', `select @@rpl_semi_sync_${kind.source}_enabled`) === '1',
+      ['a'],
+    );
+    const { answer } = await trial.beginAlone("insert into shop.deed values ('early')");
+    await settled();
+    await answer;
+    t.is(trial.rows('b'), trial.rows('a'));
+    trial.sql('a', 'delete from shop.deed');
+    for (const host of HOSTS) trial.enter(host);
+  });
+
+  test('settings that somebody has changed are set back', async (t) => {
+    const [primary, standby] = await settled();
+    const start = `rpl_semi_sync_${kind.source}`;
+    trial.sql(
+      primary,
+      `set global ${start}_timeout = 1000, global sync_binlog = 0, global ${start}_enabled = 0`,
+    );
+    trial.sql(standby, `set global ${replica}_exec_mode = IDEMPOTENT; stop ${replica}`);
+    t.regex(trial.run(primary, 'status').said, /sets sync_binlog to 1: koi decides this setting/);
+    t.is(
+      trial.sql(primary, `select @@${start}_timeout > 1000, @@sync_binlog, @@${start}_enabled`),
+      '1\t1\t1',
+    );
+    await settled();
+    t.is(trial.sql(standby, `select @@${replica}_exec_mode`), 'STRICT');
+  });
+
+  test('a foreign replica may follow, but not confirm', async (t) => {
+    const [primary] = await settled();
+    trial.sql(primary, 'create user report; grant replication slave on *.* to report');
+    const follow = () => {
+      const socket = `--socket=${join(trial.files.folder, primary, 'socket')}`;
+      const log = trial.sql(primary, 'show binary logs').split('\n').at(-1)?.split('\t')[0] ?? '';
+      const words = [
+        '--no-defaults',
+        '--read-from-remote-server',
+        '--stop-never',
+        '--user=report',
+        socket,
+        log,
+      ];
+      const reader = spawn(kind.logReader, words, { stdio: 'ignore' });
+      t.teardown(() => reader.kill());
+      return reader;
+    };
+    const count =
+      "select count(*) from information_schema.processlist where user = 'report' and command like 'Binlog%'";
+    const plain = follow();
+    await trial.untilAnswer(primary, count, '1');
+    trial.run(primary, 'status');
+    t.is(trial.sql(primary, count), '1');
+    plain.kill();
+    await trial.until(
+      'it has left',
+      () => trial.sql(primary, `drop table if exists shop.none; ${count}`) === '0',
+      [primary],
+    );
+
+    trial.sql(primary, `set global init_connect = 'set @rpl_semi_sync_${replica} = 1'`);
+    follow();
+    await trial.untilAnswer(primary, count, '1');
+    trial.sql(primary, "set global init_connect = ''");
+    t.regex(
+      await trial.untilCheck(primary, 'admits-other-replicas', 'warning'),
+      /REPLICATION SLAVE from report/,
+    );
+    await trial.untilAnswer(primary, count, '0');
+    trial.sql(primary, 'grant replication slave on *.* to report');
+    await trial.untilCheck(primary, 'admits-other-replicas', 'passed');
+  });
+
+  test('FLUSH and MEMORY tables on standbys cost no copy, and a disabled event stays disabled', async (t) => {
+    const [primary, standby, other] = await settled();
+    const before = copies();
+    const event = (name: string) =>
+      `create event shop.${name} on schedule every 1 day do delete from shop.deed`;
+    trial.sql(primary, `${event('runs')}; ${event('rests')}; alter event shop.rests disable`);
+    trial.sql(primary, 'create table shop.visit (number int) engine = MEMORY');
+    await settled();
+    t.is(trial.run(other, 'stop').code, 0);
+    await settled();
+    t.is(trial.sql(other, 'select count(*) from shop.visit'), '0');
+    for (const host of [standby, other]) trial.sql(host, 'flush privileges');
+    trial.write(primary, 'after flush');
+    await settled();
+    trial.sql(standby, 'flush privileges');
+    switchOver(t, primary, standby);
+    await settled();
+    t.is(
+      trial.sql(
+        standby,
+        "select event_name from information_schema.events where status = 'ENABLED'",
+      ),
+      'runs',
+    );
+    t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'warning'), /shop\.visit/);
+    trial.sql(standby, 'drop event shop.runs; drop table shop.visit; delete from shop.deed');
+    switchOver(t, standby, primary);
+    await settled();
+    t.is(copies(), before);
+  });
+
+  test('standbys that a backup or a dump holds up take over with every byte', async (t) => {
+    const [primary, stopped, locked] = await settled();
+    const before = copies();
+    trial.sql(stopped, `stop ${replica} sql_thread`);
+    trial.begin(t, locked, 'lock tables shop.deed read; do sleep(29)');
+    await trial.untilAnswer(
+      locked,
+      "select count(*) from information_schema.processlist where info like 'do sl%'",
+      '1',
+    );
+    const domain = kind.agent === 'mariadb' ? 'set gtid_domain_id = 7;' : '';
+    trial.sql(primary, `${domain} insert into shop.deed values ('one\r\ntwo')`);
+    const bytes = trial.sql(primary, 'select hex(text) from shop.deed');
+    await trial.untilCheck(stopped, 'sql-thread-runs', 'warning', [...HOSTS]);
+    t.is(trial.leader.set?.members.length, 3);
+    trial.kill(primary);
+    // With both threads stopped, a plain start would delete the relay log.
+    trial.sql(stopped, `stop ${replica}`);
+    trial.mustPromote(locked);
+    await settled();
+    for (const host of HOSTS) t.is(trial.sql(host, 'select hex(text) from shop.deed'), bytes, host);
+    t.is(copies(), before);
+  });
+
+  test('the primary continues alone although waiting commits have used all connections', async (t) => {
+    const [primary, ...standbys] = await settled();
+    for (const host of standbys) trial.kill(host);
+    const clients = Array.from({ length: 32 }, (_, row) =>
+      trial.begin(t, primary, `insert into shop.deed values (${row})`),
+    );
+    await trial.untilAnswer(primary, 'do 1', /Too many connections/);
+    await trial.until('all have ended', () => clients.every(({ exitCode }) => exitCode !== null), [
+      primary,
+    ]);
+    t.true(clients.filter(({ exitCode }) => exitCode === 0).length > 20);
+  });
+
+  test('a restored dump and a new password lock koi out of nothing', async (t) => {
+    const [primary, standby] = await settled();
+    const table = kind.agent === 'mariadb' ? 'mysql.global_priv' : 'mysql.user';
+    trial.sql(
+      primary,
+      `set binlog_format = statement; delete from ${table} where user like 'koi%'; flush privileges`,
+    );
+    const accounts = "select count(*) from mysql.user where user = 'koi'";
+    await trial.until('they are back', () =>
+      HOSTS.every((host) => trial.sql(host, accounts) === '2'),
+    );
+    writeFileSync(join(trial.files.folder, 'password'), 'another\n');
+    await settled();
+    trial.kill(standby);
+    await settled();
+    trial.write(primary, 'new password');
+    for (const host of HOSTS) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
+    t.regex(trial.rows(standby), /new password/);
+  });
+
+  test('after a reset of the binary log, the next primary has every confirmed row', async (t) => {
+    const [primary, away, next] = await settled();
+    trial.kill(away);
+    await trial.untilInStep(primary, next);
+    const position = (host: Host) => Number(trial.dataOf(host).split('.')[1]);
+    const before = position(primary);
+    trial.sql(primary, kind.reset);
+    const client = trial.begin(t, primary, "insert into shop.deed values ('after the reset')");
+    await trial.until('it is confirmed', () => client.exitCode === 0, [primary, next]);
+    await settled();
+    t.regex(trial.said(primary), /somebody has reset the binary log/);
+    t.true(position(primary) > before, 'koi would not count a host that has less than before');
+    trial.kill(primary);
+    trial.mustPromote(away);
+    t.regex(trial.rows(away), /after the reset/);
+  });
+}
