@@ -1,7 +1,7 @@
 summary: MySQL with replication, with the only writable server on the master
 description: |
   The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
-  [MYSQL](MYSQL.md) explains the installation, the guarantees and the limits.
+  [MYSQL](MYSQL.md) explains the installation, and [MYSQL-FAMILY](MYSQL-FAMILY.md) the guarantees and the limits.
 settings:
   first-host:
     summary: the host that is the first primary, and whose data all others copy

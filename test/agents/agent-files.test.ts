@@ -26,7 +26,8 @@ function textsOf(name: string): ReadonlyMap<string, string> {
 
 /** The sources of the resident agent that read settings: those of all databases, and those of this one. */
 function residentSources(name: string): readonly string[] {
-  const directories = ['io', name].map((directory) => `../services/agent/src/${directory}`);
+  const own = name === 'mariadb' ? 'mysql' : name;
+  const directories = ['io', own].map((directory) => `../services/agent/src/${directory}`);
   const files = directories.flatMap((directory) => [...textsOf(directory)]);
   return files.filter(([file]) => !file.endsWith('.test.ts')).map(([, text]) => text);
 }

@@ -153,6 +153,11 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     }
   }
 
+  /** How much data a host has last reported. */
+  dataOf(host: Host): string {
+    return readFileSync(join(this.#service(host).tell, 'data'), 'utf8');
+  }
+
   /** The checks, lags and progress that a host's last status has reported. */
   health(host: Host): Health {
     const file = join(this.#service(host).tell, 'health');

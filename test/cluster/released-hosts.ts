@@ -57,15 +57,17 @@ export class ReleasedHosts {
   };
 
   /** Replaces a host's files with those of this checkout, and restarts its daemons as the package's postinst does. */
-  async upgrade(cluster: TestCluster, name: string): Promise<void> {
+  async upgrade(cluster: TestCluster, name: string, untilSettled: () => Promise<unknown>): Promise<void> {
     this.#unpack(ROOT, name);
     await sleep(UNPACKED_FOR);
     const host = cluster.host(name);
     await host.stop('elector');
     await restartDaemon(cluster, name, 'elector');
+    await untilSettled();
     host.signal('runner', 'SIGUSR2');
     await cluster.until(`the runner of ${name} has ended`, () => !host.runs('runner'));
     await restartDaemon(cluster, name, 'runner');
+    await untilSettled();
   }
 
   /** As dpkg does, it renames each new file over the old one, and then removes the files that the new version lacks. */
@@ -98,7 +100,6 @@ async function restartDaemon(
       .slice(before)
       .some((line) => IS_BACK[daemon].test(line));
   });
-  await cluster.untilSettled();
 }
 
 function layOut(checkout: string, usr: string, node: string): void {

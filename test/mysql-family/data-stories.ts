@@ -101,6 +101,10 @@ export function testData(kind: ServerKind): void {
     for (const host of HOSTS) trial.kill(host);
     trial.master = '';
     for (const host of ['b', 'c'] as const) trial.run(host, 'start');
+    // As if the agent had died before it has read the relay log.
+    writeFileSync(`${trial.recordOf('b')}.agent/unprepared`, '');
+    t.is(trial.run('b', 'status', { KOI_SEAL: '1' }).code, 92);
+    trial.run('b', 'start');
     const host = trial.rows('b') === '1 2' ? 'b' : 'c';
     trial.mustPromote(host);
     t.is(trial.rows(host), '1 2');

@@ -21,7 +21,7 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   const { koi, files } = servers;
   const look = async () => [await servers.untilReady(), ...hosts.map((one) => files.serverOf(one))];
   const before = await look();
-  await released.upgrade(koi, host);
+  await released.upgrade(koi, host, () => servers.untilReady());
   await sleep(WATCHED_FOR);
   t.deepEqual(await look(), before, koi.tell());
   const ids = hostProcesses(koi.name, host).join();
@@ -32,7 +32,7 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {
   await servers.switchOver(await servers.untilReady(), target);
-  await servers.koi.untilSettled(target);
+  await servers.koi.until(`${target} is master`, ({ master }) => master === target);
   t.deepEqual(await servers.lost(), []);
 }
 

@@ -24,5 +24,5 @@ export function useReleasedCluster(patience: Duration): void {
 }
 
 export function upgradeHost(name: string): Promise<void> {
-  return released.upgrade(cluster, name);
+  return released.upgrade(cluster, name, () => cluster.untilSettled());
 }

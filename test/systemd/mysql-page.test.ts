@@ -9,7 +9,7 @@ import { testSqlPage } from './sql-page.ts';
 /** As on Ubuntu, root logs in by its user ID. As with Oracle's RPM packages, weak passwords are refused. */
 const installation = (home: string) => `set -e
 apt install -y openssl
-for name in mysqld mysql my_print_defaults; do ln -s '${home}'/bin/$name /usr/bin; done
+for name in mysqld mysql mysqldump my_print_defaults; do ln -s '${home}'/bin/$name /usr/bin; done
 useradd --system --user-group mysql
 cat >/etc/my.cnf <<'END'
 [client]

@@ -1,5 +1,5 @@
-// Tests docs/MARIADB.md or docs/MYSQL.md by typing its commands on three hosts with koi. The first host has a database
-// already, as the package has made it.
+// Tests docs/MARIADB.md or docs/MYSQL.md, and the page that they share, by typing their commands on three hosts with
+// koi. The first host has a database already, as the package has made it.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,7 +53,8 @@ export function testSqlPage(
   missing: Missing = undefined,
 ): void {
   const here = skipIfMissing(test.serial, missingForGuests(), missing);
-  page = readFileSync(join(ROOT, `docs/${agent.toUpperCase()}.md`), 'utf8');
+  const pages = [agent.toUpperCase(), 'MYSQL-FAMILY'];
+  page = pages.map((name) => readFileSync(join(ROOT, `docs/${name}.md`), 'utf8')).join('\n');
 
   test.before('install', async (t) => {
     t.timeout(600_000);
@@ -70,7 +71,7 @@ export function testSqlPage(
         .guest('a')
         .type(`${agent} -e "create database old; create table old.deed (n int)"`);
       await addServices();
-      await typeSection('How clients find the primary');
+      await typeSection('The first database');
       const [, address = ''] = /^addresses: ([\d.]+)/m.exec(page) ?? [];
       const [, password = ''] = /identified by '([^']+)'/.exec(page) ?? [];
       const ask = async (statement: string) => {
@@ -112,6 +113,21 @@ export function testSqlPage(
       const { code } = await standby.attempt(`${agent} -e "insert into shop.deed values (3)"`);
       t.not(code, 0, standby.name);
     }
+  });
+
+  here('a dump from a standby is restored on the primary', async (t) => {
+    await cluster.guest('a').type('koi-admin promote a --wait');
+    await untilReady();
+    const lines = typedLines(page, 'Backups');
+    for (const { host, line } of agent === 'mariadb' ? lines.slice(0, 3) : lines.slice(3)) {
+      if (host === 'a') await cluster.guest(host).type(`${agent} -e "drop database shop"`);
+      await cluster.guest(host).type(line);
+    }
+    await cluster.untilTrue('c has the rows again', async () => {
+      const { out } = await cluster.guest('c').attempt(`${agent} -N -e "select count(*) from shop.deed"`);
+      return out.trim() === '2' || undefined;
+    });
+    t.is(await untilReady(), 'a');
   });
 
   here('a host that was switched off comes back as a standby', async (t) => {

@@ -6,7 +6,7 @@ import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/fac
 import { MYSQL_TRAITS } from '../core/facts/traits.ts';
 import { markOf } from '../core/mysql/role-text.ts';
 import { peersOf } from '../core/rules/readiness.ts';
-import { isHalfPlaced } from '../io/data-directory.ts';
+import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
@@ -71,10 +71,10 @@ export class SqlObserver {
     if (isTended && seen.server.kind !== 'stopped') await this.#probe(seen.look !== undefined);
     return {
       traits: MYSQL_TRAITS,
-      data: this.#dataOf(seen),
+      data: await this.#dataOf(seen),
       server: seen.server,
-      // The start of a copy has ended only when it has another role.
-      isStartedByKoi: run.has('up') && role?.role !== 'copied',
+      // A start that was interrupted begins anew.
+      isStartedByKoi: run.has('up') && !(run.has('unprepared') && seen.look !== undefined),
       isConfigured: run.has('up'),
       source: sourceOf(instance, seen.look),
       repair: instance.repair.state,
@@ -102,7 +102,7 @@ export class SqlObserver {
       : mark;
   }
 
-  #dataOf(seen: Seen): Data {
+  async #dataOf(seen: Seen): Promise<Data> {
     const instance = this.#instance;
     const { role, assignment } = instance;
     const mark = this.#markOf(seen);
@@ -111,7 +111,7 @@ export class SqlObserver {
       directory: instance.data,
       mark,
       isThere: role !== undefined && existsSync(instance.inData('mysql')),
-      absence: undefined,
+      absence: assignment.isSealing && mark.state === 'none' ? await whyUnmounted(instance.inData()) : undefined,
       identity: isPresumed ? assignment.value : role?.cluster,
       isPresumed,
       hasDatabases: mark.state === 'none' && ownDatabases(instance).length > 0,

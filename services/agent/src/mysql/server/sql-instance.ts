@@ -26,6 +26,8 @@ type RunFile =
   | 'places'
   /** koi has started the server, and has not stopped it. */
   | 'up'
+  /** It runs, but does not know yet what its relay log or its copy has. */
+  | 'unprepared'
   /** The statements that the server executes when it starts. */
   | 'init.sql'
   /** The host that the standby shall follow, its address, and the master's epoch. */

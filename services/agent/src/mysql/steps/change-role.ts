@@ -75,6 +75,7 @@ export async function makeFirst(server: SqlServer, task: Task): Promise<void> {
     throw new Declined(`${data} has no database: run ${dialect.initialize}`);
   await launchServer(server, false, task);
   await instance.writeRole(newRole(randomUUID(), 'primary'));
+  instance.run.remove('unprepared');
   const inSync = assignment.inSync ?? { commits: assignment.commits, members: [], next: [] };
   await becomePrimary(server, confirmersOfSet(assignment, inSync), true, task);
 }

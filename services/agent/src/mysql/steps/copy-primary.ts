@@ -30,7 +30,11 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
     task.say(`copies all data of ${name} to ${copy}`);
     task.progress(`copies the data of ${name}`);
     await removeTree(copy);
-    await server.fetchCopy(name, copy, task);
+    await server.fetchCopy(name, copy, task).catch(async (error) => {
+      // It may have filled the disk.
+      await removeTree(copy);
+      throw error;
+    });
     await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
     await outputOf('sync', ['-f', copy]);
   }

@@ -164,16 +164,16 @@ export async function reconnect(server: SqlServer, source: Source, task: Task): 
   const look = await instance.look();
   const { channel } = look;
   const isSound = channel !== undefined && channel.executeError === undefined;
-  if (isSound && channel.user === user && channel.receiveError === undefined) {
-    // The login stays, so the relay log can, too.
-    const name = `rpl_semi_sync_${instance.dialect.replica}_enabled`;
+  const keepsLogin = isSound && channel.user === user && channel.receiveError === undefined;
+  if (keepsLogin && channel.receives !== 'no' && user !== wantedUser(instance)) return;
+  if (keepsLogin && channel.executes) {
+    // The relay log can stay, too.
     const { replica } = instance.dialect;
-    if (channel.receives === 'no' && !channel.executes) await stopReceiving(server, task);
-    else if (channel.receives !== 'no' && user !== wantedUser(instance)) return;
-    else if (channel.executes) {
-      const again = [`stop ${replica} io_thread`, `set global ${name} = ${Number(user !== 'koi')}`];
-      return await instance.execute([...again, `start ${replica} io_thread`]);
-    }
+    return await instance.execute([
+      `stop ${replica} io_thread`,
+      `set global rpl_semi_sync_${replica}_enabled = ${Number(user !== 'koi')}`,
+      `start ${replica} io_thread`,
+    ]);
   }
   if (isSound && channel.receives === 'yes') {
     // It would receive nothing while it executes the rest. So it waits for a better moment, as after a dump.

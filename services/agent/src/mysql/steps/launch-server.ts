@@ -117,6 +117,7 @@ export async function launchServer(
   await writeInitFile(instance);
   task.signal.throwIfAborted();
   run.remove('received');
+  run.write('unprepared');
   run.write('up');
   const output = openSync(places.log, 'a', 0o660);
   const child = spawn(

@@ -30,6 +30,7 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   await instance.changeRole({ role: 'standby' });
   // It may have confirmed transactions that it has not executed yet.
   await server.executeRelayLog(await instance.look(), task);
+  instance.run.remove('unprepared');
   await awaitExecution(instance, executionMax, task);
 }
 
@@ -61,4 +62,5 @@ export async function takeOverReplica(server: SqlServer, task: Task): Promise<vo
   await instance.writeRole(newRole(instance.assignment.value, 'standby'));
   await server.adoptData('replica');
   await server.forgetSource(task);
+  instance.run.remove('unprepared');
 }
