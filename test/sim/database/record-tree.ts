@@ -20,7 +20,13 @@ interface Branch {
 const TRUNK: Branch = { history: 1, parent: 0 };
 
 export class RecordTree {
+  /** How much a record adds to an offset. */
+  readonly recordSize: bigint;
   readonly #branches = [TRUNK];
+
+  constructor(recordSize: bigint) {
+    this.recordSize = recordSize;
+  }
 
   /** Returns the first record of a new branch. Each further one is the next number. */
   branch(parent: number, history: number): number {
@@ -42,7 +48,10 @@ export class RecordTree {
 
   /** Where a record ends. */
   positionOf(record: number): Position {
-    return { history: this.historyOf(record), offset: BigInt(this.depthOf(record)) * RECORD_BYTES };
+    return {
+      history: this.historyOf(record),
+      offset: BigInt(this.depthOf(record)) * this.recordSize,
+    };
   }
 
   /** For traces: the history, and the number of records. */
@@ -71,7 +80,7 @@ export class RecordTree {
 
   /** The same by numbers alone, as a server has to judge it. */
   hasPosition(end: number, { history, offset }: Position): boolean {
-    const found = this.positionOf(this.at(end, Number(offset / RECORD_BYTES)));
+    const found = this.positionOf(this.at(end, Number(offset / this.recordSize)));
     return found.history === history && found.offset === offset;
   }
 

@@ -17,7 +17,10 @@ interface End {
   readonly life: number;
   readonly data: { readonly last: number };
   readonly replayed: number;
-  memory: number;
+  readonly memory: number;
+  readonly served: number;
+  readonly isConfirming: boolean;
+  receive(end: number): void;
   confirm(): void;
 }
 
@@ -61,6 +64,10 @@ export class ReplicationLink<Server extends End> {
     return this.isOpen && this.isStreaming;
   }
 
+  get standby(): Server {
+    return this.#standby;
+  }
+
   isWanted(source: string | undefined): boolean {
     return this.isOpen && source === this.#sender.name;
   }
@@ -76,7 +83,7 @@ export class ReplicationLink<Server extends End> {
     if (sender.life !== this.#lives[0]) return;
     const batch = this.#around.hangs(standby) ? 0 : random.whole(1, BATCH_MAX);
     const has = Math.max(tree.depthOf(standby.memory), this.#useless);
-    const end = tree.at(sender.data.last, has + batch);
+    const end = tree.at(sender.served, has + batch);
     this.#around.travel(sender, standby, () => {
       if (!this.isOpen || standby.life !== this.#lives[1]) return;
       this.#receive(end);
@@ -88,7 +95,7 @@ export class ReplicationLink<Server extends End> {
   #receive(end: number): void {
     const { tree } = this.#around;
     const standby = this.#standby;
-    if (tree.has(end, standby.memory)) standby.memory = end;
+    if (tree.has(end, standby.memory)) standby.receive(end);
     else if (!tree.has(standby.memory, end)) this.#useless = tree.depthOf(end);
   }
 
@@ -102,7 +109,8 @@ export class ReplicationLink<Server extends End> {
       this.#heardAt = this.#around.now;
       this.flushed = Math.max(this.flushed, flushed);
       this.replayed = Math.max(this.replayed, replayed);
-      this.isStreaming ||= flushed >= tree.depthOf(sender.data.last) - STREAMS_WITHIN;
+      this.isStreaming ||=
+        standby.isConfirming && flushed >= tree.depthOf(sender.served) - STREAMS_WITHIN;
       sender.confirm();
     });
   }

@@ -5,9 +5,9 @@ import type { Plan } from '../plan/plan.ts';
 import { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { ConfirmedCommits } from './confirmed-commits.ts';
-import { RecordTree } from './record-tree.ts';
-import { NOBODY } from './server-configuration.ts';
+import { RECORD_BYTES, RecordTree } from './record-tree.ts';
 import { SimDatabase } from './sim-database.ts';
+import { MysqlServer } from './sim-mysql-server.ts';
 import { type Servers, SimServer } from './sim-server.ts';
 
 /** How often each server does something, in milliseconds on average. */
@@ -21,7 +21,7 @@ const HANGS = 8_000;
 const STATUSES_TO_NOTICE = 2;
 
 export class ServerCluster implements Servers {
-  readonly tree = new RecordTree();
+  readonly tree: RecordTree;
   /** Shorter times of the protocol go with quicker databases. */
   readonly scale: number;
   isCalm: boolean;
@@ -33,6 +33,7 @@ export class ServerCluster implements Servers {
   readonly #random: Random;
   readonly #policy: CommitPolicy;
   readonly #firstHost: string;
+  readonly #isMysql: boolean;
   readonly #confirmed: ConfirmedCommits;
   readonly #databases = new Map<string, SimDatabase>();
   readonly #hangsUntil = new Map<string, number>();
@@ -47,6 +48,8 @@ export class ServerCluster implements Servers {
     this.#network = network;
     this.#random = new Random(plan.seed, 'servers');
     this.#policy = policy;
+    this.#isMysql = plan.isMysql === true;
+    this.tree = new RecordTree(this.#isMysql ? 1n : RECORD_BYTES);
     this.#confirmed = new ConfirmedCommits(sim, this.tree);
     this.scale = plan.fast ? 0.25 : 1;
     // Single failures are measured, so no standby hangs at the same time.
@@ -77,7 +80,7 @@ export class ServerCluster implements Servers {
   }
 
   add(name: string, host: string, random: Random): SimDatabase {
-    const server = new SimServer(this, name, host, random);
+    const server = new (this.#isMysql ? MysqlServer : SimServer)(this, name, host, random);
     // A second runner of that name has an empty disk, and never gets data: see `reach`.
     const isSecond = this.#databases.has(name);
     const firstHost = isSecond ? '' : this.#firstHost;
@@ -117,8 +120,8 @@ export class ServerCluster implements Servers {
 
   /** Whether a host may lose its data without a loss for the cluster: it is a standby, and all others have theirs. */
   canSpare(server: SimServer): boolean {
-    const isWhole = ({ mark, isPromotedByHand, state }: SimServer) =>
-      mark.state === 'good' && !isPromotedByHand && state !== 'promoting';
+    const isWhole = ({ mark, isChangedByHand, state }: SimServer) =>
+      mark.state === 'good' && !isChangedByHand && state !== 'promoting';
     const isIntact = this.#confirmed.setBack.isEmpty && this.all.every(isWhole);
     return isIntact && this.primary !== undefined && server.link !== undefined;
   }
@@ -187,8 +190,7 @@ export class ServerCluster implements Servers {
   /** Commits wait for nobody any more. */
   resetSettings(server: SimServer): void {
     this.#tamper(server);
-    server.configuration.wanted.confirmers = { ...NOBODY };
-    server.configuration.reload();
+    server.resetSettings();
   }
 
   /** A foreign client of the replication takes the name of a standby. */

@@ -4,12 +4,12 @@ import type { Repair } from '../../../services/agent/src/core/facts/snapshot.ts'
 import type { Finding, Outcome, Step } from '../../../services/agent/src/core/facts/step.ts';
 import type { Random } from '../simulation/random.ts';
 import { RECORD_BYTES, ROOT } from './record-tree.ts';
-import { EMPTY_DIRECTORY, type Servers, type SimServer } from './sim-server.ts';
+import type { Servers, SimServer } from './sim-server.ts';
 
 /** Work that yields how long it waits. */
 export type Work<Result> = Generator<number, Result>;
 
-type Result = Omit<Outcome, 'step'>;
+export type Result = Omit<Outcome, 'step'>;
 
 /** How long a step takes before it has an effect, and how often one that waits looks again. */
 const STEP_TAKES = 6;
@@ -40,30 +40,34 @@ export function runWork<Value>(
   return () => callOff();
 }
 
-export class ServerSteps {
+export class ServerSteps<Server extends SimServer = SimServer> {
   isStartedByKoi = false;
   isConfigured = false;
   repair: Repair | undefined;
-  readonly #server: SimServer;
-  readonly #servers: Servers;
-  readonly #random: Random;
+  protected readonly server: Server;
+  protected readonly servers: Servers;
+  protected readonly random: Random;
   readonly #onRepaired: () => void;
   #endRepair = () => {};
 
-  constructor(server: SimServer, servers: Servers, random: Random, onRepaired: () => void) {
-    this.#server = server;
-    this.#servers = servers;
-    this.#random = random;
+  constructor(server: Server, servers: Servers, random: Random, onRepaired: () => void) {
+    this.server = server;
+    this.servers = servers;
+    this.random = random;
     this.#onRepaired = onRepaired;
   }
 
-  *perform(step: Step, { master }: Assignment): Work<Result> {
-    yield this.#random.between(0, STEP_TAKES);
-    const server = this.#server;
+  *perform(step: Step, assignment: Assignment): Work<Result> {
+    yield this.random.between(0, STEP_TAKES);
+    return yield* this.take(step, assignment);
+  }
+
+  protected *take(step: Step, { master }: Assignment): Work<Result> {
+    const server = this.server;
     const { configuration } = server;
     switch (step.kind) {
       case 'create-data':
-        server.data = { ...EMPTY_DIRECTORY, identity: '7', last: ROOT };
+        server.takeData({ identity: '7', last: ROOT });
         return {};
       case 'mark':
         server.mark = step.mark;
@@ -84,12 +88,12 @@ export class ServerSteps {
       case 'set-confirmers':
         configuration.wanted.confirmers = step.confirmers;
         configuration.reload();
-        yield* this.#waitFor(() => configuration.settled !== undefined, step.patience);
+        yield* this.waitFor(() => configuration.settled !== undefined, step.patience);
         return configuration.settled
           ? {}
           : { failure: 'the server has not read its configuration' };
       case 'ask-master':
-        return { finding: this.#ask(master?.name) };
+        return { finding: this.ask(master?.name) };
       case 'compare':
         return { finding: yield* this.#compare(step, master?.name), detail: 'no login' };
       case 'begin-repair':
@@ -105,7 +109,7 @@ export class ServerSteps {
       case 'chore':
         if (server.state !== 'primary') return { failure: 'it is no primary' };
         server.write();
-        this.#servers.setPassword(server.memory, server.password);
+        this.servers.setPassword(server.memory, server.password);
         return {};
       case 'tell-errors':
         this.isStartedByKoi &&= server.state !== 'stopped';
@@ -124,66 +128,66 @@ export class ServerSteps {
     }
   }
 
-  *#waitFor(holds: () => boolean, patience: number): Work<void> {
-    const until = this.#servers.now + patience;
-    while (!holds() && this.#servers.now < until) yield LOOKS_EVERY;
+  protected *waitFor(holds: () => boolean, patience: number): Work<void> {
+    const until = this.servers.now + patience;
+    while (!holds() && this.servers.now < until) yield LOOKS_EVERY;
   }
 
   #start(): Result {
-    if (this.#server.configuration.hasMistake) return { failure: MISTAKE };
-    this.#server.start();
+    if (this.server.configuration.hasMistake) return { failure: MISTAKE };
+    this.server.start();
     this.isStartedByKoi = true;
     this.isConfigured = true;
     return {};
   }
 
   #makeFirst(): Result {
-    const server = this.#server;
+    const server = this.server;
     const started = server.state === 'stopped' ? this.#start() : {};
     if (server.state === 'standby') server.promote(1);
     return started;
   }
 
   #promote(history = 0): Result {
-    const server = this.#server;
+    const server = this.server;
     if (server.state !== 'standby') return { failure: 'it is no standby' };
-    server.promote(Math.max(history, this.#servers.tree.historyOf(server.memory) + 1));
+    server.promote(Math.max(history, this.servers.tree.historyOf(server.memory) + 1));
     return {};
   }
 
   #fetch({ host, position }: Extract<Step, { kind: 'fetch' }>): Result {
-    const other = this.#servers.reach(this.#server, host);
-    if (other?.answers && this.#servers.tree.historyOf(other.memory) > position.history) {
+    const other = this.servers.reach(this.server, host);
+    if (other?.answers && this.servers.tree.historyOf(other.memory) > position.history) {
       return { failure: `${host} has started another history` };
     }
-    this.#server.configuration.wanted.source = { host, epoch: undefined };
-    this.#server.configuration.reload();
+    this.server.configuration.wanted.source = { host, epoch: undefined };
+    this.server.configuration.reload();
     return {};
   }
 
-  #ask(master: string | undefined): Finding {
-    const other = this.#servers.reach(this.#server, master);
+  protected ask(master: string | undefined): Finding {
+    const other = this.servers.reach(this.server, master);
     if (!other?.answers) return 'silent';
-    if (!other.admits(this.#server)) return 'refused';
+    if (!other.admits(this.server)) return 'refused';
     return other.state === 'primary' ? 'follows' : 'early';
   }
 
   *#compare(step: Extract<Step, { kind: 'compare' }>, master: string | undefined): Work<Finding> {
-    yield* this.#waitFor(() => this.#ask(master) !== 'early', step.patience);
-    const other = this.#primary(master);
-    if (other === undefined) return this.#ask(master);
-    if (!this.#servers.tree.hasPosition(other.memory, step.position)) return 'diverged';
+    yield* this.waitFor(() => this.ask(master) !== 'early', step.patience);
+    const other = this.primary(master);
+    if (other === undefined) return this.ask(master);
+    if (!this.servers.tree.hasPosition(other.memory, step.position)) return 'diverged';
     return other.keeps(Number(step.next / RECORD_BYTES)) ? 'follows' : 'removed';
   }
 
   /** The master's server, if it accepts writes and lets this host in. */
-  #primary(master: string | undefined): SimServer | undefined {
-    return this.#ask(master) === 'follows' ? this.#servers.reach(this.#server, master) : undefined;
+  protected primary(master: string | undefined): SimServer | undefined {
+    return this.ask(master) === 'follows' ? this.servers.reach(this.server, master) : undefined;
   }
 
   #beginRepair(master: string | undefined): void {
     this.repair = { activity: `repairs its data from ${master}`, trouble: undefined };
-    this.#endRepair = runWork(this.#repairData(master), this.#servers, () => {
+    this.#endRepair = runWork(this.#repairData(master), this.servers, () => {
       this.repair = undefined;
       this.#onRepaired();
     });
@@ -194,24 +198,28 @@ export class ServerSteps {
     this.repair = undefined;
   }
 
+  protected canRewind(): boolean {
+    return this.random.chance(REWINDS_SHARE);
+  }
+
   *#repairData(master: string | undefined): Work<void> {
-    const server = this.#server;
-    yield* this.#waitFor(() => this.#primary(master) !== undefined, RETRIES_AFTER);
-    const source = this.#primary(master);
+    const server = this.server;
+    yield* this.waitFor(() => this.primary(master) !== undefined, RETRIES_AFTER);
+    const source = this.primary(master);
     if (source !== undefined) {
       const { life, data } = source;
       const { identity, last } = data;
-      const rewinds = server.mark.state === 'astray' && this.#random.chance(REWINDS_SHARE);
+      const rewinds = server.mark.state === 'astray' && this.canRewind();
       server.kill();
       // An interrupted rewind leaves mixed data.
       if (rewinds) server.mark = { state: 'broken' };
-      yield this.#random.between(0, rewinds ? REPAIRS / 5 : REPAIRS);
-      if (this.#primary(master) === source && source.life === life) {
+      yield this.random.between(0, rewinds ? REPAIRS / 5 : REPAIRS);
+      if (this.primary(master) === source && source.life === life) {
         const now = source.data.last;
         const rest = rewinds ? { last, consistentAt: now } : { last: now };
-        server.data = { ...EMPTY_DIRECTORY, identity, ...rest };
+        server.takeData({ identity, ...rest });
         server.mark = { state: rewinds ? 'rewound' : 'good' };
-        this.#servers.say(server, `is ${rewinds ? 'rewound' : 'copied'} from ${master}`);
+        this.servers.say(server, `is ${rewinds ? 'rewound' : 'copied'} from ${master}`);
         return;
       }
     }

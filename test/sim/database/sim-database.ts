@@ -16,6 +16,9 @@ import type { Random } from '../simulation/random.ts';
 import { type AgentCall, type AgentSettings, assignmentOf, reportOf } from './agent-words.ts';
 import { checksOf, choresOf, dataOf, loginOf, serverOf } from './server-snapshot.ts';
 import { runWork, ServerSteps, type Work } from './server-steps.ts';
+import { MysqlServer } from './sim-mysql-server.ts';
+import { mysqlFactsOf } from './sim-mysql-snapshot.ts';
+import { MysqlSteps } from './sim-mysql-steps.ts';
 import type { Servers, SimServer } from './sim-server.ts';
 
 /** The service's name. The other services of a host replicate nothing. */
@@ -60,7 +63,11 @@ export class SimDatabase {
     this.#servers = servers;
     this.#settings = settings;
     this.#random = random;
-    this.#steps = new ServerSteps(server, servers, random, () => this.askStatus());
+    const onRepaired = () => this.askStatus();
+    this.#steps =
+      server instanceof MysqlServer
+        ? new MysqlSteps(server, servers, random, onRepaired)
+        : new ServerSteps(server, servers, random, onRepaired);
     servers.after(random.between(0, WATCHES_EVERY), () => this.#watch());
   }
 
@@ -125,17 +132,23 @@ export class SimDatabase {
       this.#logins.set(name, loginOf(server, name, servers, before));
     }
     const { isStartedByKoi, isConfigured, repair } = this.#steps;
+    const facts =
+      server instanceof MysqlServer
+        ? mysqlFactsOf(server, servers)
+        : {
+            traits: POSTGRES_TRAITS,
+            data: dataOf(server, servers),
+            server: serverOf(server, servers),
+            checks: checksOf(server, this.#settings.commits, now),
+          };
     return {
-      traits: POSTGRES_TRAITS,
-      data: dataOf(server, servers),
-      server: serverOf(server, servers),
+      ...facts,
       isStartedByKoi,
       isConfigured,
       source: server.configuration.wanted.source,
       repair,
       hasUnprovedCopy: false,
       probes: { disk: { triedAt: now }, client: { triedAt: now }, logins: this.#logins },
-      checks: checksOf(server, this.#settings.commits, now),
       chores: choresOf(server),
       log: 'its log',
     };

@@ -4,7 +4,7 @@ import type { Mark } from '../../../services/agent/src/core/facts/snapshot.ts';
 import type { Random } from '../simulation/random.ts';
 import type { RecordTree } from './record-tree.ts';
 import { ReplicationLink } from './replication-link.ts';
-import { ServerConfiguration } from './server-configuration.ts';
+import { NOBODY, ServerConfiguration } from './server-configuration.ts';
 
 /** What a server needs of the others. Its times are those at default protocol times: fast times run them quicker. */
 export interface Servers {
@@ -83,15 +83,15 @@ export class SimServer {
   isReplayStuck = false;
   /** The last record that it has confirmed, or that it had before its promotion. */
   answered = 0;
-  readonly #servers: Servers;
-  readonly #random: Random;
+  protected readonly servers: Servers;
+  protected readonly random: Random;
   #answersAt = 0;
 
   constructor(servers: Servers, name: string, host: string, random: Random) {
-    this.#servers = servers;
+    this.servers = servers;
     this.name = name;
     this.host = host;
-    this.#random = random;
+    this.random = random;
     this.configuration = new ServerConfiguration(servers, random, () => {
       const { needed, hosts } = this.configuration.inForce.confirmers;
       const whom = needed === 0 ? 'nobody' : `${needed} of ${hosts.join(' ')}`;
@@ -101,29 +101,48 @@ export class SimServer {
 
   get answers(): boolean {
     const isConsistent = this.data.consistentAt === undefined;
-    return this.state !== 'stopped' && isConsistent && this.#servers.now >= this.#answersAt;
+    return this.state !== 'stopped' && isConsistent && this.servers.now >= this.#answersAt;
+  }
+
+  /** The last record that it sends to others. */
+  get served(): number {
+    return this.data.last;
+  }
+
+  /** Whether its reports can confirm a commit. */
+  get isConfirming(): boolean {
+    return true;
+  }
+
+  get isChangedByHand(): boolean {
+    return this.isPromotedByHand;
   }
 
   /** Whether koi's account can log in from another server. */
   admits(other: SimServer): boolean {
-    return other.password === this.#servers.passwordAt(this.replayed);
+    return other.password === this.servers.passwordAt(this.replayed);
   }
 
   /** Whether it still has the record that follows so many others. */
   keeps(depth: number): boolean {
-    return depth >= this.#servers.tree.depthOf(this.memory) - KEEPS;
+    return depth >= this.servers.tree.depthOf(this.memory) - KEEPS;
+  }
+
+  /** Whether it sends its records to a standby that ends with this one. */
+  continues(record: number): boolean {
+    return this.keeps(this.servers.tree.depthOf(record));
   }
 
   /** Does a moment's work. */
   work(): void {
-    if (this.state === 'primary' && !this.#servers.areClientsPaused) this.write();
-    if (this.#random.chance(0.7)) this.sync();
+    if (this.state === 'primary' && !this.servers.areClientsPaused) this.write();
+    if (this.random.chance(0.7)) this.sync();
     if (this.state === 'primary') return;
-    if (!this.isReplayStuck) this.#replay();
+    if (!this.isReplayStuck) this.replay();
     const source = this.state === 'standby' ? this.configuration.inForce.source?.host : undefined;
-    if (this.link?.isWanted(source) === false) this.#disconnect();
+    if (this.link?.isWanted(source) === false) this.disconnect();
     this.link ??= this.#connect(source);
-    this.link?.exchange(this.#random);
+    this.link?.exchange(this.random);
   }
 
   write(): void {
@@ -131,14 +150,18 @@ export class SimServer {
     this.replayed = this.memory;
   }
 
+  receive(end: number): void {
+    this.memory = end;
+  }
+
   sync(): void {
     this.data.last = this.memory;
     this.confirm();
   }
 
-  #replay(): void {
+  protected replay(): void {
     const { data } = this;
-    const { tree } = this.#servers;
+    const { tree } = this.servers;
     this.replayed = tree.at(data.last, tree.depthOf(this.replayed) + REPLAYS_AT_ONCE);
     if (data.consistentAt !== undefined && tree.has(this.replayed, data.consistentAt)) {
       data.consistentAt = undefined;
@@ -146,15 +169,15 @@ export class SimServer {
   }
 
   #connect(source: string | undefined): ReplicationLink<SimServer> | undefined {
-    const sender = this.#servers.reach(this, source);
+    const sender = this.servers.reach(this, source);
     if (sender === undefined || !sender.answers || !sender.admits(this)) return undefined;
-    if (!sender.keeps(this.#servers.tree.depthOf(this.memory))) return undefined;
-    const link = new ReplicationLink<SimServer>(this.#servers, sender, this);
+    if (!sender.continues(this.memory)) return undefined;
+    const link = new ReplicationLink<SimServer>(this.servers, sender, this);
     sender.followers.set(this.name, link);
     return link;
   }
 
-  #disconnect(): void {
+  protected disconnect(): void {
     this.link?.close();
     this.link = undefined;
   }
@@ -162,7 +185,7 @@ export class SimServer {
   /** Confirms the commits that enough standbys have on disk. */
   confirm(): void {
     if (this.state !== 'primary' || this.isPromotedByHand) return;
-    const { tree } = this.#servers;
+    const { tree } = this.servers;
     const { needed, hosts } = this.configuration.inForce.confirmers;
     const own = tree.depthOf(this.data.last);
     const depths = hosts.flatMap((host) => {
@@ -172,21 +195,21 @@ export class SimServer {
     const depth = needed === 0 ? own : (depths.sort((a, b) => b - a)[needed - 1] ?? 0);
     if (Math.min(depth, own) <= tree.depthOf(this.answered)) return;
     this.answered = tree.at(this.data.last, depth);
-    this.#servers.confirmed(this, this.answered);
+    this.servers.confirmed(this, this.answered);
   }
 
   /** Starts it as a standby. */
   start(): void {
-    const { tree, now } = this.#servers;
+    const { tree, now } = this.servers;
     const { last } = this.data;
     this.state = 'standby';
     this.data = { ...this.data, wereWritable: false, isShutDownInOrder: false };
     this.memory = last;
     this.replayed = tree.at(
       last,
-      Math.max(1, tree.depthOf(last) - this.#random.whole(0, REPLAYS_AGAIN)),
+      Math.max(1, tree.depthOf(last) - this.random.whole(0, REPLAYS_AGAIN)),
     );
-    this.#answersAt = now + this.#random.between(0, STARTS);
+    this.#answersAt = now + this.random.between(0, STARTS);
     this.configuration.load();
   }
 
@@ -194,8 +217,8 @@ export class SimServer {
   promote(history: number, isByHand = false): void {
     const { life } = this;
     this.state = 'promoting';
-    this.#disconnect();
-    this.#servers.after(this.#random.between(0, PROMOTES), () => {
+    this.disconnect();
+    this.servers.after(this.random.between(0, PROMOTES), () => {
       if (this.life !== life) return;
       this.state = 'primary';
       this.isPromotedByHand = isByHand;
@@ -203,8 +226,8 @@ export class SimServer {
       this.data.last = this.memory;
       this.#answersAt = 0;
       this.answered = this.memory;
-      if (!isByHand) this.#servers.promoted(this);
-      this.memory = this.#servers.tree.branch(this.memory, history);
+      if (!isByHand) this.servers.promoted(this);
+      this.memory = this.servers.tree.branch(this.memory, history);
       this.replayed = this.memory;
       this.sync();
     });
@@ -212,12 +235,23 @@ export class SimServer {
 
   /** An administrator promotes it. Its history gets the next number, as that of koi's next primary may. */
   promoteByHand(): void {
-    this.promote(this.#servers.tree.historyOf(this.memory) + 1, true);
+    this.promote(this.servers.tree.historyOf(this.memory) + 1, true);
+  }
+
+  /** An administrator makes commits wait for nobody. */
+  resetSettings(): void {
+    this.configuration.wanted.confirmers = { ...NOBODY };
+    this.configuration.reload();
+  }
+
+  /** Its data are replaced by those of another server. */
+  takeData(data: Partial<DataDirectory>): void {
+    this.data = { ...EMPTY_DIRECTORY, ...data };
   }
 
   /** The host has got a new disk. */
   loseData(): void {
-    this.data = { ...EMPTY_DIRECTORY };
+    this.takeData({});
     this.mark = { state: 'none' };
   }
 
@@ -234,13 +268,17 @@ export class SimServer {
   /** The processes end. The kernel writes what they have written, and closes their connections. */
   kill(): void {
     if (this.state !== 'stopped') this.data.last = this.memory;
-    this.#disconnect();
+    this.disconnect();
     for (const link of this.followers.values()) link.close();
-    this.crash();
+    this.#end();
   }
 
   /** The host loses its power. */
   crash(): void {
+    this.#end();
+  }
+
+  #end(): void {
     this.state = 'stopped';
     this.life += 1;
     this.link = undefined;

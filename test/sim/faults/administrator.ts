@@ -4,6 +4,7 @@ import { compareServiceData } from '@koi/lib/protocol/service-data';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
 import type { ClusterView } from '../../../services/elector/src/core/facts/view.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { MysqlServer } from '../database/sim-mysql-server.ts';
 import type { Outcome } from '../hosts/orders-in-flight.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import { GROUP } from '../hosts/sim-host.ts';
@@ -141,8 +142,23 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
-    if (view?.waiting.includes('--accept-loss')) this.#acceptLoss(view, random);
+    if (view?.waiting.includes('--accept-loss')) {
+      this.#restorePassword();
+      this.#acceptLoss(view, random);
+    }
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
+  }
+
+  /** Only a primary applies a new password. A standby that has to catch up before there is one needs the old one. */
+  #restorePassword(): void {
+    const { servers, sim } = this.#cluster;
+    for (const server of servers?.all ?? []) {
+      const source =
+        server instanceof MysqlServer ? servers?.named(server.mayLackFrom)?.server : undefined;
+      if (servers === undefined || !source?.answers || source.admits(server)) continue;
+      sim.say('admin', `puts back the password that ${source.name} knows`);
+      for (const one of servers.all) one.password = servers.passwordAt(source.replayed);
+    }
   }
 
   /**

@@ -4,6 +4,7 @@ import { positionText } from '../../../services/agent/src/core/facts/position.ts
 import { REST } from '../../../services/agent/src/core/rules/readiness.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { DATABASE } from '../database/sim-database.ts';
+import { MysqlServer } from '../database/sim-mysql-server.ts';
 import type { SimServer } from '../database/sim-server.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import { powerCut } from './process-faults.ts';
@@ -17,6 +18,9 @@ const LACKS_MAX = 200;
 
 /** How long it takes an administrator to correct a mistake, in master leases. */
 const CORRECTS_WITHIN = 8;
+
+/** How long a statement holds up the execution on a standby at most, in master leases. */
+const BLOCKS_MAX = 20;
 
 function hostOf({ hosts }: Cluster, server: SimServer) {
   return hosts.find(({ name }) => name === server.host);
@@ -159,6 +163,52 @@ export function connectImpostor(storm: Storm): void {
   correctLater(storm, `ends the foreign receiver of ${primary.name}`, () => {
     primary.impostor = undefined;
   });
+}
+
+function mysqlStandby({ cluster, random }: Storm): MysqlServer | undefined {
+  return random.pick(cluster.servers?.standbys.filter((one) => one instanceof MysqlServer) ?? []);
+}
+
+export function stopExecution(storm: Storm): void {
+  const server = mysqlStandby(storm);
+  if (server === undefined || server.isPaused) return;
+  act(storm, `stops the SQL thread of ${server.name}`);
+  server.isPaused = true;
+  correctLater(storm, `starts the SQL thread of ${server.name}`, () => {
+    server.isPaused = false;
+  });
+}
+
+/** Either a query on the standby holds a lock, or a replicated statement itself takes long. */
+export function blockExecution(storm: Storm): void {
+  const { random, cluster } = storm;
+  const server = mysqlStandby(storm);
+  if (server === undefined || server.blocker !== undefined) return;
+  const blocker = { kind: random.oneOf('query', 'statement') } as const;
+  act(storm, `holds up the execution on ${server.name} with a long ${blocker.kind}`);
+  server.blocker = blocker;
+  storm.untilCorrected(random.between(0, BLOCKS_MAX) * cluster.times.masterLease, () => {
+    if (server.blocker !== blocker) return;
+    storm.say(`the long ${blocker.kind} on ${server.name} ends`);
+    server.blocker = undefined;
+  });
+}
+
+export function writeToStandby(storm: Storm): void {
+  const server = spareStandby(storm);
+  if (server === undefined || !server.answers) return;
+  act(storm, `writes to ${server.name}`);
+  server.data.wereWritable = true;
+  loseMasterSoon(storm);
+}
+
+export function killServer(storm: Storm): void {
+  const server = runningServer(storm);
+  if (server === undefined) return;
+  storm.say(`the server of ${server.name} is killed`);
+  storm.felt();
+  storm.noteAct();
+  server.kill();
 }
 
 /** The agent's process dies between two calls. Only the next status starts another one, and that may rest. */

@@ -74,6 +74,18 @@ const KINDS_WITH_ADMINISTRATOR: readonly FaultKind[] = [
   'outpace-standby',
 ];
 
+/** Two storms over a database in seven have MySQL. PostgreSQL keeps the first ones, which catch its mutants. */
+const MYSQL_OF = 7;
+const MYSQL_REMAINDERS = [4, 6];
+const MYSQL_FROM = 100;
+
+/** What takes the place of the acts that only PostgreSQL knows. */
+const MYSQL_ACTS: Partial<Record<FaultKind, FaultKind>> = {
+  'reload-with-mistake': 'stop-execution',
+  'promote-by-hand': 'write-to-standby',
+  'connect-impostor': 'block-execution',
+};
+
 export function isDatabaseStorm({ seed, gentle, lone }: Plan): boolean {
   return seed % DATABASE_EVERY === DATABASE_REMAINDER && !gentle && lone !== true;
 }
@@ -83,6 +95,13 @@ export function hasAdministrator(plan: Plan): boolean {
   return isDatabaseStorm(plan) && number % ADMINISTERED_OF < ADMINISTERED;
 }
 
+export function hasMysql(plan: Plan): boolean {
+  const number = Math.floor(plan.seed / DATABASE_EVERY);
+  return (
+    isDatabaseStorm(plan) && number >= MYSQL_FROM && MYSQL_REMAINDERS.includes(number % MYSQL_OF)
+  );
+}
+
 export function withDatabase(plan: Plan): Plan {
   const random = new Random(plan.seed, 'database');
   const commits = random.oneOf('available', 'available', 'available', 'strict', 'off');
@@ -90,7 +109,8 @@ export function withDatabase(plan: Plan): Plan {
     // The agent's own times do not depend on the protocol's, so its promises are tried with the default ones.
     const fast = plan.fast && !hasAdministrator(plan);
     const policy = commits === 'off' ? 'available' : commits;
-    return databaseStorm({ ...plan, fast, commits: policy }, random);
+    const storm = databaseStorm({ ...plan, fast, commits: policy }, random);
+    return hasMysql(plan) ? withMysql(storm) : storm;
   }
   if (!random.chance(0.3)) return plan;
   // A database that still replays its records says so: it must not be promoted yet.
@@ -131,6 +151,12 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
     stormLasts: 20_000 * scale,
     ...(hasAdministrator(plan) && withAdministrator(hasPowerCuts, scale)),
   };
+}
+
+/** A relay log outlives its server but not the power, so servers also die alone, and their execution falls behind. */
+function withMysql(plan: Plan): Plan {
+  const kinds = plan.faultKinds.map((kind) => MYSQL_ACTS[kind] ?? kind);
+  return { ...plan, isMysql: true, faultKinds: [...kinds, 'kill-server', 'stop-execution'] };
 }
 
 /**

@@ -59,6 +59,10 @@ const DATABASE_FAULT_KINDS = [
   'change-password',
   'promote-by-hand',
   'connect-impostor',
+  'stop-execution',
+  'block-execution',
+  'write-to-standby',
+  'kill-server',
   'kill-agent',
   'outpace-standby',
   'outpace-after-loss',
@@ -156,6 +160,8 @@ export interface Plan {
   readonly grouped?: boolean;
   /** If present, the first service of each host replicates its data, and its commits wait as this says. */
   readonly commits?: CommitPolicy | undefined;
+  /** Whether that service behaves as MariaDB and MySQL do. Absent: as PostgreSQL does. */
+  readonly isMysql?: boolean;
 }
 
 /** The largest error of a clock's rate (P10, drift). */

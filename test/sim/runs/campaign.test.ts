@@ -17,6 +17,7 @@ const small: Campaign = {
   failures: 20,
   database: false,
   administrator: false,
+  mysql: false,
 };
 
 function start(campaign: Campaign, worker?: string) {

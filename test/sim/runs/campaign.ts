@@ -2,7 +2,7 @@
 // so that no seed is lost.
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { hasAdministrator, isDatabaseStorm } from '../plan/database-plan.ts';
+import { hasAdministrator, hasMysql, isDatabaseStorm } from '../plan/database-plan.ts';
 import { drawPlan } from '../plan/plan.ts';
 import type { Campaign } from './command-line.ts';
 import type { Summary, Tally } from './tally.ts';
@@ -38,6 +38,12 @@ export interface CampaignOptions {
   readonly worker?: string;
 }
 
+function isWanted({ database, administrator, mysql }: Campaign, seed: number): boolean {
+  const plan = drawPlan(seed);
+  if (database && !isDatabaseStorm(plan)) return false;
+  return (!administrator || hasAdministrator(plan)) && (!mysql || hasMysql(plan));
+}
+
 /** Runs a campaign and adds its results to the tally. */
 export function runCampaign(options: CampaignOptions): Promise<void> {
   const { campaign, tally, events, interrupted, worker = SEED_WORKER } = options;
@@ -57,8 +63,7 @@ export function runCampaign(options: CampaignOptions): Promise<void> {
   const take = (): number | undefined => {
     if (over()) return undefined;
     if (returned.length > 0) return returned.shift();
-    while (campaign.database && !isDatabaseStorm(drawPlan(next))) next += 1;
-    while (campaign.administrator && !hasAdministrator(drawPlan(next))) next += 1;
+    while (!isWanted(campaign, next)) next += 1;
     if (taken >= campaign.seeds || next > Number.MAX_SAFE_INTEGER) return undefined;
     taken += 1;
     return next++;

@@ -48,6 +48,7 @@ test('many seeds, from a given one until enough hours are simulated', (t) => {
     failures: 20,
     database: false,
     administrator: false,
+    mysql: false,
   };
   t.deepEqual(request, { kind: 'campaign', campaign: { from: 100, workers: 3, ...limits } });
 });

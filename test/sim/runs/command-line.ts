@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { type Excerpt, TROUBLES, type Trouble } from '../plan/run-excerpt.ts';
 
 export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --seconds S
-                      [--from N] [--workers COUNT] [--failures COUNT] [--database | --administrator]
+                      [--from N] [--workers COUNT] [--failures COUNT] [--database | --administrator] [--mysql]
        npm run sim -- --seed N [--trace | --shrink] [--only LIST] [--without LIST] [--storm MS]
 
   --hours H        run seeds until H cluster-hours are simulated
@@ -16,6 +16,7 @@ export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --second
   --failures COUNT end after this many failures (20)
   --database       only storms over a service that replicates its data
   --administrator  only those of them in which an administrator makes mistakes
+  --mysql          only those of them whose servers behave as MariaDB and MySQL do
 
   --seed N         run this seed
   --trace          print the events with their simulated time
@@ -38,6 +39,7 @@ export interface Campaign {
   /** Whether to leave out all seeds but storms over a service that replicates its data. */
   readonly database: boolean;
   readonly administrator: boolean;
+  readonly mysql: boolean;
 }
 
 export type Request =
@@ -64,6 +66,7 @@ const OPTIONS = {
   failures: { type: 'string' },
   database: { type: 'boolean' },
   administrator: { type: 'boolean' },
+  mysql: { type: 'boolean' },
   seed: { type: 'string' },
   trace: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -109,6 +112,7 @@ function requestOf(values: Values): Request {
       'failures',
       'database',
       'administrator',
+      'mysql',
     ] as const;
     refuseBeside(values, '--seed', ofMany);
     const traced = values.trace === true;
@@ -131,6 +135,7 @@ function requestOf(values: Values): Request {
     failures: failures === undefined ? FAILURES_DEFAULT : whole('failures', failures, 1),
     database: values.database === true,
     administrator: values.administrator === true,
+    mysql: values.mysql === true,
   };
   return { kind: 'campaign', campaign };
 }

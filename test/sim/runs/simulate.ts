@@ -122,6 +122,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     faults.end();
     administrator.putToWork();
     checkRecovery(cluster);
+    if (plan.isMysql === true) checkReadiness(cluster);
     if (plan.calmLasts !== undefined) calm.pass(cluster, plan.calmLasts);
   }
   const { strikes, effective, aimed } = faults.openFaults;
@@ -183,6 +184,19 @@ function describeFaults({ lone, gentle, faultEvery, faultKinds }: Plan): string 
   if (lone) return `nothing breaks but the master's host, when all is well`;
   if (gentle) return `one fault at a time of: ${faultKinds.join(', ')}`;
   return `a fault every ${faultEvery} ms of: ${faultKinds.join(', ')}`;
+}
+
+/** Checks that the standbys become useful again. They may need copies first. */
+function checkReadiness(cluster: Cluster): void {
+  const { sim, times } = cluster;
+  const until = sim.now + 2 * patience(cluster);
+  while (sim.violation === undefined) {
+    const blocked = cluster.leaders[0]?.view()?.blocked;
+    if (blocked?.length === 0) return;
+    if (sim.now > until)
+      sim.violate('a cluster comes back', `it is not READY: ${JSON.stringify(blocked)}`);
+    sim.run(sim.now + times.heartbeat);
+  }
 }
 
 /** Checks that the cluster recovers within a limited time, and stays healthy. */

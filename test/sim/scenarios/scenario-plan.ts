@@ -46,6 +46,7 @@ const FLAGS = [
   'wire',
   'plain-status',
   'all-scripts',
+  'mysql',
 ] as const;
 
 const COMMIT_POLICIES: readonly CommitPolicy[] = ['available', 'strict', 'off'];
@@ -99,6 +100,7 @@ export function parseCluster(line: Line): ScenarioPlan {
     overWire: flags.has('wire'),
     grouped: wish.list('group').length > 0,
     commits,
+    isMysql: flags.has('mysql'),
   };
   return { plan, unsentArrives: flags.has('unsent-arrives') };
 }

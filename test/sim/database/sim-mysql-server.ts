@@ -1,0 +1,189 @@
+// Simulates a server that replicates as MariaDB and MySQL do. A standby confirms a commit as soon as that is in its
+// relay log, which outlives the server but not a power cut. Only executed records are on its disk, and sent to others.
+import type { Confirmers, Source } from '../../../services/agent/src/core/facts/snapshot.ts';
+import { NOBODY } from './server-configuration.ts';
+import { type DataDirectory, SimServer } from './sim-server.ts';
+
+/** The share of new primaries to which nobody writes at first, and for how long at most. */
+const IDLE_SHARE = 0.3;
+const IDLES = 2_000;
+
+/** `data.last` includes the relay log. `data.wereWritable` says that somebody has written to the standby. */
+export class MysqlServer extends SimServer {
+  /** Somebody has stopped the SQL thread. */
+  isPaused = false;
+  /** What holds up the execution. The agent can end a query, but not a replicated statement. */
+  blocker: { readonly kind: 'query' | 'statement' } | undefined;
+  /** Somebody has switched the semi-synchronous replication off. */
+  isSwitchedOff = false;
+  /** Until then, clients write nothing. */
+  idleUntil = 0;
+  /** The agent's notes: the last primary that it has followed, and whether the host has booted since. */
+  #followed: string | undefined;
+  #mayLack = false;
+  /** It is whole again when it has this record. */
+  #wholeAt: number | undefined;
+  /** The epoch of a primary that has written nothing yet. */
+  #unusedEpoch: number | undefined;
+  /** Whether it was the primary when it last ran. */
+  #wasPrimary = false;
+  /** How many records came with a copy, and so are not in its binary log. */
+  #copied = 0;
+
+  get mayLackFrom(): string | undefined {
+    return this.#mayLack ? this.#followed : undefined;
+  }
+
+  get hasExecutedAll(): boolean {
+    return this.replayed === this.memory;
+  }
+
+  override get served(): number {
+    return this.state === 'primary' ? this.data.last : this.replayed;
+  }
+
+  /** It fetches with an account that confirms nothing, since its source may become the next primary. */
+  override get isConfirming(): boolean {
+    return this.configuration.inForce.source?.epoch !== undefined;
+  }
+
+  override get isChangedByHand(): boolean {
+    return this.data.wereWritable;
+  }
+
+  override keeps(depth: number): boolean {
+    return depth >= this.#copied && super.keeps(depth);
+  }
+
+  override continues(record: number): boolean {
+    return this.servers.tree.has(this.served, record) && super.continues(record);
+  }
+
+  override work(): void {
+    if (this.state !== 'primary' || this.servers.now >= this.idleUntil) super.work();
+    else this.sync();
+  }
+
+  override write(): void {
+    const epoch = this.#unusedEpoch;
+    this.#unusedEpoch = undefined;
+    this.memory =
+      epoch === undefined ? this.memory + 1 : this.servers.tree.branch(this.memory, epoch);
+    this.replayed = this.memory;
+  }
+
+  override receive(end: number): void {
+    this.memory = end;
+    this.data.last = end;
+    if (this.#wholeAt !== undefined && this.servers.tree.has(end, this.#wholeAt)) this.beWhole();
+  }
+
+  protected override replay(): void {
+    if (!this.isPaused && this.blocker === undefined) super.replay();
+  }
+
+  /** Changes the source, which deletes the relay log. Without a source it only stops receiving. */
+  follow(source: Source | undefined): void {
+    this.disconnect();
+    this.#wholeAt = undefined;
+    this.configuration.wanted.source = source;
+    this.configuration.load();
+    if (source !== undefined) this.receive(this.replayed);
+  }
+
+  /** Follows a primary that has this record now. */
+  followPrimary(source: Source, end: number): void {
+    this.follow(source);
+    this.#followed = source.host;
+    this.#wholeAt = end;
+    this.receive(this.memory);
+  }
+
+  beWhole(): void {
+    this.#mayLack = false;
+    this.#wholeAt = undefined;
+  }
+
+  setConfirmers(confirmers: Confirmers): void {
+    this.isSwitchedOff = false;
+    this.configuration.wanted.confirmers = confirmers;
+    this.configuration.load();
+    if (this.state === 'primary')
+      this.servers.say(this, `waits for ${confirmers.hosts.join(' or ') || 'nobody'}`);
+  }
+
+  override resetSettings(): void {
+    if (this.state !== 'primary') return;
+    this.setConfirmers(NOBODY);
+    this.isSwitchedOff = true;
+  }
+
+  /** Recovers an old primary as MariaDB can: without some of the commits that nobody has confirmed. */
+  dropUnfinished(): void {
+    if (this.#wasPrimary) this.#loseAfter(this.answered);
+  }
+
+  #loseAfter(kept: number): void {
+    const { tree } = this.servers;
+    const { last } = this.data;
+    const most = tree.depthOf(last);
+    const least = Math.min(tree.depthOf(kept), most);
+    this.data.last = tree.at(last, this.random.oneOf(least, this.random.whole(least, most)));
+  }
+
+  /** It answers when it has executed its relay log. */
+  override start(): void {
+    const { tree } = this.servers;
+    const { last, wereWritable } = this.data;
+    const executed = tree.at(last, tree.depthOf(this.replayed));
+    super.start();
+    this.data = { ...this.data, wereWritable, consistentAt: last };
+    this.replayed = executed;
+    this.isPaused = false;
+    this.blocker = undefined;
+    this.#wasPrimary = false;
+    this.#wholeAt = undefined;
+  }
+
+  /** Makes it writable at once. Its position has the epoch only from its first commit on. */
+  override promote(epoch: number): void {
+    const { servers, random } = this;
+    this.follow(undefined);
+    this.receive(this.replayed);
+    this.state = 'primary';
+    this.data.wereWritable = false;
+    this.answered = this.memory;
+    this.#followed = undefined;
+    this.#unusedEpoch = epoch;
+    this.#wasPrimary = true;
+    this.beWhole();
+    const isIdle = !servers.isCalm && random.chance(IDLE_SHARE);
+    this.idleUntil = servers.now + (isIdle ? random.between(0, IDLES) : 0);
+    servers.promoted(this);
+  }
+
+  demote(): void {
+    this.state = 'standby';
+    this.#wasPrimary = false;
+    this.follow(undefined);
+  }
+
+  override takeData(data: Partial<DataDirectory>): void {
+    super.takeData(data);
+    this.replayed = this.data.last;
+    this.#copied = this.servers.tree.depthOf(this.data.last);
+    this.#followed = undefined;
+    this.#wasPrimary = false;
+    this.beWhole();
+  }
+
+  override shutDown(): void {
+    this.kill();
+  }
+
+  override crash(): void {
+    this.#loseAfter(this.replayed);
+    this.#mayLack = this.#followed !== undefined;
+    super.crash();
+  }
+}

@@ -1,0 +1,52 @@
+// What the agent sees of a simulated MariaDB or MySQL server and its data. Offsets count transactions.
+import type {
+  Follower,
+  Server,
+  Snapshot,
+} from '../../../services/agent/src/core/facts/snapshot.ts';
+import { MYSQL_TRAITS } from '../../../services/agent/src/core/facts/traits.ts';
+import { RECORD_BYTES } from './record-tree.ts';
+import { dataOf, serverOf } from './server-snapshot.ts';
+import { MysqlServer } from './sim-mysql-server.ts';
+import type { Servers } from './sim-server.ts';
+
+export function mysqlFactsOf(
+  server: MysqlServer,
+  servers: Servers,
+): Pick<Snapshot, 'traits' | 'data' | 'server' | 'checks'> {
+  const data = {
+    ...dataOf(server, servers),
+    wereWritable: server.mark.role === 'primary' || server.isChangedByHand,
+    history: undefined,
+    fork: undefined,
+    end: undefined,
+    consistentAt: undefined,
+  };
+  return { traits: MYSQL_TRAITS, data, server: mysqlServerOf(server, servers), checks: [] };
+}
+
+function mysqlServerOf(server: MysqlServer, servers: Servers): Server {
+  const seen = serverOf(server, servers);
+  const { isPaused, mayLackFrom, isSwitchedOff } = server;
+  if (seen.kind === 'standby')
+    return { ...seen, isPaused, ...(mayLackFrom !== undefined && { mayLackFrom }) };
+  if (seen.kind !== 'primary') return seen;
+  const followers = followersOf(server, seen.position.offset);
+  return { ...seen, followers, confirmers: isSwitchedOff ? undefined : seen.confirmers };
+}
+
+function followersOf({ followers }: MysqlServer, end: bigint): readonly Follower[] {
+  return [...followers.values()]
+    .filter(({ isOpen }) => isOpen)
+    .map(({ standby, isStreaming, ...link }) => {
+      const flushed = BigInt(link.flushed);
+      const replayed = BigInt(link.replayed);
+      const bytes = {
+        received: flushed * RECORD_BYTES,
+        unflushed: (end - flushed) * RECORD_BYTES,
+        unreplayed: (end - replayed) * RECORD_BYTES,
+      };
+      const isPaused = standby instanceof MysqlServer && standby.isPaused;
+      return { host: standby.name, flushed, replayed, isStreaming, isPaused, bytes };
+    });
+}
