@@ -7,6 +7,8 @@ export interface Traits {
   readonly inSyncMax: number;
   /** Whether the number of a history is koi's epoch. The value in the cluster is then the identity alone. */
   readonly numbersByEpoch: boolean;
+  /** Whether `follow`, `fetch` and `promote` do nothing until the standby has replayed all that it has received. */
+  readonly stepsAwaitReplay: boolean;
   /** For messages: what users call a part of the log, and the setting that keeps it longer. */
   readonly logName: string;
   readonly keepingSetting: string;
@@ -16,6 +18,7 @@ export const POSTGRES_TRAITS: Traits = {
   demotesInPlace: false,
   inSyncMax: Number.POSITIVE_INFINITY,
   numbersByEpoch: false,
+  stepsAwaitReplay: false,
   logName: 'WAL',
   keepingSetting: 'wal_keep_size',
 };
@@ -25,6 +28,7 @@ export const MYSQL_TRAITS: Traits = {
   demotesInPlace: true,
   inSyncMax: 3,
   numbersByEpoch: true,
+  stepsAwaitReplay: true,
   logName: 'a binary log',
   keepingSetting: 'binlog_expire_logs_seconds',
 };

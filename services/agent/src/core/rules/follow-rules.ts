@@ -65,6 +65,14 @@ export function waitForReplay(situation: Situation<Standby>, limit: Duration): M
   );
 }
 
+/** Ends the queries that hold up the replay, before a step that would wait for it in vain. */
+export function unblockFirst(situation: Situation<Standby>): Move | undefined {
+  const { traits, server } = situation;
+  return traits.stepsAwaitReplay && server.replayed < server.position.offset
+    ? once(situation, { kind: 'unblock-replay' })
+    : undefined;
+}
+
 function whileUndecided(move: (situation: Situation<Standby>, master: Master) => Move | undefined) {
   return (situation: Situation<Standby>) => {
     const master = undecidedMaster(situation);
@@ -73,6 +81,7 @@ function whileUndecided(move: (situation: Situation<Standby>, master: Master) =>
 }
 
 export const FOLLOW_RULES: readonly Rule<Standby>[] = [
+  { name: 'unblock-before-following', move: whileUndecided(unblockFirst) },
   {
     // Nothing comes after that record in its history, and koi promotes only a host that has it.
     name: 'follow-after-a-shutdown-in-order',

@@ -11,6 +11,7 @@ import type { End } from '../facts/move.ts';
 import type { Primary, Standby } from '../facts/snapshot.ts';
 import { end, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
+import { unblockFirst } from './follow-rules.ts';
 
 /** Whether koi has chosen exactly the data of this host, as it does after an accepted loss. */
 function countsAlone({ assignment, inSync, needed }: Situation): boolean {
@@ -50,6 +51,7 @@ const STANDBY_RULES: readonly Rule<Standby>[] = [
       return end('declined', "its data belong to another database than the cluster's");
     },
   },
+  { name: 'unblock-before-the-promotion', move: unblockFirst },
   {
     name: 'fetch-missing-commits',
     move: (situation) => {

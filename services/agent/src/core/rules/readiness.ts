@@ -24,6 +24,9 @@ const silenceMax: Duration = 10_000;
 /** By default a server itself ends a query that has held up its replay for half as long. */
 const replayStillMax: Duration = 60_000;
 
+/** If a takeover has to wait for the replay, and nothing limits that: so two looks in a row are enough. */
+const awaitedReplayStillMax: Duration = 900;
+
 /** Undefined if the check does not apply now. */
 type Result = Pick<Check, 'triedAt'> & { readonly failure: string | undefined };
 
@@ -146,11 +149,17 @@ export const CHECKS: readonly CheckRule[] = [
   },
   {
     name: 'replays',
-    result: ({ server, memory, now }) => {
+    result: ({ server, memory, now, traits }) => {
       if (server.kind !== 'standby') return undefined;
       if (server.isPaused)
         return { triedAt: now, failure: 'somebody has paused the replay: resume it' };
-      const isStuck = now - (memory.following?.stuckSince ?? now) >= replayStillMax;
+      const stillFor = now - (memory.following?.stuckSince ?? now);
+      if (traits.stepsAwaitReplay && stillFor >= awaitedReplayStillMax) {
+        const failure =
+          'a long statement or a query holds up the replay, and would delay a takeover: wait, or end the query';
+        return { triedAt: now, failure };
+      }
+      const isStuck = stillFor >= replayStillMax;
       const failure =
         'the replay has stood still for a minute, probably behind a query on this standby: end that';
       return { triedAt: now, failure: isStuck ? failure : undefined };
