@@ -23,6 +23,8 @@ export const DEMOTE_RULES: readonly Rule[] = [
       const hasTime = assignment.reason === 'planned' || assignment.reason === 'shutdown';
       if (!traits.demotesInPlace || !hasTime || server.kind === 'stopped') return undefined;
       const outcome = lastOutcome(situation, 'demote');
+      // The position of a standby whose promotion was cut short is not the end of the log.
+      if (outcome === undefined && server.kind !== 'primary') return undefined;
       if (outcome === undefined)
         return once(situation, { kind: 'demote', patience: Math.floor(assignment.timeLimit / 3) });
       if (outcome.failure !== undefined || server.kind !== 'standby') {
