@@ -46,6 +46,7 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'crash-all-electors': processes.crashAllElectors,
   'crash-host': processes.crashHost,
   'crash-all-hosts': processes.crashAllHosts,
+  'crash-all-and-lose-master': processes.crashAllAndLoseMaster,
   'replace-database': databases.replaceDatabase,
   'set-back-disk': databases.setBackDisk,
   'reload-with-mistake': databases.reloadWithMistake,

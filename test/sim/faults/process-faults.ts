@@ -157,6 +157,15 @@ export function crashAllHosts(storm: Storm): void {
   for (const host of storm.cluster.hosts) powerCut(storm, host);
 }
 
+/** The same, but the master's host stays away until the others could have replaced it. */
+export function crashAllAndLoseMaster(storm: Storm): void {
+  const { cluster, random } = storm;
+  const { masterLease, demoteGrace } = cluster.times;
+  const away = random.between(2, 4) * (masterLease + demoteGrace);
+  powerCut(storm, cluster.master && cluster.hostOf(cluster.master), away);
+  crashAllHosts(storm);
+}
+
 /** Crashes the leader's host and the master's host together, the worst pair to lose. */
 export function crashLeaderAndMaster(storm: Storm): void {
   const { cluster } = storm;

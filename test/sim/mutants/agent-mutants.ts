@@ -101,4 +101,47 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     trap: { scenario: 'killed-in-the-first-promotion-of-a-database' },
     promise: { mustHold: 'the leader says READY at the end' },
   },
+  {
+    name: 'a standby seals without the commits that a power cut took',
+    rule: 'D3',
+    edits: [
+      agent('rules/standby-rules.ts')(
+        'const host = server.mayLackFrom;',
+        'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
+      ),
+    ],
+    trap: storms(284, 1),
+    promise: LOSS,
+  },
+  {
+    name: 'a fourth host joins although the server waits for only one standby',
+    rule: 'D1',
+    edits: [agent('facts/traits.ts')('inSyncMax: 3,', 'inSyncMax: 4,')],
+    trap: storms(125, 1),
+    promise: 'a cluster comes back',
+  },
+  {
+    name: 'a replay that a takeover has to wait for may stand still for a minute',
+    rule: 'A4',
+    edits: [
+      readiness(
+        'traits.stepsAwaitReplay && stillFor >= awaitedReplayStillMax',
+        'traits.stepsAwaitReplay && stillFor >= replayStillMax + awaitedReplayStillMax',
+      ),
+    ],
+    trap: storms(116, 1),
+    promise: 'what is READY takes over',
+  },
+  {
+    name: 'a standby whose promotion was cut short tells its position as the end of the log',
+    rule: 'D5',
+    edits: [
+      agent('rules/stop-rules.ts')(
+        "if (outcome === undefined && server.kind !== 'primary') return undefined;",
+        '',
+      ),
+    ],
+    trap: { scenario: 'a-standby-is-demoted-before-its-promotion' },
+    promise: LOSS,
+  },
 ];

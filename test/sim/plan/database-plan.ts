@@ -156,7 +156,14 @@ function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {
 /** A relay log outlives its server but not the power, so servers also die alone, and their execution falls behind. */
 function withMysql(plan: Plan): Plan {
   const kinds = plan.faultKinds.map((kind) => MYSQL_ACTS[kind] ?? kind);
-  return { ...plan, isMysql: true, faultKinds: [...kinds, 'kill-server', 'stop-execution'] };
+  const more = hasAdministrator(plan)
+    ? []
+    : (['block-execution', 'crash-all-and-lose-master'] as const);
+  return {
+    ...plan,
+    isMysql: true,
+    faultKinds: [...kinds, 'kill-server', 'stop-execution', ...more],
+  };
 }
 
 /**

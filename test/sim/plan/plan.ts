@@ -52,6 +52,7 @@ export const RARE_FAULT_KINDS = ['freeze-host', 'distant-host', 'change-times'] 
 /** Additional kinds if a service replicates its data. */
 const DATABASE_FAULT_KINDS = [
   'crash-all-hosts',
+  'crash-all-and-lose-master',
   'replace-database',
   'set-back-disk',
   'reload-with-mistake',

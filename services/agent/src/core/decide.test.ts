@@ -1,20 +1,21 @@
 // Tables of what the agent sees, what koi asks, and the move that has to follow.
 import test from 'ava';
-import type { Assignment } from './facts/agent-assignment.ts';
 import type { Snapshot } from './facts/snapshot.ts';
 import {
   AT,
   type Course,
+  ends,
   follower,
+  inSync,
   moveAfter,
   ON_A,
   ON_B,
   primary,
+  type Row,
   sealed,
   standby,
+  step,
 } from './snapshots.fixture.ts';
-
-type Row = readonly [title: string, Snapshot, Assignment, move: object, Course?];
 
 const FAR = 100_000_000n;
 const STOPPED = { kind: 'stopped', hasRemains: false } as const;
@@ -38,15 +39,6 @@ const OWN_TIMELINE = { position: { history: 4, offset: 9_000n }, replayed: 9_000
 
 const needs = (offset: bigint, isLast = false) => ({
   needed: { host: 'c', position: { ...AT, offset }, isLast },
-});
-const inSync = (members: string, next = '') => ({
-  inSync: { commits: 'available' as const, members: [...members], next: [...next] },
-});
-const step = (wanted: object) => ({ kind: 'step', step: wanted });
-const ends = (ending: string, reports?: object) => ({
-  kind: 'end',
-  ending,
-  ...(reports && { reports }),
 });
 const behind = (flushed: bigint) =>
   primary({

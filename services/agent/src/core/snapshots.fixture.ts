@@ -130,13 +130,15 @@ export interface Course {
   readonly before?: readonly (number | readonly [number, Snapshot])[];
   /** How the first steps of the call end. They change nothing that the agent sees. */
   readonly outcomes?: readonly Omit<Outcome, 'step'>[];
+  /** What the agent sees instead while it orders those steps. */
+  readonly atFirst?: Snapshot;
   readonly now?: number;
   readonly elapsed?: number;
 }
 
 /** The move after this course. */
 export function moveAfter(snapshot: Snapshot, assignment: Assignment, course: Course = {}): Move {
-  const { before = [], outcomes = [], now = 1_000, elapsed = 0 } = course;
+  const { before = [], outcomes = [], atFirst = snapshot, now = 1_000, elapsed = 0 } = course;
   let memory: Memory = NO_MEMORY;
   for (const look of before) {
     const [at, seen] = typeof look === 'number' ? [look, snapshot] : look;
@@ -144,9 +146,23 @@ export function moveAfter(snapshot: Snapshot, assignment: Assignment, course: Co
   }
   memory = atCallStart(memory, now - elapsed);
   for (const outcome of outcomes) {
-    const decision = decide(snapshot, assignment, memory, now);
+    const decision = decide(atFirst, assignment, memory, now);
     if (decision.move.kind !== 'step') throw new Error(`${decision.rule} takes no step`);
     memory = withOutcome(decision.memory, { step: decision.move.step, ...outcome });
   }
   return decide(snapshot, assignment, memory, now).move;
 }
+
+export type Row = readonly [title: string, Snapshot, Assignment, move: object, Course?];
+
+export const inSync = (members: string, next = '') => ({
+  inSync: { commits: 'available' as const, members: [...members], next: [...next] },
+});
+
+export const step = (wanted: object) => ({ kind: 'step', step: wanted });
+
+export const ends = (ending: string, reports?: object) => ({
+  kind: 'end',
+  ending,
+  ...(reports && { reports }),
+});
