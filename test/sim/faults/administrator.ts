@@ -167,7 +167,13 @@ export class Administrator {
    */
   #acceptLoss({ runners }: ClusterView, random: Random): void {
     const servers = this.#cluster.servers?.all ?? [];
-    const unusable = servers.filter(({ mark }) => mark.state !== 'good');
+    const lost = servers.filter(({ mark }) => mark.state !== 'good');
+    // A standby cannot seal either if only such a host had what a power cut took.
+    const unusable = servers.filter(
+      (server) =>
+        lost.includes(server) ||
+        (server instanceof MysqlServer && lost.some(({ name }) => name === server.mayLackFrom)),
+    );
     const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
     if (unusable.length < 2 || isStarting) return;
     const sealed = runners.map(({ name, report }) => {
