@@ -52,6 +52,7 @@ export const RARE_FAULT_KINDS = ['freeze-host', 'distant-host', 'change-times'] 
 /** Additional kinds if a service replicates its data. */
 const DATABASE_FAULT_KINDS = [
   'crash-all-hosts',
+  'crash-all-and-lose-master',
   'replace-database',
   'set-back-disk',
   'reload-with-mistake',
@@ -59,6 +60,10 @@ const DATABASE_FAULT_KINDS = [
   'change-password',
   'promote-by-hand',
   'connect-impostor',
+  'stop-execution',
+  'block-execution',
+  'write-to-standby',
+  'kill-server',
   'kill-agent',
   'outpace-standby',
   'outpace-after-loss',
@@ -156,6 +161,8 @@ export interface Plan {
   readonly grouped?: boolean;
   /** If present, the first service of each host replicates its data, and its commits wait as this says. */
   readonly commits?: CommitPolicy | undefined;
+  /** Whether that service behaves as MariaDB and MySQL do. Absent: as PostgreSQL does. */
+  readonly isMysql?: boolean;
 }
 
 /** The largest error of a clock's rate (P10, drift). */
