@@ -50,10 +50,12 @@ const DIRECTORY_ORDER = {
     'core/rules',
     'core',
     'core/postgresql',
+    'core/redis',
     'io',
     'postgresql/server',
     'postgresql/steps',
     'postgresql',
+    'redis',
   ],
   'services/admin-cli/src': [
     'terminal',

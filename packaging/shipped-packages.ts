@@ -100,7 +100,7 @@ export function licenceTexts(
   packages: readonly BundledPackage[],
   node: LockedPackage | undefined,
 ): string {
-  const sections = packages.map((one) => section(one, textsOf(one)));
+  const sections = packages.map((one) => section(one, noticeOf(one, packages) ?? textsOf(one)));
   if (node !== undefined) sections.push(section(node, filesOf(node)));
   return `The third-party software in koi's programs, and its licences.\n\n${sections.join('\n\n')}\n\n`;
 }
@@ -114,6 +114,24 @@ function filesOf({ path }: LockedPackage): readonly string[] {
     .filter((name) => LICENCE_FILE.test(name))
     .toSorted()
     .map((name) => readFileSync(join(ROOT, path, name), 'utf8').trim());
+}
+
+/** Packages under the MIT licence that leave out the file LICENSE of their repository, with its copyright line. */
+const COPYRIGHTS: Readonly<Record<string, string>> = {
+  '@redis/client': 'Copyright (c) 2022-2023, Redis, inc.',
+};
+
+/** The terms of that licence are the same in all packages that have them. */
+function noticeOf(
+  one: LockedPackage,
+  all: readonly LockedPackage[],
+): readonly string[] | undefined {
+  const copyright = COPYRIGHTS[one.name];
+  if (copyright === undefined || one.license !== 'MIT') return undefined;
+  const texts = all.filter(({ license }) => license === 'MIT').flatMap(filesOf);
+  const [terms] =
+    /^Permission is hereby granted.*?IN\s+THE\s+SOFTWARE\./ms.exec(texts.join('\n')) ?? [];
+  return terms === undefined ? undefined : [copyright, '', terms];
 }
 
 /** The end of a package's README, if that is its licence. */

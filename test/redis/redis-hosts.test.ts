@@ -76,7 +76,7 @@ function kill(host: string): void {
 
 function forget(beginning: string): void {
   for (const name of readdirSync('/run')) {
-    if (name.startsWith(beginning)) rmSync(join('/run', name));
+    if (name.startsWith(beginning)) rmSync(join('/run', name), { recursive: true });
   }
 }
 

@@ -1,25 +1,60 @@
 // koi-agent DATABASE: the resident agent of one database service. Only the stub in agents/resident starts it.
-import { writeSync } from 'node:fs';
+import { statSync, writeSync } from 'node:fs';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { type Decisions, SQL_DECISIONS } from './core/decisions.ts';
+import type { CallMemory } from './core/facts/agent-memory.ts';
+import type { AnyStep } from './core/facts/move.ts';
+import { REDIS_DECISIONS } from './core/redis/redis-decisions.ts';
+import type { Agent, Database } from './io/database.ts';
 import { becomeUser } from './io/own-user.ts';
 import { Resident } from './io/resident.ts';
 import { PipeLink } from './io/stub-link.ts';
-import { Postgres } from './postgresql/postgres.ts';
-
-/** By the agent's name: the user of its server, and the database. */
-const DATABASES = { postgresql: { user: 'postgres', Database: Postgres } } as const;
 
 const EXIT_USAGE = 64;
 
-const [name, directory] = process.argv.slice(2);
-const chosen = Object.entries(DATABASES).find(([known]) => known === name)?.[1];
-if (chosen === undefined || directory === undefined) {
+const [, program = '', name = '', directory = ''] = process.argv;
+
+/** By the agent's name. Each is loaded only when it is chosen, so that an agent runs no other driver's code. */
+const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
+  postgresql: async () =>
+    serve('postgres', SQL_DECISIONS, (await import('./postgresql/postgres.ts')).Postgres),
+  // Its user is redis or valkey, by the setting `program`.
+  redis: async () =>
+    serve(
+      process.env['AGENT_USER'] ?? 'redis',
+      REDIS_DECISIONS,
+      (await import('./redis/redis.ts')).Redis,
+    ),
+};
+
+function serve<Seen, Act extends AnyStep, Found, Known extends CallMemory>(
+  user: string,
+  decisions: Decisions<Seen, Act, Found, Known>,
+  Kind: new (agent: Agent, directory: string) => NoInfer<Database<Seen, Act, Found>>,
+): void {
+  becomeUser(user);
+  const own = {
+    log: (text: string) => writeSync(1, `${text}\n`),
+    // A thread that hangs on a disk would keep an ordinary exit from ending.
+    exit: () => process.kill(process.pid, 'SIGKILL'),
+    isUninstalled,
+  };
+  new Resident(new PipeLink(), own, decisions, (agent) => new Kind(agent, directory)).run();
+}
+
+function isUninstalled(): boolean {
+  try {
+    statSync(program);
+    return false;
+  } catch (error) {
+    // The database's user may be unable to enter koi's directories.
+    return hasCode(error, 'ENOENT');
+  }
+}
+
+const run = DATABASES[name];
+if (run === undefined || directory === '') {
   writeSync(2, 'koi-agent is started by the scripts of an agent: see koi-service(7)\n');
   process.exit(EXIT_USAGE);
 }
-becomeUser(chosen.user);
-const own = {
-  log: (text: string) => writeSync(1, `${text}\n`),
-  // A thread that hangs on a disk would keep an ordinary exit from ending.
-  exit: () => process.kill(process.pid, 'SIGKILL'),
-};
-new Resident(new PipeLink(), own, (agent) => new chosen.Database(agent, directory)).run();
+await run();

@@ -1,6 +1,7 @@
 // What a database has to provide to the resident agent, and what it gets from it.
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment } from '../core/facts/agent-assignment.ts';
+import type { AnyStep } from '../core/facts/move.ts';
 import type { Snapshot } from '../core/facts/snapshot.ts';
 import type { Outcome, Step } from '../core/facts/step.ts';
 import type { Environment } from './stub-link.ts';
@@ -27,15 +28,20 @@ export interface Agent {
 /** A step has failed before it has changed anything that matters. */
 export class Declined extends Error {}
 
-export interface Database {
+/** The parameters are for a database with decisions of its own: its snapshot, its steps, and what these find. */
+export interface Database<
+  Seen = Snapshot,
+  Act extends AnyStep = Step,
+  Found = Pick<Outcome, 'finding' | 'detail'>,
+> {
   /** Takes in the environment of a call. It holds until the next one. */
   assign(assignment: Assignment, environment: Environment): Promise<void>;
   /** A server that has not answered after `patience` is silent. Only a thorough look has checks and chores. */
-  observe(patience: Duration, isThorough: boolean): Promise<Snapshot>;
+  observe(patience: Duration, isThorough: boolean): Promise<Seen>;
   /** Rejects with the cause and its remedy if the step fails. */
-  perform(step: Step, task: Task): Promise<Pick<Outcome, 'finding' | 'detail'> | undefined>;
+  perform(step: Act, task: Task): Promise<Found | undefined>;
   /** Says what koi would do with this host's data. Rejects with the reason if it would refuse them. */
-  dryRun(task: Task): Promise<void>;
+  dryRun?(task: Task): Promise<void>;
   /** A file that exists while the server runs. */
   readonly runningFile: string;
 }

@@ -3,12 +3,10 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
-import { decide } from '../core/decide.ts';
+import type { Decisions } from '../core/decisions.ts';
 import type { Assignment } from '../core/facts/agent-assignment.ts';
-import { atCallStart, type Memory, NO_MEMORY, withOutcome } from '../core/facts/agent-memory.ts';
-import { type End, EXIT } from '../core/facts/move.ts';
-import type { Snapshot } from '../core/facts/snapshot.ts';
-import type { Outcome, Step } from '../core/facts/step.ts';
+import { atCallStart, type CallMemory } from '../core/facts/agent-memory.ts';
+import { type AnyStep, type End, EXIT, type Taken } from '../core/facts/move.ts';
 import { assignmentIn } from './call-environment.ts';
 import { type Agent, type Database, Declined, type Task } from './database.ts';
 import { gistOf, reportLines } from './report-lines.ts';
@@ -32,15 +30,18 @@ export interface ResidentProcess {
   /** Writes to koi's log outside of a call. */
   log(text: string): void;
   exit(): void;
+  /** Whether koi's files are gone, so that no call will come any more. */
+  isUninstalled(): boolean;
 }
 
-export class Resident implements Agent {
+export class Resident<Seen, Act extends AnyStep, Found, Known extends CallMemory> implements Agent {
   readonly #link: Link;
   readonly #process: ResidentProcess;
-  readonly #database: Database;
-  #memory: Memory = NO_MEMORY;
+  readonly #decisions: Decisions<Seen, Act, Found, Known>;
+  readonly #database: Database<Seen, Act, Found>;
+  #memory: Known;
   #assignment: Assignment | undefined;
-  #snapshot: Snapshot | undefined;
+  #snapshot: Seen | undefined;
   #call: StubCall | undefined;
   /** Ends when the present call or look has. */
   #work: Promise<void> = Promise.resolve();
@@ -51,9 +52,16 @@ export class Resident implements Agent {
   /** Steps of root that jobs need. Only a call has a stub that can take them. */
   #forRoot: ((call: StubCall) => Promise<void>)[] = [];
 
-  constructor(link: Link, process: ResidentProcess, open: (agent: Agent) => Database) {
+  constructor(
+    link: Link,
+    process: ResidentProcess,
+    decisions: Decisions<Seen, Act, Found, Known>,
+    open: (agent: Agent) => Database<Seen, Act, Found>,
+  ) {
     this.#link = link;
     this.#process = process;
+    this.#decisions = decisions;
+    this.#memory = decisions.noMemory;
     this.#database = open(this);
   }
 
@@ -90,7 +98,7 @@ export class Resident implements Agent {
   }
 
   wake(): void {
-    if (this.#link.isAbandoned) this.#leave();
+    if (this.#link.isAbandoned || this.#process.isUninstalled()) this.#leave();
     if (this.#call !== undefined || this.#watch !== undefined) return;
     if (!this.#hasWork) {
       if (now() - this.#calledAt > idleMax) this.#leave();
@@ -104,9 +112,13 @@ export class Resident implements Agent {
   }
 
   get #hasWork(): boolean {
-    const snapshot = this.#snapshot;
-    if (snapshot === undefined || snapshot.repair !== undefined) return snapshot !== undefined;
-    return snapshot.server.kind !== 'stopped' && snapshot.data.mark.state !== 'none';
+    return (
+      this.#hasJob || (this.#snapshot !== undefined && this.#decisions.hasServer(this.#snapshot))
+    );
+  }
+
+  get #hasJob(): boolean {
+    return this.#snapshot !== undefined && this.#decisions.hasJob(this.#snapshot);
   }
 
   #callOf(id: string): StubCall | undefined {
@@ -124,7 +136,7 @@ export class Resident implements Agent {
     const assignment = { ...this.#assignment, action: 'status' } as const;
     try {
       const snapshot = await this.#observe(assignment, this.background(signal));
-      const { move, memory } = decide(
+      const { move, memory } = this.#decisions.decide(
         snapshot,
         assignment,
         atCallStart(this.#memory, now()),
@@ -168,8 +180,7 @@ export class Resident implements Agent {
   async #answer(call: StubCall, environment: Environment): Promise<void> {
     call.signal.throwIfAborted();
     // An upgrade has replaced this program. A copy would have to begin anew, so that ends first.
-    const isOutdated =
-      environment['AGENT_IS_OUTDATED'] === '1' && this.#snapshot?.repair === undefined;
+    const isOutdated = environment['AGENT_IS_OUTDATED'] === '1' && !this.#hasJob;
     if (isOutdated) return this.#leave();
     const action = ACTIONS.find((name) => name === environment['AGENT_ACTION']);
     const assignment = assignmentIn(action ?? 'status', environment);
@@ -194,7 +205,7 @@ export class Resident implements Agent {
 
   async #dryRun(call: StubCall): Promise<void> {
     try {
-      await this.#database.dryRun(call);
+      await this.#database.dryRun?.(call);
       call.exit(EXIT.ok);
     } catch (error) {
       call.say(`refused: ${messageOf(error)}`);
@@ -207,17 +218,18 @@ export class Resident implements Agent {
     this.#memory = atCallStart(this.#memory, now());
     for (;;) {
       const snapshot = await this.#observe(assignment, call);
-      const { move, memory } = decide(snapshot, assignment, this.#memory, now());
+      const { move, memory } = this.#decisions.decide(snapshot, assignment, this.#memory, now());
       this.#memory = memory;
       if (move.kind === 'end') return move;
       if (move.kind === 'wait') await pause(move.duration, call.signal);
       if (move.kind !== 'step') continue;
       if (move.say !== undefined) call.say(move.say);
-      this.#memory = withOutcome(this.#memory, await this.#perform(move.step, assignment, call));
+      const outcome = await this.#perform(move.step, assignment, call);
+      this.#memory = this.#decisions.withOutcome(this.#memory, outcome);
     }
   }
 
-  async #observe({ action }: Assignment, task: Task): Promise<Snapshot> {
+  async #observe({ action }: Assignment, task: Task): Promise<Seen> {
     const isStopping = action === 'demote' || action === 'stop' || action === 'failed';
     const look = this.#database.observe(
       isStopping ? answerMaxBeforeStop : answerMax,
@@ -227,15 +239,19 @@ export class Resident implements Agent {
     return this.#snapshot;
   }
 
-  async #perform(step: Step, { action }: Assignment, call: StubCall): Promise<Outcome> {
+  async #perform(
+    step: Act,
+    { action }: Assignment,
+    call: StubCall,
+  ): Promise<Taken<Act> | (Taken<Act> & Found)> {
     call.signal.throwIfAborted();
     try {
       return { step, ...(await this.#database.perform(step, call)) };
     } catch (error) {
       call.signal.throwIfAborted();
       const failure = messageOf(error);
-      // A status reports the failures of these steps as checks, and other actions end with theirs.
-      const isReported = step.kind === 'chore' || step.kind === 'set-confirmers';
+      // Other actions end with the failure.
+      const isReported = this.#decisions.isReported(step);
       if (action === 'master-changed' || (action === 'status' && !isReported))
         call.say(`${step.kind}: ${failure}`);
       return { step, failure, isHarmless: error instanceof Declined };

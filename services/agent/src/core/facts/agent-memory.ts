@@ -1,6 +1,7 @@
 // What the decisions remember from one look to the next. A new agent process starts without it, so no promise rests
 // on it: it only measures how long something has been so.
 import type { Instant } from '@koi/lib/base/time';
+import type { Taken } from './move.ts';
 import type { Source } from './snapshot.ts';
 import type { Outcome } from './step.ts';
 
@@ -26,12 +27,16 @@ export interface FollowingMemory {
   readonly progressedAt: Instant;
 }
 
-export interface Memory {
+/** What the decisions of every database remember. */
+export interface CallMemory<Result extends Taken = Taken> {
   /** The present call, and the steps that it has taken. */
   readonly startedAt: Instant;
-  readonly outcomes: readonly Outcome[];
+  readonly outcomes: readonly Result[];
   /** What the last status has said. */
-  readonly said: string | undefined;
+  readonly said?: string | undefined;
+}
+
+export interface Memory extends CallMemory<Outcome> {
   /** Of a standby. */
   readonly following: FollowingMemory | undefined;
   /** Of a primary. */
@@ -55,10 +60,13 @@ export const NO_MEMORY: Memory = {
   aloneSince: undefined,
 };
 
-export function atCallStart(memory: Memory, now: Instant): Memory {
+export function atCallStart<Known extends CallMemory>(memory: Known, now: Instant): Known {
   return { ...memory, startedAt: now, outcomes: [] };
 }
 
-export function withOutcome(memory: Memory, outcome: Outcome): Memory {
+export function withOutcome<Known extends CallMemory>(
+  memory: Known,
+  outcome: Known['outcomes'][number],
+): Known {
   return { ...memory, outcomes: [...memory.outcomes, outcome] };
 }

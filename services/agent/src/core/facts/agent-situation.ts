@@ -2,10 +2,10 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Assignment, InSync, Needed } from './agent-assignment.ts';
-import type { Memory } from './agent-memory.ts';
+import type { CallMemory, Memory } from './agent-memory.ts';
 import type { Kept } from './kept-value.ts';
+import type { Taken } from './move.ts';
 import type { Server, Snapshot } from './snapshot.ts';
-import type { Outcome, Step } from './step.ts';
 
 export interface Situation<Kind extends Server = Server> extends Snapshot {
   readonly server: Kind;
@@ -20,12 +20,23 @@ export interface Situation<Kind extends Server = Server> extends Snapshot {
   readonly needed: Needed | undefined;
 }
 
+/** The part of every database's situation that tells what the call has done. */
+export interface InCall<Result extends Taken> {
+  readonly memory: CallMemory<Result>;
+}
+
 /** How exactly this step has ended, if the call has taken it. */
-export function outcomeOf({ memory }: Situation, step: Step): Outcome | undefined {
+export function outcomeOf<Result extends Taken>(
+  { memory }: InCall<Result>,
+  step: Result['step'],
+): Result | undefined {
   return memory.outcomes.findLast((outcome) => deepEqual(outcome.step, step));
 }
 
-export function lastOutcome({ memory }: Situation, kind: Step['kind']): Outcome | undefined {
+export function lastOutcome<Result extends Taken>(
+  { memory }: InCall<Result>,
+  kind: Result['step']['kind'],
+): Result | undefined {
   return memory.outcomes.findLast(({ step }) => step.kind === kind);
 }
 
@@ -43,6 +54,6 @@ export function acceptsLoss({ kept, assignment }: Situation): boolean {
 }
 
 /** Whether koi counts on this host's server as the primary. */
-export function isMaster({ assignment }: Situation): boolean {
+export function isMaster({ assignment }: Pick<Situation, 'assignment'>): boolean {
   return assignment.isPromoted && assignment.state === 'master';
 }

@@ -50,7 +50,19 @@ export interface End {
   readonly reports?: Reports;
 }
 
-export type Move =
-  | { readonly kind: 'step'; readonly step: Step; readonly say?: string }
+/** What the steps of all databases have. */
+export interface AnyStep {
+  readonly kind: string;
+}
+
+/** What the outcomes of all steps have. */
+export interface Taken<Act extends AnyStep = AnyStep> {
+  readonly step: Act;
+  readonly failure?: string;
+  readonly isHarmless?: boolean;
+}
+
+export type Move<Act extends AnyStep = Step> =
+  | { readonly kind: 'step'; readonly step: Act; readonly say?: string }
   | { readonly kind: 'wait'; readonly duration: Duration }
   | End;

@@ -1,7 +1,7 @@
 // The form of a rule, and the moves that rules make. The first rule of a table that applies decides.
 import type { Duration } from '@koi/lib/base/time';
-import { outcomeOf, type Situation } from '../facts/agent-situation.ts';
-import type { End, Ending, Move, Reports } from '../facts/move.ts';
+import { type InCall, outcomeOf, type Situation } from '../facts/agent-situation.ts';
+import type { End, Ending, Move, Reports, Taken } from '../facts/move.ts';
 import type { Server } from '../facts/snapshot.ts';
 import type { Step } from '../facts/step.ts';
 
@@ -25,13 +25,20 @@ export function ofServer<Kind extends Server['kind']>(
 }
 
 /** The step, unless the call has already taken it. So no call repeats a step that does not help. */
-export function once(situation: Situation, step: Step, say?: string): Move | undefined {
+export function once<Result extends Taken>(
+  situation: InCall<Result>,
+  step: Result['step'],
+  say?: string,
+): Move<Result['step']> | undefined {
   if (outcomeOf(situation, step) !== undefined) return undefined;
   return { kind: 'step', step, ...(say !== undefined && { say }) };
 }
 
 /** Looks again in a moment, unless the call has already taken `limit`. */
-export function waitUpTo({ elapsed }: Situation, limit: Duration): Move | undefined {
+export function waitUpTo(
+  { elapsed }: Pick<Situation, 'elapsed'>,
+  limit: Duration,
+): Move<never> | undefined {
   if (elapsed >= limit) return undefined;
   // What does not happen at once is worth fewer looks.
   return { kind: 'wait', duration: elapsed < 300 ? 10 : 50 };

@@ -7,7 +7,7 @@ import {
   lastOutcome,
   type Situation,
 } from '../facts/agent-situation.ts';
-import type { Check, Probe } from '../facts/snapshot.ts';
+import type { Check, Probe, Probes } from '../facts/snapshot.ts';
 import { areConfirmersInForce } from './confirmers.ts';
 
 /**
@@ -38,7 +38,7 @@ export function diskHangsSince({ probes }: Situation): Instant | undefined {
   return failure?.kind === 'silent' ? failure.since : undefined;
 }
 
-function resultOf(
+export function resultOf(
   probe: Probe | undefined,
   now: Instant,
   explain: (why: string) => string,
@@ -65,7 +65,11 @@ export function peersOf({
   return [...hosts].filter((host) => host !== assignment.host);
 }
 
-function loginResult(situation: Situation): Result | undefined {
+export function loginResult(
+  situation: Pick<Situation, 'assignment' | 'inSync' | 'now'> & {
+    readonly probes: Pick<Probes, 'logins'>;
+  },
+): Result | undefined {
   const { probes, now } = situation;
   const results = peersOf(situation).flatMap((host) => {
     const probe = probes.logins.get(host);

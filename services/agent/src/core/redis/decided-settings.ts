@@ -1,0 +1,22 @@
+// The settings of Redis that koi decides. A start has them after the host's own, and each look compares them (A3).
+import type { RedisSettings } from './redis-snapshot.ts';
+
+/** Redis 6.2 does not know it. Without it, a replica that cannot save ends itself. */
+export const SURVIVE_FULL_DISK = ['replica-ignore-disk-write-errors', 'yes'] as const;
+
+/** With these a replica logs in to its master. */
+export function loginSettings({ password, user }: RedisSettings): ReadonlyMap<string, string> {
+  const settings = new Map([['masterauth', password]]);
+  return user === '' ? settings : settings.set('masteruser', user);
+}
+
+export function roleSettings({ minReplicas }: RedisSettings): ReadonlyMap<string, string> {
+  return new Map([
+    ['replica-read-only', 'yes'],
+    // The master recognises its replicas by their real addresses and ports.
+    ['replica-announce-ip', ''],
+    ['replica-announce-port', '0'],
+    ['min-replicas-to-write', `${minReplicas}`],
+    ['min-replicas-max-lag', '2'],
+  ]);
+}

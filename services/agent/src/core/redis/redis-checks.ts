@@ -1,0 +1,104 @@
+// The checks of a Redis server that have to pass for READY (A4). Each says what is wrong and what helps.
+import type { Instant } from '@koi/lib/base/time';
+import type { Check } from '../facts/snapshot.ts';
+import { loginResult, resultOf } from '../rules/readiness.ts';
+import { lastingMaster, type RedisSituation } from './redis-situation.ts';
+import type { Answering } from './redis-snapshot.ts';
+
+interface RedisCheck {
+  readonly name: string;
+  /** Its failure does not concern a takeover. */
+  readonly isWarning?: boolean;
+  /** Undefined if the check does not apply now. */
+  readonly result: (
+    situation: RedisSituation<Answering>,
+  ) => { readonly triedAt?: Instant; readonly failure: string | undefined } | undefined;
+}
+
+const CHECKS: readonly RedisCheck[] = [
+  { name: 'answers', result: () => ({ failure: undefined }) },
+  {
+    name: 'accepts-clients',
+    result: ({ probes, now }) =>
+      resultOf(probes.client, now, (why) => `a new connection fails: ${why}`),
+  },
+  {
+    name: 'has-rights',
+    result: ({ probes, now }) =>
+      resultOf(
+        probes.rights,
+        now,
+        (why) => `${why}. Give koi's user all rights, and rename none of its commands`,
+      ),
+  },
+  { name: 'logs-in-to-peers', result: loginResult },
+  {
+    name: 'saves',
+    result: ({ server: { refusal } }) => ({
+      failure: refusal && `the server refuses writes: ${refusal}`,
+    }),
+  },
+  {
+    name: 'settings-in-force',
+    result: ({ memory }) => {
+      const [failure] = memory.outcomes.flatMap(({ step, failure: why }) =>
+        step.kind === 'correct' && why !== undefined ? [`koi cannot set ${step.name}: ${why}`] : [],
+      );
+      return { failure };
+    },
+  },
+  {
+    name: 'own-history',
+    result: ({ hasForeignData }) => {
+      const text =
+        "the server has copied one that is not koi's. It gets the cluster's data from the next master";
+      return { failure: hasForeignData ? text : undefined };
+    },
+  },
+  {
+    name: 'takes-new-password',
+    isWarning: true,
+    result: ({ memory }) => {
+      const why = memory.outcomes.find(({ step }) => step.kind === 'give-password')?.failure;
+      return why === undefined
+        ? undefined
+        : { failure: `the server needs a restart for the new password: ${why}` };
+    },
+  },
+  {
+    // koi decides by the hosts in sync whether it can still take over.
+    name: 'follows',
+    isWarning: true,
+    result: (situation) => {
+      const master = lastingMaster(situation);
+      if (master === undefined) return undefined;
+      return {
+        failure: situation.server.isLinked
+          ? undefined
+          : `the server does not follow ${master.name} yet`,
+      };
+    },
+  },
+];
+
+export function redisChecksOf(situation: RedisSituation): readonly Check[] {
+  const { server, now } = situation;
+  if (server.kind === 'stopped') return [];
+  if (server.kind === 'silent') {
+    return [
+      {
+        name: 'answers',
+        result: 'failed',
+        triedAt: now,
+        text: `the server does not answer koi: ${server.why}`,
+      },
+    ];
+  }
+  return CHECKS.flatMap(({ name, isWarning, result }): readonly Check[] => {
+    const found = result({ ...situation, server });
+    if (found === undefined) return [];
+    const { triedAt = now, failure } = found;
+    if (failure === undefined) return [{ name, result: 'passed', triedAt, text: '' }];
+    return [{ name, result: isWarning ? 'warning' : 'failed', triedAt, text: failure }];
+  });
+}

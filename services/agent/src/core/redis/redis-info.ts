@@ -1,0 +1,70 @@
+// Reads a server's answer to INFO. What is not as expected counts as absent (A2).
+import type { Bytes, Info, Replica } from './redis-snapshot.ts';
+
+type Fields = ReadonlyMap<string, string>;
+
+/** Undefined if the text is no answer of Redis. */
+export function infoIn(text: string): Info | undefined {
+  const fields = fieldsIn(text.split('\r\n'), ':');
+  const role = fields.get('role');
+  if (role !== 'master' && role !== 'slave') return undefined;
+  const isOn = (name: string): boolean => fields.get(name) === '1';
+  const named = (form: RegExp) => [...fields].filter(([name]) => form.test(name));
+  const source = {
+    address: fields.get('master_host') ?? '',
+    port: Number(fields.get('master_port')),
+  };
+  return {
+    source: role === 'slave' ? source : undefined,
+    isLinked: fields.get('master_link_status') === 'up',
+    offset: wholeIn(fields, `${role}_repl_offset`) ?? 0n,
+    history: fields.get('master_replid') ?? '',
+    formerHistory: fields.get('master_replid2') ?? '',
+    replicas: named(/^slave\d+$/).map(([, line]) => replicaIn(line)),
+    hasKeys: named(/^db\d+$/).length > 0,
+    loading: isOn('loading')
+      ? bytesIn(fields, 'loading_loaded_bytes', 'loading_total_bytes')
+      : undefined,
+    copying: isOn('master_sync_in_progress')
+      ? bytesIn(fields, 'master_sync_read_bytes', 'master_sync_total_bytes')
+      : undefined,
+    writesLog: isOn('aof_enabled'),
+    isRewritingLog: isOn('aof_rewrite_in_progress') || isOn('aof_rewrite_scheduled'),
+    hasRewriteFailed: fields.get('aof_last_bgrewrite_status') !== 'ok',
+    isSaving: isOn('rdb_bgsave_in_progress'),
+    hasSaveFailed: fields.get('rdb_last_bgsave_status') !== 'ok',
+  };
+}
+
+function fieldsIn(parts: readonly string[], separator: string): Fields {
+  return new Map(
+    parts.flatMap((part) => {
+      const place = part.indexOf(separator);
+      return place < 0 ? [] : [[part.slice(0, place), part.slice(place + 1)] as const];
+    }),
+  );
+}
+
+function wholeIn(fields: Fields, name: string): bigint | undefined {
+  const text = fields.get(name) ?? '';
+  return /^\d{1,19}$/.test(text) ? BigInt(text) : undefined;
+}
+
+function replicaIn(line: string): Replica {
+  const fields = fieldsIn(line.split(','), '=');
+  return {
+    address: fields.get('ip') ?? '',
+    port: Number(fields.get('port')),
+    isOnline: fields.get('state') === 'online',
+    offset: wholeIn(fields, 'offset') ?? 0n,
+    lag: Number(wholeIn(fields, 'lag') ?? Number.POSITIVE_INFINITY),
+  };
+}
+
+/** A copy that is sent without a file has no known size. */
+function bytesIn(fields: Fields, done: string, total: string): Bytes {
+  return {
+    done: Number(wholeIn(fields, done) ?? 0),
+    total: Number(wholeIn(fields, total)) || undefined,
+  };
+}

@@ -1,0 +1,95 @@
+// `status`: whether the server has failed depends on what its clients notice.
+import type { Duration } from '@koi/lib/base/time';
+import { isMaster, lastOutcome, outcomeOf } from '../facts/agent-situation.ts';
+import { end, once, waitUpTo } from '../rules/agent-rule.ts';
+import { masterReports } from './redis-reports.ts';
+import { followersOf, ofRedis, type RedisRule, refusesKoi } from './redis-situation.ts';
+import type { Answering, Unanswered } from './redis-snapshot.ts';
+import { REPLICA_RULES } from './replica-rules.ts';
+import { UPKEEP_RULES } from './upkeep-rules.ts';
+
+/** A server that runs a long command answers nobody until that is done, but has not failed. */
+const commandMax: Duration = 30_000;
+
+/** The time for a script to end after koi has told it to. */
+const scriptEndMax: Duration = 5_000;
+
+/** A server whose process does not even run has failed after a shorter silence. */
+const stallMax: Duration = 4_000;
+
+const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
+  {
+    name: 'serves-others',
+    move: (situation) => {
+      if (!refusesKoi(situation)) return undefined;
+      const why = `the server serves others, but not koi: ${situation.server.why}`;
+      return end(situation.assignment.isPromoted ? 'ok' : 'live', why);
+    },
+  },
+  {
+    name: 'gone-or-stalled',
+    move: ({ server, memory, now }) => {
+      const hangs = server.isStalled && now - (memory.silentSince ?? now) >= stallMax;
+      return hangs || server.silence === 'closed'
+        ? end('failed', `the server does not answer: ${server.why}`)
+        : undefined;
+    },
+  },
+  { name: 'wait-for-a-long-command', move: (situation) => waitUpTo(situation, commandMax) },
+  {
+    // If the script has written nothing, the server continues.
+    name: 'end-a-long-script',
+    move: (situation) => {
+      if (situation.server.silence !== 'busy') return undefined;
+      if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
+      const why = `a script has blocked the server for ${commandMax / 1_000} s: koi ends the script`;
+      return (
+        once(situation, { kind: 'end-script' }, why) ??
+        waitUpTo(situation, commandMax + scriptEndMax)
+      );
+    },
+  },
+  {
+    name: 'silent',
+    move: ({ server }) => end('failed', `the server does not answer: ${server.why}`),
+  },
+];
+
+const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
+  {
+    name: 'give-way-to-a-replica-that-can-save',
+    move: (situation) => {
+      const { source, refusal } = situation.server;
+      if (source !== undefined || refusal === undefined || !isMaster(situation)) return undefined;
+      for (const { name, address } of followersOf(situation)) {
+        const step = { kind: 'ask-peer', address, patience: 0 } as const;
+        const outcome = outcomeOf(situation, step);
+        if (outcome === undefined) return once(situation, step);
+        if (outcome.peer?.kind === 'answering' && outcome.peer.refusal === undefined) {
+          return end('failed', `${name} can save them, and takes over`);
+        }
+      }
+      return undefined;
+    },
+  },
+  {
+    // If somebody else has promoted it, koi demotes it after this.
+    name: 'takes-writes',
+    move: (situation) => {
+      if (situation.server.source !== undefined) return undefined;
+      return end('promoted', undefined, isMaster(situation) ? masterReports(situation) : {});
+    },
+  },
+];
+
+export const REDIS_STATUS_RULES: readonly RedisRule[] = [
+  ...ofRedis('stopped', [
+    {
+      name: 'no-server',
+      move: ({ server }) =>
+        server.hasEnded ? end('failed', 'the server has ended') : end('stopped'),
+    },
+  ]),
+  ...ofRedis('silent', SILENT_RULES),
+  ...ofRedis('answering', [...UPKEEP_RULES, ...WRITABLE_RULES, ...REPLICA_RULES]),
+];

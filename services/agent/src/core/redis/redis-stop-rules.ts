@@ -1,0 +1,164 @@
+// `before-demote`, `demote`, `stop` and `failed`. After a lost lease, agents/redis/call acts without the agent.
+import type { Duration } from '@koi/lib/base/time';
+import { lastOutcome } from '../facts/agent-situation.ts';
+import type { End } from '../facts/move.ts';
+import { end, once, waitUpTo } from '../rules/agent-rule.ts';
+import {
+  followersOf,
+  hasCopy,
+  ofRedis,
+  type RedisMove,
+  type RedisRule,
+  type RedisSituation,
+  refusesKoi,
+} from './redis-situation.ts';
+import type { Answering } from './redis-snapshot.ts';
+import type { RedisStep } from './redis-step.ts';
+
+const answerMax: Duration = 2_000;
+
+/** The time for a demotion after a failure, which may be that of the server itself. */
+const timeAfterFailure: Duration = 4_000;
+
+function demotionTime({ assignment }: RedisSituation): Duration {
+  return assignment.reason === 'failure' ? timeAfterFailure : assignment.timeLimit;
+}
+
+function waitForAnswer(situation: RedisSituation, limit: Duration): RedisMove | undefined {
+  const { server } = situation;
+  const mayAnswer = server.kind === 'silent' && server.silence === 'mute';
+  return mayAnswer ? waitUpTo(situation, limit) : undefined;
+}
+
+function awaitReplicas(
+  situation: RedisSituation<Answering>,
+  pausesWrites: boolean,
+  patience: Duration,
+): RedisMove | undefined {
+  if (lastOutcome(situation, 'await-replicas') !== undefined) return undefined;
+  return once(situation, {
+    kind: 'await-replicas',
+    replicas: followersOf(situation),
+    pausesWrites,
+    patience,
+  });
+}
+
+/** Why the replicas may lack writes after the wait for them. */
+function shortfallOf(situation: RedisSituation): string | undefined {
+  const outcome = lastOutcome(situation, 'await-replicas');
+  const [host] = outcome?.awaited?.behind ?? [];
+  if (host === undefined || outcome?.step.kind !== 'await-replicas') return outcome?.failure;
+  return `${host} does not have all writes after ${outcome.step.patience} ms`;
+}
+
+function stopping({ assignment }: RedisSituation, saves: boolean): RedisStep {
+  return { kind: 'stop-server', patience: saves ? Math.floor(assignment.timeLimit / 2) : 0 };
+}
+
+/** A server saves its data before it ends, unless other hosts have them, or it is empty and would replace a dump. */
+export function stopStepOf(situation: RedisSituation): RedisStep {
+  const { server, loaded, assignment } = situation;
+  if (server.kind === 'answering') {
+    const isEmpty = loaded !== undefined && !server.hasKeys;
+    return stopping(situation, !isEmpty && !(server.refusal !== undefined && hasCopy(situation)));
+  }
+  // Saving may be the reason for its failure, and would not end.
+  const mayHang = assignment.reason === 'failure' && !refusesKoi(situation) && hasCopy(situation);
+  return stopping(situation, server.kind === 'silent' && !mayHang);
+}
+
+const AFTER_THE_STOP: RedisRule = {
+  name: 'after-the-stop',
+  move: (situation) => {
+    const outcome = lastOutcome(situation, 'stop-server');
+    return outcome && end(outcome.failure === undefined ? 'ok' : 'failed', outcome.failure);
+  },
+};
+
+/** The replicas catch up while clients can still write: so these are paused for a shorter time. */
+export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
+  ...ofRedis('answering', [
+    {
+      name: 'let-replicas-catch-up',
+      move: (situation) =>
+        awaitReplicas(situation, false, Math.floor(situation.assignment.timeLimit * 0.8)),
+    },
+  ]),
+  {
+    name: 'tell-who-is-behind',
+    move: (situation) => {
+      if (lastOutcome(situation, 'await-replicas') === undefined) {
+        return waitForAnswer(situation, answerMax) ?? end('failed', 'the server does not answer');
+      }
+      const shortfall = shortfallOf(situation);
+      return end(shortfall === undefined ? 'ok' : 'failed', shortfall);
+    },
+  },
+];
+
+/** The next master needs all writes, or declines. This host could continue with them only if it is healthy. */
+function demoted(situation: RedisSituation): End {
+  const { epoch, reason } = situation.assignment;
+  const offset = lastOutcome(situation, 'await-replicas')?.awaited?.offset;
+  const shortfall = shortfallOf(situation);
+  const isDemanded = offset !== undefined && (shortfall === undefined || reason === 'planned');
+  return end('ok', shortfall, isDemanded ? { position: `${epoch}.${offset}` } : {});
+}
+
+export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
+  AFTER_THE_STOP,
+  { name: 'no-server', move: ({ server }) => (server.kind === 'stopped' ? end('ok') : undefined) },
+  ...ofRedis('answering', [
+    {
+      name: 'pause-until-replicas-have-all',
+      move: (situation) => awaitReplicas(situation, true, Math.floor(demotionTime(situation) / 6)),
+    },
+    {
+      name: 'demote',
+      move: (situation) =>
+        once(situation, { kind: 'demote', patience: Math.floor(demotionTime(situation) / 2) }),
+    },
+    {
+      name: 'demoted',
+      move: (situation) => {
+        const { source, config } = situation.server;
+        const isReadOnly = source !== undefined && config?.get('replica-read-only') !== 'no';
+        const hasFailed = lastOutcome(situation, 'demote')?.failure !== undefined;
+        return isReadOnly && !hasFailed ? demoted(situation) : undefined;
+      },
+    },
+  ]),
+  {
+    name: 'wait-for-an-answer',
+    move: (situation) => waitForAnswer(situation, demotionTime(situation) / 2),
+  },
+  {
+    // If it stops normally, its replicas have time to get everything.
+    name: 'stop-instead',
+    move: (situation) => {
+      const { server, assignment } = situation;
+      const why =
+        lastOutcome(situation, 'demote')?.failure ??
+        (server.kind === 'silent' ? server.why : 'it takes writes');
+      const isSound = refusesKoi(situation) || server.kind === 'answering';
+      const step = stopping(situation, isSound && assignment.reason === 'planned');
+      return once(situation, step, `the server cannot be demoted, so koi stops it: ${why}`);
+    },
+  },
+];
+
+export const REDIS_STOP_RULES: readonly RedisRule[] = [
+  AFTER_THE_STOP,
+  { name: 'wait-for-an-answer', move: (situation) => waitForAnswer(situation, answerMax) },
+  { name: 'stop', move: (situation) => once(situation, stopStepOf(situation)) },
+];
+
+export const REDIS_FAILED_RULES: readonly RedisRule[] = [
+  {
+    name: 'tell-errors',
+    move: (situation) =>
+      once(situation, { kind: 'tell-errors' }) ??
+      end('ok', lastOutcome(situation, 'tell-errors')?.failure),
+  },
+];

@@ -1,0 +1,56 @@
+// What has to hold on a host before koi starts a server there.
+import { userInfo } from 'node:os';
+import type { DiskData } from '../core/redis/disk-data.ts';
+import type { Task } from '../io/database.ts';
+import { mayAccess } from '../io/owned-files.ts';
+import { within } from '../io/waiting.ts';
+import { directoryIn, diskDataOf } from './data-files.ts';
+import { configurationIn } from './redis-configuration.ts';
+import { RedisConnection, unansweredBy } from './redis-connection.ts';
+import type { RedisInstance } from './redis-instance.ts';
+
+const connectMax = 1_000;
+
+export function inspectHost({ settings }: RedisInstance, task: Task): void {
+  const { password, passwordFile, configuration: file, port } = settings;
+  if (password === '') throw new Error(`${passwordFile} has no password in its first line`);
+  if (!mayAccess(file, 'read')) throw new Error(`${userInfo().username} cannot read ${file}`);
+  const configuration = configurationIn(file);
+  if ((configuration.get('requirepass') ?? password) !== password) {
+    task.say(`requirepass in ${file} has no effect: clients need the password of ${passwordFile}`);
+  }
+  if (configuration.get('port') === '0') {
+    task.say(`port 0 in ${file} has no effect: replicas need port ${port}, without TLS`);
+  }
+}
+
+/** Whoever has the port is not told the password. */
+async function isPortTaken({ endpoint }: RedisInstance): Promise<boolean> {
+  using connection = new RedisConnection(endpoint);
+  return await within(connectMax, connection.connect()).then(
+    () => true,
+    (error: unknown) => unansweredBy(error).silence !== 'closed',
+  );
+}
+
+export async function inspectDisk(instance: RedisInstance, task: Task): Promise<DiskData> {
+  const { port, configuration: file, isConfigurationNamed } = instance.settings;
+  if (await isPortTaken(instance)) {
+    throw new Error(`port ${port} is taken: another server runs here, which koi has not started`);
+  }
+  const configuration = configurationIn(file);
+  // Only root sees where another user's process works. It names the process in the log.
+  if (
+    !(await task.asRoot(
+      'has-no-rival',
+      directoryIn(configuration),
+      configuration.get('port') ?? '6379',
+    ))
+  ) {
+    throw new Error('two servers must not have the same files');
+  }
+  return diskDataOf(
+    configuration,
+    isConfigurationNamed ? undefined : `/var/lib/${userInfo().username}`,
+  );
+}

@@ -1,0 +1,77 @@
+// The steps that are commands to this host's server.
+import { createHash } from 'node:crypto';
+import type { Duration } from '@koi/lib/base/time';
+import { NOBODY } from '../core/redis/redis-snapshot.ts';
+import { Declined, type Task } from '../io/database.ts';
+import { becomesTrue, unlessAborted } from '../io/waiting.ts';
+import { type RedisConnection, unlessRefused } from './redis-connection.ts';
+import type { RedisInstance } from './redis-instance.ts';
+
+const answerMax: Duration = 5_000;
+const askEvery: Duration = 20;
+
+export async function promote({ connection, run }: RedisInstance, task: Task): Promise<void> {
+  if (!(await task.asRoot('has-lease')))
+    throw new Declined('its lease has ended before the promotion');
+  await connection.use(answerMax, (own) => {
+    task.signal.throwIfAborted();
+    return own.send('REPLICAOF', 'NO', 'ONE');
+  });
+  run.remove('loaded', 'foreign');
+}
+
+export async function demote(
+  { connection }: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const work = async (own: RedisConnection) => {
+    // Without the command CONFIG, nobody can have changed it.
+    await own.send('CONFIG', 'SET', 'replica-read-only', 'yes').catch(unlessRefused);
+    await own.send('REPLICAOF', NOBODY.address, `${NOBODY.port}`);
+    // Its clients connect to the next master.
+    await Promise.all([
+      own.send('CLIENT', 'KILL', 'TYPE', 'normal'),
+      own.send('CLIENT', 'UNPAUSE'),
+    ]);
+  };
+  await unlessAborted(connection.use(patience, work), signal);
+}
+
+export async function givePassword(
+  { connection, settings, run }: RedisInstance,
+  task: Task,
+): Promise<void> {
+  const { user, password, passwordFile } = settings;
+  const digest = createHash('sha256').update(password).digest('hex');
+  await connection.send('ACL', 'SETUSER', user || 'default', `#${digest}`);
+  // Without the command CONFIG, the server logs in to its master with the old password until its restart.
+  await connection.send('CONFIG', 'SET', 'masterauth', password).catch(unlessRefused);
+  run.write('old-password');
+  run.write('password', password);
+  task.say(`gives the server the new password in ${passwordFile}`);
+}
+
+/** Only one of the two commands fits the script, and Redis 6.2 has only the first. */
+export async function endScript({ connection }: RedisInstance): Promise<void> {
+  await connection
+    .send('SCRIPT', 'KILL')
+    .catch((error: unknown) =>
+      connection.send('FUNCTION', 'KILL').catch(() => Promise.reject(error)),
+    );
+}
+
+export async function writeLog(
+  { connection }: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const ask = () => connection.use(answerMax, (own) => own.ask());
+  await connection.send('BGREWRITEAOF');
+  const isDone = await becomesTrue(async () => !(await ask()).isRewritingLog, {
+    limit: patience,
+    signal,
+    every: askEvery,
+  });
+  if (!isDone || (await ask()).hasRewriteFailed) throw new Error('the server cannot write its log');
+}

@@ -1,0 +1,107 @@
+// One connection to a Redis server, this host's or a peer's.
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { createClient, ErrorReply } from '@redis/client';
+import { infoIn } from '../core/redis/redis-info.ts';
+import type { Answer, Endpoint, Silence, Unanswered } from '../core/redis/redis-snapshot.ts';
+
+const connectMax: Duration = 2_000;
+
+/** An error that a server has answered. */
+export class ServerError extends Error {
+  /** Its first word, such as NOPERM. */
+  readonly code: string;
+
+  constructor(reply: string) {
+    // Redis repeats the arguments of a command that it does not know, and one of them may be the password.
+    super(reply.replace(/, with args beginning with.*/s, ''));
+    this.code = reply.split(' ', 1)[0] ?? '';
+  }
+}
+
+export interface Login {
+  /** Empty for the user `default`. */
+  readonly user: string;
+  readonly password: string;
+}
+
+/** For `catch`: a command that the server refuses has no answer, while any other error stays one. */
+export function unlessRefused(error: unknown): undefined {
+  if (!(error instanceof ServerError)) throw error;
+  return undefined;
+}
+
+function silenceOf(error: unknown): Silence {
+  if (hasCode(error, 'ECONNREFUSED')) return 'closed';
+  if (!(error instanceof ServerError)) return 'mute';
+  if (error.code === 'BUSY') return 'busy';
+  if (['NOAUTH', 'WRONGPASS', 'NOPERM'].includes(error.code)) return 'denied';
+  // This error has no code of its own.
+  return error.message.startsWith('ERR max number of clients') ? 'full' : 'mute';
+}
+
+export function unansweredBy(error: unknown): Unanswered {
+  return { kind: 'silent', silence: silenceOf(error), why: messageOf(error), isStalled: false };
+}
+
+function clientFor({ address, port }: Endpoint) {
+  // The client sends nothing by itself, repeats nothing, and gives up no command: callers limit their own waits.
+  return createClient({
+    RESP: 2,
+    socket: { host: address, port, connectTimeout: connectMax, reconnectStrategy: false },
+    disableClientInfo: true,
+    disableOfflineQueue: true,
+    commandOptions: { timeout: 0 },
+  });
+}
+
+export class RedisConnection implements Disposable {
+  readonly #client: ReturnType<typeof clientFor>;
+
+  /** `onEnd` is called when the server has closed it. */
+  constructor(endpoint: Endpoint, onEnd: () => void = () => {}) {
+    this.#client = clientFor(endpoint);
+    // The commands that are under way get the error.
+    this.#client.on('error', onEnd);
+  }
+
+  async connect(): Promise<void> {
+    await this.#client.connect();
+  }
+
+  async logIn({ user, password }: Login): Promise<void> {
+    await this.send('AUTH', user || 'default', password);
+  }
+
+  async send(...words: readonly string[]): Promise<unknown> {
+    try {
+      return await this.#client.sendCommand(words);
+    } catch (error) {
+      throw error instanceof ErrorReply ? new ServerError(error.message) : error;
+    }
+  }
+
+  /** The server's state. */
+  async ask(): Promise<Answer> {
+    const [text, refusal] = await Promise.all([this.send('INFO'), this.#refusal()]);
+    const info = typeof text === 'string' ? infoIn(text) : undefined;
+    if (info === undefined) throw new Error('its answer to INFO is not that of Redis');
+    return { ...info, refusal };
+  }
+
+  /** A server that cannot save its data says so in its answer to PING. Its other errors there are no faults. */
+  async #refusal(): Promise<string | undefined> {
+    try {
+      await this.send('PING');
+      return undefined;
+    } catch (error) {
+      return error instanceof ServerError && error.code === 'MISCONF'
+        ? error.message
+        : unlessRefused(error);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#client.isOpen) this.#client.destroy();
+  }
+}

@@ -1,0 +1,113 @@
+// Takes the snapshot of a Redis server.
+import { stat, statfs } from 'node:fs/promises';
+import { uptime } from 'node:os';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
+import { mayAccess } from '../io/owned-files.ts';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { configurationIn, wantsLog } from './redis-configuration.ts';
+import { type RedisConnection, unansweredBy, unlessRefused } from './redis-connection.ts';
+import type { RedisInstance } from './redis-instance.ts';
+import { RedisProbes } from './redis-probes.ts';
+
+/** The rules wait longer where that is right, and see meanwhile whether the server's process runs. */
+const answerMax: Duration = 1_000;
+const sampleEvery: Duration = 100;
+
+/** A dump may be so many bytes larger than the last one. */
+const GROWTH = 65_536;
+
+/** The states of a process that is stopped, or waits for a disk. */
+const STALLED = ['D', 'T', 't'];
+
+async function configOf(
+  connection: RedisConnection,
+): Promise<ReadonlyMap<string, string> | undefined> {
+  const words = await connection.send('CONFIG', 'GET', '*').catch(unlessRefused);
+  if (!Array.isArray(words)) return undefined;
+  return new Map(
+    words.flatMap((name, place) =>
+      place % 2 === 0 ? [[`${name}`, `${words[place + 1] ?? ''}`] as const] : [],
+    ),
+  );
+}
+
+export class RedisObserver {
+  readonly #instance: RedisInstance;
+  readonly #probes: RedisProbes;
+  /** A probe, since a look must not wait for a disk that hangs. */
+  readonly #room = new RepeatedProbe(
+    () => this.#hasRoom(),
+    () => {},
+  );
+  #config: ReadonlyMap<string, string> | undefined;
+
+  constructor(instance: RedisInstance) {
+    this.#instance = instance;
+    this.#probes = new RedisProbes(instance);
+  }
+
+  async observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    const { settings, demand, run, login, assignment } = this.#instance;
+    const server = await this.#look(Math.min(patience, answerMax));
+    if (server.kind === 'stopped') this.#probes.forget();
+    if (server.kind === 'answering' && isThorough) {
+      void this.#room.refresh(answerMax);
+      await this.#probes.refresh(server.config);
+    }
+    const [since, fromLog] = run.read('loaded').trim().split(' ');
+    const given = run.has('old-password') ? 'both' : 'given';
+    const mayTurnLogOn = isThorough
+      ? server.kind === 'answering' && !server.writesLog
+      : assignment.action === 'start';
+    return {
+      settings,
+      demand,
+      server,
+      loaded: run.has('loaded')
+        ? { age: uptime() * 1_000 - Number(since), isFromLog: fromLog === 'yes' }
+        : undefined,
+      hasForeignData: run.has('foreign'),
+      wantsLog:
+        mayTurnLogOn &&
+        mayAccess(settings.configuration, 'read') &&
+        wantsLog(configurationIn(settings.configuration)),
+      password: login.password === settings.password ? given : 'new',
+      probes: this.#probes.results,
+    };
+  }
+
+  async #look(patience: Duration): Promise<RedisServer> {
+    const instance = this.#instance;
+    if (instance.process?.state === undefined)
+      return { kind: 'stopped', hasEnded: instance.run.has('server') };
+    let isStalled = true;
+    const sample = () => {
+      isStalled &&= STALLED.includes(instance.process?.state ?? '');
+    };
+    const sampler = setInterval(sample, sampleEvery);
+    try {
+      const [answer, config] = await instance.connection.use(patience, (own) =>
+        Promise.all([own.ask(), configOf(own)]),
+      );
+      this.#config = config;
+      return { kind: 'answering', ...answer, config, hasRoom: this.#room.value };
+    } catch (error) {
+      sample();
+      if (instance.process?.state === undefined) return { kind: 'stopped', hasEnded: true };
+      return { ...unansweredBy(error), isStalled };
+    } finally {
+      clearInterval(sampler);
+    }
+  }
+
+  async #hasRoom(): Promise<boolean | undefined> {
+    const [directory, name] = [this.#config?.get('dir'), this.#config?.get('dbfilename')];
+    if (directory === undefined || name === undefined) return undefined;
+    const { bavail, bsize } = await statfs(directory);
+    // There may be no dump yet.
+    const dump = await stat(join(directory, name)).catch(() => undefined);
+    return bavail * bsize > (dump?.size ?? 0) + GROWTH;
+  }
+}

@@ -1,0 +1,87 @@
+// Asks servers over new connections: the peers', and for a probe this host's own.
+import type { Duration } from '@koi/lib/base/time';
+import type { Endpoint } from '../core/redis/redis-snapshot.ts';
+import type { RedisFindings, RedisStep } from '../core/redis/redis-step.ts';
+import type { Task } from '../io/database.ts';
+import { becomesTrue, now, pause, unlessAborted, within } from '../io/waiting.ts';
+import { type Login, RedisConnection, unansweredBy } from './redis-connection.ts';
+import type { RedisInstance } from './redis-instance.ts';
+
+type Peer = NonNullable<RedisFindings['peer']>;
+
+const answerMax: Duration = 2_000;
+const askEvery: Duration = 10;
+
+/** A pause outlasts the wait for the replicas by so much. The demotion ends it. */
+const pauseMargin: Duration = 10_000;
+
+/** Logs in, does the work and closes the connection, all within the limit. */
+export async function visit<Value>(
+  endpoint: Endpoint,
+  login: Login,
+  work: (connection: RedisConnection) => Promise<Value>,
+  limit = answerMax,
+): Promise<Value> {
+  using connection = new RedisConnection(endpoint);
+  const all = async () => {
+    await connection.connect();
+    await connection.logIn(login);
+    return await work(connection);
+  };
+  return await within(limit, all());
+}
+
+/** A server that takes no writes is asked again until it does, for as long as `patience`. */
+export async function askPeer(
+  { settings }: RedisInstance,
+  { address, patience }: Extract<RedisStep, { kind: 'ask-peer' }>,
+  { signal }: Task,
+): Promise<Peer> {
+  const deadline = now() + patience;
+  const ask = async (connection: RedisConnection): Promise<Peer> => {
+    for (;;) {
+      const answer = await connection.ask();
+      if (answer.source === undefined || now() >= deadline) return { kind: 'answering', ...answer };
+      await pause(askEvery, signal);
+    }
+  };
+  return await unlessAborted(
+    visit({ address, port: settings.port }, settings, ask).catch(unansweredBy),
+    signal,
+  );
+}
+
+export async function awaitReplicas(
+  { connection, settings }: RedisInstance,
+  { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'await-replicas' }>,
+  { signal }: Task,
+): Promise<RedisFindings> {
+  const pauseAndAsk = async (own: RedisConnection) => {
+    if (pausesWrites) await own.send('CLIENT', 'PAUSE', `${patience + pauseMargin}`, 'WRITE');
+    return await own.ask();
+  };
+  const { offset } = await unlessAborted(connection.use(answerMax, pauseAndAsk), signal);
+  const deadline = now() + patience;
+  const waiting = () => ({ limit: deadline - now(), signal, every: askEvery });
+  const catchUp = (replica: RedisConnection) =>
+    becomesTrue(async () => (await replica.ask()).offset >= offset, waiting());
+  // A replica that cannot be asked counts as behind, and the decision says so.
+  const hasAll = (address: string) =>
+    becomesTrue(
+      () =>
+        visit({ address, port: settings.port }, settings, catchUp, deadline - now()).catch(
+          () => false,
+        ),
+      waiting(),
+    );
+  const results = await unlessAborted(
+    Promise.all(replicas.map(({ address }) => hasAll(address))),
+    signal,
+  );
+  return {
+    awaited: {
+      offset,
+      behind: replicas.filter((_, place) => !results[place]).map(({ name }) => name),
+    },
+  };
+}

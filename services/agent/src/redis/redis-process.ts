@@ -1,0 +1,72 @@
+// Starts and ends the server's process.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { uptime } from 'node:os';
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../io/database.ts';
+import { signalQuietly } from '../io/server-processes.ts';
+import { becomesTrue } from '../io/waiting.ts';
+import { configurationText } from './redis-configuration.ts';
+import { hasEnded, type RedisInstance, statOf } from './redis-instance.ts';
+
+/** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
+const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
+
+/** A server that still runs is killed first. */
+export async function startServer(
+  instance: RedisInstance,
+  writesLog: boolean,
+  task: Task,
+): Promise<void> {
+  const { run, settings, agent } = instance;
+  await stopServer(instance, 0, task);
+  const text = configurationText(settings, writesLog);
+  task.signal.throwIfAborted();
+  const server = spawn('/bin/sh', ['-c', LAUNCH, settings.program], {
+    detached: true,
+    stdio: ['pipe', 'inherit', 'inherit'],
+  });
+  await once(server, 'spawn');
+  server.once('exit', () => agent.wake());
+  // The next look finds a server that has ended before it has read everything.
+  server.stdin.on('error', () => {});
+  try {
+    const id = server.pid ?? 0;
+    run.write('password', settings.password);
+    run.write('loaded', `${Math.round(uptime() * 1_000)} ${writesLog ? 'yes' : 'no'}\n`);
+    // From here on, a shell can find and kill it.
+    run.write('server', `${id} ${statOf(id)?.start} ${id}\n`);
+    server.stdin.write(`\n${text}`);
+  } finally {
+    server.stdin.end();
+  }
+}
+
+function hasMembers(group: number): boolean {
+  const stats = readdirSync('/proc').map(Number).filter(Number.isInteger).map(statOf);
+  return stats.some((stat) => stat?.group === group && !hasEnded(stat.state));
+}
+
+/** Resolves only if none of its processes is left. */
+export async function stopServer(
+  instance: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const { process: server, run, assignment } = instance;
+  instance.connection.close();
+  if (server?.state !== undefined && patience > 0) {
+    signalQuietly(server.id, 'SIGTERM');
+    await becomesTrue(() => instance.process?.state === undefined, { limit: patience, signal });
+  }
+  if (server !== undefined && !server.isReplaced) {
+    // A process that saves the data outlives a server that was killed.
+    signalQuietly(-server.group, 'SIGKILL');
+    const waiting = { limit: assignment.timeLimit * 0.4, signal };
+    if (!(await becomesTrue(() => !hasMembers(server.group), waiting))) {
+      throw new Error(`process ${server.id} outlives SIGKILL`);
+    }
+  }
+  run.remove('server', 'loaded', 'password', 'old-password');
+}

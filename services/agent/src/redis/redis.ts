@@ -1,0 +1,89 @@
+// Redis and Valkey for the resident agent: which file takes which step.
+import type { Duration } from '@koi/lib/base/time';
+import type { Assignment } from '../core/facts/agent-assignment.ts';
+import type { RedisSnapshot } from '../core/redis/redis-snapshot.ts';
+import type { RedisFindings, RedisStep } from '../core/redis/redis-step.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import type { Environment } from '../io/stub-link.ts';
+import { lastWarnings } from './data-files.ts';
+import { inspectDisk, inspectHost } from './inspect-redis-host.ts';
+import { demote, endScript, givePassword, promote, writeLog } from './redis-commands.ts';
+import { configurationIn } from './redis-configuration.ts';
+import { RedisInstance } from './redis-instance.ts';
+import { RedisObserver } from './redis-observer.ts';
+import { askPeer, awaitReplicas } from './redis-peers.ts';
+import { startServer, stopServer } from './redis-process.ts';
+
+type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'ask-peer' | 'await-replicas' }>;
+
+export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
+  readonly #instance: RedisInstance;
+  readonly #observer: RedisObserver;
+
+  /** `directory` belongs to the server's user, and a boot removes it. */
+  constructor(agent: Agent, directory: string) {
+    // The agent's files have the password, and the server's have the data.
+    process.umask(0o077);
+    this.#instance = new RedisInstance(agent, directory);
+    this.#observer = new RedisObserver(this.#instance);
+  }
+
+  get runningFile(): string {
+    return this.#instance.run.pathOf('server');
+  }
+
+  assign(assignment: Assignment, environment: Environment): Promise<void> {
+    this.#instance.assign(assignment, environment);
+    return Promise.resolve();
+  }
+
+  observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    return this.#observer.observe(patience, isThorough);
+  }
+
+  async perform(step: RedisStep, task: Task): Promise<RedisFindings | undefined> {
+    const instance = this.#instance;
+    if (step.kind === 'inspect-disk') return { disk: await inspectDisk(instance, task) };
+    if (step.kind === 'ask-peer') return { peer: await askPeer(instance, step, task) };
+    if (step.kind === 'await-replicas') return await awaitReplicas(instance, step, task);
+    await this.#change(step, task);
+    return undefined;
+  }
+
+  async #change(step: Change, task: Task): Promise<unknown> {
+    const instance = this.#instance;
+    const { connection, run, settings } = instance;
+    switch (step.kind) {
+      case 'inspect-host':
+        return inspectHost(instance, task);
+      case 'take-from-systemd':
+        if (await task.asRoot('take-from-systemd')) return;
+        throw new Error("koi cannot stop and disable the package's systemd unit");
+      case 'start-server':
+        return await startServer(instance, step.writesLog, task);
+      case 'stop-server':
+        return await stopServer(instance, step.patience, task);
+      case 'write-log':
+        return await writeLog(instance, step.patience, task);
+      case 'correct':
+        return await connection.send('CONFIG', 'SET', step.name, step.value);
+      case 'give-password':
+        return await givePassword(instance, task);
+      case 'save':
+        return await connection.send('BGSAVE', 'SCHEDULE');
+      case 'end-script':
+        return await endScript(instance);
+      case 'follow':
+        return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);
+      case 'note-origin':
+        return step.origin === 'foreign' ? run.write('foreign') : run.remove('loaded', 'foreign');
+      case 'promote':
+        return await promote(instance, task);
+      case 'demote':
+        return await demote(instance, step.patience, task);
+      case 'tell-errors':
+        for (const line of lastWarnings(configurationIn(settings.configuration))) task.say(line);
+        return;
+    }
+  }
+}
