@@ -163,6 +163,7 @@ test('a master that is cut off stops accepting writes before another one starts'
     ...cluster.others(master).map((host) => network.addressOf(host)),
   );
   await inside.untilWrites(patience);
+  const server = infoOf(network, master, 'run_id');
   network.unplug(master);
   const next = await untilNext(master);
   await outside.untilWrites(patience);
@@ -173,6 +174,7 @@ test('a master that is cut off stops accepting writes before another one starts'
   network.plug(master);
   t.is(await settle(), next);
   inside.end();
+  t.is(infoOf(network, master, 'run_id'), server, 'it was demoted without a restart');
   // Writes that only the old master had are gone, and no later write is.
   t.deepEqual(lostAt(master, outside), []);
   t.true(lostAt(next, inside).length > 0);

@@ -1,17 +1,20 @@
 // Runs the scripts of the agent `redis` on two hosts, with real servers and without koi. The production rules decide
 // which hosts are in sync.
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Action } from '@koi/lib/base/service-action';
 import type { ExecutionContext } from 'ava';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
 import { TrialLeader } from '../agents/trial-leader.ts';
-import { type ScriptEnd, type Settings, TrialService } from '../agents/trial-service.ts';
+import { ROOT, type ScriptEnd, type Settings, TrialService } from '../agents/trial-service.ts';
+import { hostProcesses } from '../cluster/host-processes.ts';
 import { hosts, network } from './networked-test.ts';
 import { RedisFiles } from './redis-files.ts';
 
 type Host = (typeof hosts)[number];
+
+export const AGENT = join(ROOT, 'agents/redis');
 
 /** Two hosts. Their scripts run as koi would run them. */
 export class RedisTrial {
@@ -19,6 +22,8 @@ export class RedisTrial {
   /** The value that the master has stored in the cluster. */
   value = '';
   leader = new TrialLeader(hosts);
+  /** The directory of each host's agent. */
+  readonly agents = { a: AGENT, b: AGENT };
   #master: Host | '' = '';
   #epoch = 0;
   readonly #t: ExecutionContext;
@@ -58,7 +63,13 @@ export class RedisTrial {
       inSync: this.leader.set,
     });
     this.leader.begins(host, action);
-    const end = service.with(settings).run(action, { KOI_NODE: host, ...words, ...changes });
+    const own = { KOI_NODE: host, KOI_AGENT: this.agents[host], ...words, ...changes };
+    // koi-runner empties this file, and scripts write to it only if it is there.
+    writeFileSync(join(service.tell, 'health'), '');
+    const end = service.runCommand(
+      [join(this.agents[host], action)],
+      service.with(settings).environment(action, own),
+    );
     this.value = this.told(host, 'value') ?? this.value;
     this.leader.ended(host, this.told(host, 'replication'), this.dataOf(host));
     return end;
@@ -66,12 +77,49 @@ export class RedisTrial {
 
   /** Makes b follow a, and waits until both are in sync. */
   async untilInSync(): Promise<void> {
-    const deadline = performance.now() + 20_000;
-    while (this.leader.set?.members.length !== 2) {
+    await this.until('both hosts are in sync', () => {
+      if (this.leader.set?.members.length === 2) return true;
       for (const host of hosts) this.run(host, 'status');
-      if (performance.now() > deadline) throw new Error('b does not follow a');
-      await sleep(50);
+      return false;
+    });
+  }
+
+  /** Runs statuses until one reports this result of a check. Returns the check's text. */
+  async untilCheck(host: Host, name: string, result: string): Promise<string> {
+    let text: string | undefined;
+    await this.until(`${name} has ${result} on ${host}`, () => {
+      this.run(host, 'status');
+      [, text] =
+        new RegExp(`^check ${name} ${result} \\d+ (.*)$`, 'm').exec(
+          this.told(host, 'health') ?? '',
+        ) ?? [];
+      return text !== undefined;
+    });
+    return text ?? '';
+  }
+
+  async until(what: string, isSo: () => boolean): Promise<void> {
+    const deadline = performance.now() + 20_000;
+    while (!isSo()) {
+      if (performance.now() > deadline) throw new Error(`not within 20 s: ${what}`);
+      await sleep(100);
     }
+  }
+
+  /** All processes that a host's scripts have left running. */
+  processesOf(host: Host): readonly number[] {
+    return hostProcesses(basename(this.#services[host].folder), host);
+  }
+
+  logOf(host: Host): string {
+    return this.#services[host].log;
+  }
+
+  /** Makes a the master, and b its replica in sync. */
+  async beginBoth(): Promise<void> {
+    this.begin();
+    this.#t.is(this.run('b', 'start').code, 0);
+    await this.untilInSync();
   }
 
   /** What scripts have told koi since the last call. */

@@ -15,9 +15,10 @@ import type { Login } from './redis-connection.ts';
  *   whether the log was loaded: yes or no.
  * - password: the one that it was last given. A new agent needs it if the file has another one by then.
  * - old-password: exists while it accepts an earlier one, too.
+ * - source: the address that it was last told to follow.
  * - foreign: exists while it has the data of a server that is not koi's.
  */
-type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'foreign';
+type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign';
 
 export interface ServerProcess {
   readonly id: number;

@@ -68,6 +68,7 @@ export class RedisObserver {
       loaded: run.has('loaded')
         ? { age: uptime() * 1_000 - Number(since), isFromLog: fromLog === 'yes' }
         : undefined,
+      lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
       wantsLog:
         mayTurnLogOn &&

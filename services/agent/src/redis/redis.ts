@@ -74,6 +74,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'end-script':
         return await endScript(instance);
       case 'follow':
+        run.write('source', step.source.address);
         return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);
       case 'note-origin':
         return step.origin === 'foreign' ? run.write('foreign') : run.remove('loaded', 'foreign');

@@ -103,6 +103,8 @@ export interface RedisSnapshot {
   readonly server: RedisServer;
   /** While the server has only the data that it has loaded from its disk. */
   readonly loaded: { readonly age: Duration; readonly isFromLog: boolean } | undefined;
+  /** The address that koi has last told it to follow; empty if that is not known. */
+  readonly lastSource: string;
   /** It has copied a server that is not koi's, and none of koi's since. */
   readonly hasForeignData: boolean;
   /** Whether the configuration has `appendonly yes`. */

@@ -30,14 +30,15 @@ function putsBack(name: string): string {
 }
 
 /** Whether the server is told to follow one that is not koi's. */
-function hasForeignSource({
-  server: { source },
-  assignment,
-  settings,
-}: RedisSituation<Answering>): boolean {
+function hasForeignSource(situation: RedisSituation<Answering>): boolean {
+  const { server, assignment, settings, lastSource } = situation;
+  const { source } = server;
   if (source === undefined || source.port === NOBODY.port) return false;
-  const known = [...assignment.members, assignment.master].map((host) => host?.address);
-  return source.port !== settings.port || !known.includes(source.address);
+  if (source.port !== settings.port) return true;
+  const addresses = assignment.members.map(({ address }) => address);
+  // It may be a host whose address koi does not know at the moment.
+  if (addresses.length === 0 || addresses.includes('')) return false;
+  return ![...addresses, assignment.master?.address, lastSource].includes(source.address);
 }
 
 export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
@@ -76,10 +77,10 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     name: 'note-where-the-data-are-from',
     move: (situation) => {
       const { server, loaded, hasForeignData } = situation;
-      if (!server.isLinked) return undefined;
-      if (hasForeignSource(situation))
+      const hasCopied = server.isLinked || server.loading !== undefined;
+      if (hasForeignSource(situation) && hasCopied)
         return once(situation, { kind: 'note-origin', origin: 'foreign' });
-      const isNews = loaded !== undefined || hasForeignData;
+      const isNews = server.isLinked && (loaded !== undefined || hasForeignData);
       return isNews ? once(situation, { kind: 'note-origin', origin: 'cluster' }) : undefined;
     },
   },

@@ -1,0 +1,437 @@
+// Tests the decisions for Redis by tables of snapshots: which steps a call takes, and how it ends.
+import test from 'ava';
+import type { Assignment } from '../facts/agent-assignment.ts';
+import { withOutcome } from '../facts/agent-memory.ts';
+import type { Ending, Reports } from '../facts/move.ts';
+import { type DiskData, loadsLog } from './disk-data.ts';
+import { decideRedis, REDIS_DECISIONS } from './redis-decisions.ts';
+import { infoIn } from './redis-info.ts';
+import {
+  type Answering,
+  NOBODY,
+  type RedisSnapshot,
+  type Silence,
+  type Unanswered,
+} from './redis-snapshot.ts';
+import type { RedisOutcome, RedisStep } from './redis-step.ts';
+
+const B = { name: 'b', address: '192.0.2.2' };
+const AT_B = { address: B.address, port: 6379 };
+const PASSED = { triedAt: 0 };
+const RESTARTED = { age: 0, isFromLog: false };
+
+const ASSIGNMENT: Assignment = {
+  action: 'status',
+  host: 'a',
+  members: [{ name: 'a', address: '192.0.2.1' }, B],
+  state: 'standby',
+  isPromoted: false,
+  epoch: 7,
+  master: { ...B, epoch: 7 },
+  reason: '',
+  timeLimit: 30_000,
+  isSealing: false,
+  inSync: { commits: 'off', members: ['a', 'b'], next: [] },
+  needed: undefined,
+  value: '7 + b a',
+  isKept: true,
+  commits: 'available',
+  firstHost: '',
+  acceptedLoss: undefined,
+};
+const MASTER = { state: 'master', isPromoted: true, master: undefined, value: '7 + a b' };
+const SEALING = { isSealing: true, master: undefined };
+const ELECTED = { ...MASTER, action: 'promote', epoch: 8, value: '7 + b a' } as const;
+
+const REPLICA: Answering = {
+  kind: 'answering',
+  source: AT_B,
+  isLinked: true,
+  offset: 500n,
+  history: 'one',
+  formerHistory: '',
+  replicas: [],
+  hasKeys: true,
+  loading: undefined,
+  copying: undefined,
+  writesLog: false,
+  isRewritingLog: false,
+  hasRewriteFailed: false,
+  isSaving: false,
+  hasSaveFailed: false,
+  refusal: undefined,
+  config: new Map(),
+  hasRoom: true,
+};
+const ALONE: Answering = { ...REPLICA, source: NOBODY, isLinked: false };
+const FOLLOWER = { ...AT_B, isOnline: true, offset: 480n, lag: 3 };
+const WRITABLE: Answering = { ...ALONE, source: undefined, replicas: [FOLLOWER] };
+const STOPPED = { kind: 'stopped', hasEnded: false } as const;
+
+function silent(silence: Silence, isStalled = false): Unanswered {
+  return { kind: 'silent', silence, why: 'why', isStalled };
+}
+
+const SNAPSHOT: RedisSnapshot = {
+  settings: {
+    passwordFile: '/password',
+    password: 'secret',
+    user: '',
+    program: 'redis-server',
+    port: 6379,
+    minReplicas: 0,
+    configuration: '/redis.conf',
+    isConfigurationNamed: true,
+  },
+  demand: { position: '', host: '' },
+  server: REPLICA,
+  loaded: undefined,
+  lastSource: '',
+  hasForeignData: false,
+  wantsLog: false,
+  password: 'given',
+  probes: { client: PASSED, rights: PASSED, logins: new Map([['b', PASSED]]) },
+};
+
+const NO_FILE = { path: '/file', hasData: false, writtenAt: undefined };
+const EMPTY_DISK: DiskData = {
+  dump: { ...NO_FILE, startedAt: undefined },
+  log: NO_FILE,
+  stray: undefined,
+};
+
+interface Row {
+  readonly given?: Partial<Assignment>;
+  readonly seen?: Partial<RedisSnapshot>;
+  /** What steps find, and what the looks after them see. */
+  readonly effects?: Partial<
+    Record<
+      RedisStep['kind'],
+      Omit<RedisOutcome, 'step'> & { readonly seen?: Partial<RedisSnapshot> }
+    >
+  >;
+  readonly steps?: readonly string[];
+  readonly ending: Ending;
+  readonly say?: RegExp;
+  readonly reports?: Reports;
+  /** How many seconds it waits. */
+  readonly waits?: number;
+}
+
+function nameOf(step: RedisStep): string {
+  if (step.kind === 'stop-server') return step.patience === 0 ? 'kill' : 'stop';
+  return step.kind === 'correct' ? `set ${step.name}` : step.kind;
+}
+
+function play({ given, seen, effects }: Row) {
+  let [snapshot, memory, now] = [{ ...SNAPSHOT, ...seen }, REDIS_DECISIONS.noMemory, 0];
+  const steps: string[] = [];
+  for (let looks = 0; looks < 2_000; looks += 1) {
+    const { move, memory: next } = decideRedis(snapshot, { ...ASSIGNMENT, ...given }, memory, now);
+    memory = next;
+    if (move.kind === 'end') return { ...move, steps, waits: Math.round(now / 1_000) };
+    if (move.kind === 'wait') now += move.duration;
+    if (move.kind !== 'step') continue;
+    const { seen: changes, ...found } = effects?.[move.step.kind] ?? {};
+    steps.push(nameOf(move.step));
+    snapshot = { ...snapshot, ...changes };
+    memory = withOutcome(memory, { step: move.step, ...found });
+  }
+  throw new Error('the call has no end');
+}
+
+const START = ['inspect-host', 'take-from-systemd', 'kill', 'inspect-disk'];
+const PLANNED = { ...MASTER, action: 'demote', reason: 'planned' } as const;
+const LEFT_BEHIND = {
+  'await-replicas': { awaited: { offset: 500n, behind: ['b'] } },
+  demote: { seen: { server: ALONE } },
+};
+
+const ROWS: Readonly<Record<string, Row>> = {
+  'a replica that follows rests': { ending: 'standby', reports: { data: '500.0', rest: 10_000 } },
+  'a replica follows a master that takes writes': {
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: WRITABLE }, follow: { seen: { server: REPLICA } } },
+    steps: ['ask-peer', 'follow'],
+    ending: 'standby',
+  },
+  'a master that is not promoted yet is asked again': {
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: ALONE } },
+    steps: ['ask-peer'],
+    ending: 'live',
+    reports: { asksStatus: true },
+  },
+  'an empty master with another history replaces no data': {
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: { ...WRITABLE, hasKeys: false, history: 'two' } } },
+    steps: ['ask-peer'],
+    ending: 'live',
+    say: /^has data of its own.* accept-loss: 7$/,
+  },
+  'an empty master that continues the history does': {
+    given: { action: 'master-changed' },
+    seen: { server: ALONE },
+    effects: {
+      'ask-peer': { peer: { ...WRITABLE, hasKeys: false, history: 'two', formerHistory: 'one' } },
+    },
+    steps: ['ask-peer', 'follow'],
+    ending: 'ok',
+  },
+  'a master that listens only on loopback is explained': {
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: silent('closed') } },
+    steps: ['ask-peer'],
+    ending: 'live',
+    say: /check bind in \/redis.conf on b/,
+  },
+  'a copy reports its progress': {
+    given: { inSync: { commits: 'off', members: ['b'], next: [] } },
+    seen: { server: { ...REPLICA, isLinked: false, copying: { done: 5, total: 9 } } },
+    ending: 'live',
+    reports: {
+      progress: {
+        activity: 'copies the data of b',
+        bytes: { done: 5, total: 9 },
+        trouble: undefined,
+      },
+    },
+  },
+  'a server that has copied a foreign one leaves it, and seals with nothing': {
+    given: SEALING,
+    seen: { server: { ...REPLICA, source: { ...AT_B, address: '192.0.2.9' } } },
+    effects: {
+      'note-origin': { seen: { hasForeignData: true } },
+      follow: { seen: { server: ALONE } },
+    },
+    steps: ['note-origin', 'follow'],
+    ending: 'standby',
+    reports: { position: '0' },
+  },
+  'a master whose address koi does not know at the moment is not foreign': {
+    given: { ...SEALING, members: [{ ...B, address: '' }] },
+    ending: 'standby',
+    reports: { position: '7.500' },
+  },
+  'nor is a former member to which koi has sent the server': {
+    given: { ...SEALING, members: [{ name: 'a', address: '192.0.2.1' }] },
+    seen: { lastSource: B.address },
+    ending: 'standby',
+    reports: { position: '7.500' },
+  },
+  'a replica seals with its offset': {
+    given: SEALING,
+    ending: 'standby',
+    reports: { position: '7.500' },
+  },
+  'a restarted server seals with less for a minute': {
+    given: SEALING,
+    seen: { server: ALONE, loaded: RESTARTED },
+    ending: 'standby',
+    reports: { data: '0.500.0', position: '0.500.0' },
+  },
+  'after that minute it seals with its offset': {
+    given: SEALING,
+    seen: { server: ALONE, loaded: { age: 61_000, isFromLog: true } },
+    ending: 'standby',
+    reports: { data: `0.${2n ** 60n}.0`, position: '7.500' },
+  },
+  'a server that has lost its disk seals with nothing': {
+    given: SEALING,
+    seen: { server: { ...ALONE, hasKeys: false }, loaded: RESTARTED },
+    ending: 'standby',
+    reports: { position: '0' },
+  },
+  'a master reports who keeps up': {
+    given: { ...MASTER, value: '6 . b' },
+    seen: { server: WRITABLE },
+    ending: 'promoted',
+    reports: {
+      keep: '7 + a b',
+      replicas: { commits: 'off', hosts: ['b'] },
+      lags: [{ host: 'b', unflushed: 20n, unreplayed: 20n }],
+    },
+  },
+  'a replica that is 4 s behind does not': {
+    given: MASTER,
+    seen: { server: { ...WRITABLE, replicas: [{ ...FOLLOWER, lag: 4 }] } },
+    ending: 'promoted',
+    reports: { keep: '7 + a -b', replicas: { commits: 'off', hosts: [] } },
+  },
+  'a full disk is found by a save': {
+    seen: { server: { ...REPLICA, hasRoom: false } },
+    steps: ['save'],
+    ending: 'standby',
+  },
+  'an empty server is not made to save': {
+    seen: { server: { ...REPLICA, hasRoom: false, hasKeys: false } },
+    ending: 'standby',
+  },
+  'a setting that cannot be put back is tried once': {
+    seen: { server: { ...REPLICA, config: new Map([['replica-read-only', 'no']]) } },
+    effects: { correct: { failure: 'NOPERM' } },
+    steps: ['set replica-read-only'],
+    ending: 'standby',
+  },
+  'a server that has ended has failed': {
+    seen: { server: { ...STOPPED, hasEnded: true } },
+    ending: 'failed',
+  },
+  'a master that refuses only koi stays': {
+    given: MASTER,
+    seen: { server: silent('full') },
+    ending: 'ok',
+  },
+  'a stalled server has 4 s': {
+    given: MASTER,
+    seen: { server: silent('mute', true) },
+    ending: 'failed',
+    waits: 4,
+  },
+  'a long command has 30 s': {
+    given: MASTER,
+    seen: { server: silent('mute') },
+    ending: 'failed',
+    waits: 30,
+  },
+  'a long script is ended after 30 s': {
+    given: MASTER,
+    seen: { server: silent('busy') },
+    effects: { 'end-script': { seen: { server: WRITABLE } } },
+    steps: ['end-script'],
+    ending: 'promoted',
+    waits: 30,
+  },
+  'a host with all writes is promoted': {
+    given: ELECTED,
+    seen: { demand: { position: '7.500', host: 'b' } },
+    effects: { promote: { seen: { server: WRITABLE } } },
+    steps: ['promote'],
+    ending: 'ok',
+    reports: { keep: '8 + a b' },
+  },
+  'a host that lacks one declines': {
+    given: ELECTED,
+    seen: { demand: { position: '7.501', host: 'b' } },
+    ending: 'declined',
+    say: /all writes of b$/,
+  },
+  'a server that loads its data declines': {
+    given: ELECTED,
+    seen: { server: { ...ALONE, loading: { done: 0, total: 9 } } },
+    ending: 'declined',
+  },
+  'a planned demotion demands writes that a replica lacks': {
+    given: PLANNED,
+    seen: { server: WRITABLE },
+    effects: LEFT_BEHIND,
+    steps: ['await-replicas', 'demote'],
+    ending: 'ok',
+    reports: { position: '7.500' },
+  },
+  'one after a failure does not': {
+    given: { ...PLANNED, reason: 'failure' },
+    seen: { server: WRITABLE },
+    effects: LEFT_BEHIND,
+    steps: ['await-replicas', 'demote'],
+    ending: 'ok',
+    reports: {},
+  },
+  'a server that hangs is killed for a demotion': {
+    given: { ...PLANNED, reason: 'failure' },
+    seen: { server: silent('mute') },
+    steps: ['kill'],
+    ending: 'ok',
+    waits: 2,
+  },
+  'one that refuses koi is stopped in order': {
+    given: PLANNED,
+    seen: { server: silent('denied') },
+    steps: ['stop'],
+    ending: 'ok',
+  },
+  'a stop saves the data': { given: { action: 'stop' }, steps: ['stop'], ending: 'ok' },
+  'a stop saves nothing if that fails and others have the data': {
+    given: { action: 'stop' },
+    seen: { server: { ...REPLICA, refusal: 'MISCONF' } },
+    steps: ['kill'],
+    ending: 'ok',
+  },
+  'a stray file keeps a server from starting empty': {
+    given: { action: 'start', master: undefined },
+    seen: { server: STOPPED },
+    effects: { 'inspect-disk': { disk: { ...EMPTY_DISK, stray: '/other.rdb' } } },
+    steps: START,
+    ending: 'failed',
+    say: /^\/other.rdb has data/,
+  },
+  'not if there is a master to copy': {
+    given: { action: 'start' },
+    seen: { server: STOPPED },
+    effects: {
+      'inspect-disk': { disk: { ...EMPTY_DISK, stray: '/other.rdb' } },
+      'start-server': { seen: { server: ALONE } },
+    },
+    steps: [...START, 'start-server'],
+    ending: 'ok',
+  },
+};
+
+for (const [name, row] of Object.entries(ROWS)) {
+  test(name, (t) => {
+    const { steps, ending, waits, say = '', reports = {} } = play(row);
+    t.deepEqual(
+      { steps, ending, waits },
+      { steps: row.steps ?? [], ending: row.ending, waits: row.waits ?? 0 },
+    );
+    if (row.say !== undefined) t.regex(say, row.say);
+    if (row.reports === undefined) return;
+    t.deepEqual(reports, { ...reports, ...row.reports });
+    t.is(reports.position, row.reports.position);
+  });
+}
+
+test('a correction that has failed is a failed check', (t) => {
+  const { reports } = play({
+    seen: { server: { ...REPLICA, config: new Map([['replica-read-only', 'no']]) } },
+    effects: { correct: { failure: 'NOPERM' } },
+    ending: 'standby',
+  });
+  const failed = reports?.checks?.filter(({ result }) => result !== 'passed');
+  t.like(failed, [{ name: 'settings-in-force', text: 'koi cannot set replica-read-only: NOPERM' }]);
+});
+
+test('the log is loaded if it may have more than the dump', (t) => {
+  const dump = { path: '', hasData: true, startedAt: 10_000, writtenAt: 20_000 };
+  const logAt = (writtenAt: number) => ({
+    dump,
+    log: { path: '', hasData: true, writtenAt },
+    stray: undefined,
+  });
+  const disks = [EMPTY_DISK, { ...EMPTY_DISK, dump }, logAt(9_000), logAt(15_000), logAt(21_000)];
+  t.deepEqual(
+    disks.map((disk) => loadsLog(disk, true)),
+    [true, false, false, true, true],
+  );
+  t.deepEqual(
+    disks.map((disk) => loadsLog(disk, false)),
+    [false, false, false, false, true],
+  );
+});
+
+test('INFO is read from Redis and Valkey, and other text is none', (t) => {
+  const lines = [
+    'role:master',
+    'slave0:ip=192.0.2.2,port=6379,state=online,offset=480,lag=3',
+    'slave1:ip=2001:db8::3,port=6379,state=wait_bgsave,offset=0,lag=30,type=replica',
+    'master_repl_offset:$(reboot)',
+    'db3:keys=1,expires=0',
+  ];
+  t.like(infoIn(lines.join('\r\n')), {
+    source: undefined,
+    offset: 0n,
+    hasKeys: true,
+    replicas: [FOLLOWER, { address: '2001:db8::3', isOnline: false, lag: 30 }],
+  });
+  t.is(infoIn('HTTP/1.1 400 Bad Request'), undefined);
+});

@@ -1,0 +1,158 @@
+// Tests what administrators do to running servers: koi corrects it, or a check fails with a remedy.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { network, test } from './networked-test.ts';
+import { ask, infoOf } from './redis-files.ts';
+import { RedisTrial } from './redis-trial.ts';
+
+const password = (): string => process.env['REDISCLI_AUTH'] ?? '';
+
+test('settings that koi decides are put back, and the agent asks for that status itself', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  const changes = [
+    ['replica-read-only', 'no'],
+    ['masterauth', 'wrong'],
+    ['replica-announce-ip', '192.0.2.9'],
+    ['replica-announce-port', '1'],
+    ['min-replicas-to-write', '5'],
+  ] as const;
+  for (const [name, value] of changes) {
+    const before = ask(network, 'b', 'config', 'get', name);
+    trial.run('b', 'status');
+    trial.told('b', '../ask/50-trial');
+    t.is(ask(network, 'b', 'config', 'set', name, value), 'OK');
+    await trial.until(
+      'a status is asked for',
+      () => trial.told('b', '../ask/50-trial') !== undefined,
+    );
+    await trial.until(`${name} is back`, () => {
+      trial.run('b', 'status');
+      return ask(network, 'b', 'config', 'get', name) === before;
+    });
+    t.regex(trial.logOf('b'), new RegExp(`somebody has changed ${name}, `));
+  }
+  t.false(trial.logOf('b').includes(password()));
+});
+
+test('a demoted server takes no writes, whatever replica-read-only was', (t) => {
+  for (const reason of ['planned', 'lost-lease']) {
+    const trial = new RedisTrial(t);
+    trial.begin();
+    ask(network, 'a', 'set', 'deed', '1');
+    ask(network, 'a', 'config', 'set', 'replica-read-only', 'no');
+    t.deepEqual(trial.run('a', 'demote', {}, { KOI_REASON: reason }), { code: 0, said: '' });
+    t.regex(ask(network, 'a', 'set', 'deed', '2'), /^READONLY/);
+    t.is(ask(network, 'a', 'get', 'deed'), '1');
+    trial.cut('a');
+  }
+});
+
+test('a password that is set by hand fails checks until the file has it', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  await trial.untilCheck('b', 'logs-in-to-peers', 'passed');
+  ask(network, 'a', 'config', 'set', 'requirepass', 'other');
+  ask(network, 'a', '-a', 'other', 'config', 'set', 'masterauth', 'other');
+  t.regex(
+    await trial.untilCheck('a', 'accepts-clients', 'failed'),
+    /WRONGPASS.* or write the new one there$/,
+  );
+  t.regex(
+    await trial.untilCheck('b', 'logs-in-to-peers', 'failed'),
+    /^cannot log in to a: .* on all hosts$/,
+  );
+  t.is(trial.run('a', 'status').code, 90);
+  t.is(ask(network, 'a', '-a', 'other', 'config', 'get', 'masterauth'), 'masterauth\nother');
+  writeFileSync(join(trial.files.folder, 'password'), 'other\n');
+  await trial.untilCheck('a', 'accepts-clients', 'passed');
+  await trial.untilCheck('b', 'logs-in-to-peers', 'passed');
+});
+
+test('a right that a takeover needs is missed before the takeover', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  await trial.untilCheck('b', 'has-rights', 'passed');
+  ask(network, 'b', 'acl', 'setuser', 'default', '-replicaof');
+  t.regex(
+    await trial.untilCheck('b', 'has-rights', 'failed'),
+    /'replicaof'.* Give koi's user all rights/,
+  );
+  ask(network, 'b', 'acl', 'setuser', 'default', '+@all');
+  await trial.untilCheck('b', 'has-rights', 'passed');
+});
+
+test('a replica that is told to follow nobody, or is promoted, follows the master again', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  ask(network, 'a', 'set', 'deed', '1');
+  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '1');
+  ask(network, 'b', 'replicaof', 'no', 'one');
+  ask(network, 'b', 'set', 'deed', '2');
+  t.is(trial.run('b', 'status').code, 90);
+  t.is(trial.run('b', 'demote').code, 0);
+  trial.run('b', 'status');
+  await trial.until("b has the master's data", () => ask(network, 'b', 'get', 'deed') === '1');
+  ask(network, 'b', 'replicaof', network.addressOf('a'), '1');
+  t.regex(trial.run('b', 'status').said, /^the server follows \S+ port 1, which is not koi's/);
+  t.is(infoOf(network, 'b', 'master_port'), '6379');
+});
+
+test('a replica that has copied a foreign server is not promoted', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  ask(network, 'a', 'set', 'deed', '1');
+  const words = [
+    '--port',
+    '6380',
+    '--requirepass',
+    password(),
+    '--repl-diskless-sync-delay',
+    '0',
+    '--save',
+    '',
+  ];
+  const foreign = network.start(
+    'b',
+    'redis-server',
+    '--dir',
+    trial.files.folder,
+    '--logfile',
+    'log',
+    ...words,
+  );
+  t.teardown(() => foreign.kill('SIGKILL'));
+  await trial.until(
+    'it runs',
+    () => ask(network, 'b', '-p', '6380', 'set', 'deed', 'foreign') === 'OK',
+  );
+  ask(network, 'b', 'replicaof', '127.0.0.1', '6380');
+  await trial.until('b has copied it', () => ask(network, 'b', 'get', 'deed') === 'foreign');
+  t.is(trial.run('a', 'demote').code, 0);
+  trial.seek(true);
+  await trial.untilCheck('b', 'own-history', 'failed');
+  const { code, said } = trial.run('b', 'promote', {}, { KOI_EPOCH: '2' });
+  t.deepEqual([code, said], [94, "it has the data of a server that is not koi's"]);
+  t.deepEqual(trial.promote('a'), { code: 0, said: '' });
+  await trial.untilCheck('b', 'own-history', 'passed');
+  t.is(ask(network, 'b', 'get', 'deed'), '1');
+});
+
+test('without the command CONFIG a new password is taken, and appears in no log', (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'rename-command CONFIG ""');
+  trial.begin();
+  writeFileSync(join(trial.files.folder, 'password'), 'very-new\n');
+  t.is(trial.run('a', 'status').code, 90);
+  t.is(ask(network, 'a', '-a', 'very-new', 'ping'), 'PONG');
+  t.notRegex(`${trial.logOf('a')}${trial.told('a', 'health')}`, /very-new/);
+});
+
+test('the master reports the lag of its replicas', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  process.kill(Number(infoOf(network, 'b', 'process_id')), 'SIGSTOP');
+  ask(network, 'a', 'set', 'deed', 'x'.repeat(5_000));
+  trial.run('a', 'status');
+  t.regex(trial.told('a', 'health') ?? '', /^lag b 5\d{3} 5\d{3}$/m);
+});
