@@ -170,3 +170,17 @@ test('a master whose server has restarted leaves the role to a replica', async (
   t.is(code, 94);
   t.regex(said, /^its server has restarted: /);
 });
+
+test('a replica counts as one even if its master dies before a status has seen it follow', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'repl-diskless-sync-delay 1');
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  t.is(trial.run('b', 'start').code, 0);
+  t.is(trial.run('b', 'status').code, 93);
+  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
+  trial.cut('a');
+  trial.seek();
+  trial.run('b', 'status');
+  t.regex(trial.dataOf('b'), /^\d+\.0$/, 'data from a disk have three numbers');
+});

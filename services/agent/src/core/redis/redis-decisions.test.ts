@@ -47,6 +47,7 @@ const REPLICA: Answering = {
   kind: 'answering',
   source: AT_B,
   isLinked: true,
+  wasLinked: false,
   offset: 500n,
   history: 'one',
   formerHistory: '',

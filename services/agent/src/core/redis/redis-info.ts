@@ -14,9 +14,12 @@ export function infoIn(text: string): Info | undefined {
     address: fields.get('master_host') ?? '',
     port: Number(fields.get('master_port')),
   };
+  // Without a link so far, this is -1, or counts from 1970.
+  const downFor = wholeIn(fields, 'master_link_down_since_seconds');
   return {
     source: role === 'slave' ? source : undefined,
     isLinked: fields.get('master_link_status') === 'up',
+    wasLinked: downFor !== undefined && downFor <= (wholeIn(fields, 'uptime_in_seconds') ?? 0n),
     offset: wholeIn(fields, `${role}_repl_offset`) ?? 0n,
     history: fields.get('master_replid') ?? '',
     formerHistory: fields.get('master_replid2') ?? '',

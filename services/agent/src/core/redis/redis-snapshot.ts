@@ -28,6 +28,8 @@ export interface Info {
   /** Whom it follows; undefined if it takes writes. */
   readonly source: Endpoint | undefined;
   readonly isLinked: boolean;
+  /** It has followed a master since its start, and has lost it. */
+  readonly wasLinked: boolean;
   readonly offset: bigint;
   /** The names of its history, and of the one that this continues. */
   readonly history: string;

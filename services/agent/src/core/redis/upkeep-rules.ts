@@ -77,10 +77,13 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     name: 'note-where-the-data-are-from',
     move: (situation) => {
       const { server, loaded, hasForeignData } = situation;
-      const hasCopied = server.isLinked || server.loading !== undefined;
-      if (hasForeignSource(situation) && hasCopied)
-        return once(situation, { kind: 'note-origin', origin: 'foreign' });
-      const isNews = server.isLinked && (loaded !== undefined || hasForeignData);
+      if (hasForeignSource(situation)) {
+        const hasCopied = server.isLinked || server.loading !== undefined;
+        return hasCopied ? once(situation, { kind: 'note-origin', origin: 'foreign' }) : undefined;
+      }
+      // The master may have died before a status has seen the link.
+      const hasFollowed = server.isLinked || (server.wasLinked && !hasForeignData);
+      const isNews = hasFollowed && (loaded !== undefined || hasForeignData);
       return isNews ? once(situation, { kind: 'note-origin', origin: 'cluster' }) : undefined;
     },
   },
