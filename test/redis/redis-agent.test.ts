@@ -29,6 +29,18 @@ test('the agent runs as redis, and no process shows the password', (t) => {
     t.notRegex(textOf(id, 'cmdline') + textOf(id, 'environ'), /secret/);
 });
 
+test('the agent stays small while it connects to one server after the other', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  // Each new password makes it try both servers at once.
+  for (let round = 0; round < 10; round += 1) {
+    writeFileSync(join(trial.files.folder, 'password'), `${round}\n`);
+    t.is(trial.run('a', 'status').code, 90);
+  }
+  const [, kilobytes] = /^VmHWM:\s+(\d+)/m.exec(textOf(agentOf(trial), 'status')) ?? [];
+  t.true(Number(kilobytes) < 120_000, `${kilobytes} kB`);
+});
+
 test('an agent that has died or hangs is replaced, also if the file has a new password by then', async (t) => {
   const trial = new RedisTrial(t);
   trial.begin();

@@ -1,7 +1,7 @@
 // One connection to a Redis server, this host's or a peer's.
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { createClient, ErrorReply } from '@redis/client';
+import { ErrorReply, RedisClient } from '@redis/client';
 import { infoIn } from '../core/redis/redis-info.ts';
 import type { Answer, Endpoint, Silence, Unanswered } from '../core/redis/redis-snapshot.ts';
 
@@ -44,9 +44,10 @@ export function unansweredBy(error: unknown): Unanswered {
   return { kind: 'silent', silence: silenceOf(error), why: messageOf(error), isStalled: false };
 }
 
+/** Not `createClient`, which makes a class with all commands for each new address: that takes 20 MB each time. */
 function clientFor({ address, port }: Endpoint) {
   // The client sends nothing by itself, repeats nothing, and gives up no command: callers limit their own waits.
-  return createClient({
+  return new RedisClient({
     RESP: 2,
     socket: { host: address, port, connectTimeout: connectMax, reconnectStrategy: false },
     disableClientInfo: true,
