@@ -74,7 +74,7 @@ export class RedisFiles {
 
   /** The host has a new disk. */
   wipe(host: string): void {
-    for (const name of ['appendonlydir', 'dump.rdb']) {
+    for (const name of ['appendonlydir', 'appendonly.aof', 'dump.rdb']) {
       rmSync(join(this.folder, host, name), { recursive: true, force: true });
     }
   }

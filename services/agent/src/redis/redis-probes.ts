@@ -26,7 +26,7 @@ const COMMANDS = [
 export class RedisProbes {
   readonly #instance: RedisInstance;
   readonly #client: RepeatedProbe;
-  readonly #rights: RepeatedProbe;
+  readonly #rights: RepeatedProbe<boolean>;
   readonly #logins = new Map<string, RepeatedProbe>();
   #passwords = '';
 
@@ -42,7 +42,8 @@ export class RedisProbes {
     const logins = [...this.#logins].flatMap(([host, { result }]) =>
       result ? [[host, result] as const] : [],
     );
-    return { client: this.#client.result, rights: this.#rights.result, logins: new Map(logins) };
+    const rights = this.#rights.value === false ? undefined : this.#rights.result;
+    return { client: this.#client.result, rights, logins: new Map(logins) };
   }
 
   /** `config`: the server's settings. If somebody has changed its passwords, the last results say nothing. */
@@ -75,7 +76,7 @@ export class RedisProbes {
     this.#rights.forget();
   }
 
-  #probe(attempt: () => Promise<void>): RepeatedProbe {
+  #probe<Value>(attempt: () => Promise<Value>): RepeatedProbe<Value> {
     return new RepeatedProbe(attempt, () => this.#instance.agent.wake());
   }
 
@@ -104,7 +105,8 @@ export class RedisProbes {
     }
   }
 
-  async #tryRights(): Promise<void> {
+  /** Resolves with whether the server can tell. */
+  async #tryRights(): Promise<boolean> {
     const { connection, login } = this.#instance;
     const tryOut = (words: readonly string[]) =>
       connection
@@ -117,8 +119,9 @@ export class RedisProbes {
     const isUnknown = /^ERR unknown (sub)?command/i;
     for (const words of COMMANDS) {
       const answer = String(await tryOut(words));
-      if (isUnknown.test(answer)) return;
+      if (isUnknown.test(answer)) return false;
       if (answer !== 'OK') throw new Refusal(answer);
     }
+    return true;
   }
 }

@@ -25,6 +25,7 @@ const CHECKS: readonly RedisCheck[] = [
   {
     name: 'has-rights',
     result: ({ probes, now }) =>
+      probes.rights &&
       resultOf(
         probes.rights,
         now,

@@ -402,6 +402,13 @@ test('a correction that has failed is a failed check', (t) => {
   t.like(failed, [{ name: 'settings-in-force', text: 'koi cannot set replica-read-only: NOPERM' }]);
 });
 
+test('rights that cannot be tried are not reported as checked', (t) => {
+  const namesOf = (probes: RedisSnapshot['probes']) =>
+    play({ seen: { probes }, ending: 'standby' }).reports?.checks?.map(({ name }) => name);
+  t.true(namesOf(SNAPSHOT.probes)?.includes('has-rights'));
+  t.false(namesOf({ ...SNAPSHOT.probes, rights: undefined })?.includes('has-rights'));
+});
+
 test('the log is loaded if it may have more than the dump', (t) => {
   const dump = { path: '', hasData: true, startedAt: 10_000, writtenAt: 20_000 };
   const logAt = (writtenAt: number) => ({

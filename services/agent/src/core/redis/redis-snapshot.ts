@@ -114,7 +114,7 @@ export interface RedisSnapshot {
   /** `new`: the file has one that the server was not given. `both`: the server still accepts an earlier one, too. */
   readonly password: 'given' | 'new' | 'both';
   readonly probes: Pick<Probes, 'client' | 'logins'> & {
-    /** Whether koi's user may run the commands of a takeover. */
+    /** Whether koi's user may run the commands of a takeover; undefined if the server cannot tell. */
     readonly rights: Probe | undefined;
   };
 }
