@@ -148,6 +148,16 @@ test('without the command CONFIG a new password is taken, and appears in no log'
   t.notRegex(`${trial.logOf('a')}${trial.told('a', 'health')}`, /very-new/);
 });
 
+test('an included file that can no longer be read does not keep a host from taking over', (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'appendonly no');
+  t.is(trial.run('a', 'start').code, 0);
+  const included = join(trial.files.folder, 'closed.conf');
+  writeFileSync(included, '', { mode: 0o600 });
+  trial.files.configure('a', `include ${included}`);
+  t.is(trial.run('a', 'status').code, 91);
+});
+
 test('the master reports the lag of its replicas', async (t) => {
   const trial = new RedisTrial(t);
   await trial.beginBoth();

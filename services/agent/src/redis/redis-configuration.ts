@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { loginSettings, roleSettings } from '../core/redis/decided-settings.ts';
 import { NOBODY, type RedisSettings } from '../core/redis/redis-snapshot.ts';
-import { textOf } from '../io/owned-files.ts';
+import { mayAccess, textOf } from '../io/owned-files.ts';
 
 /** Files that include each other would have no end. */
 const DEPTH_MAX = 8;
@@ -18,6 +18,8 @@ export function configurationIn(file: string): Configuration {
 }
 
 function linesIn(file: string, depth: number): readonly (readonly [string, string])[] {
+  // The running server does not need it, and Redis itself complains at its next start.
+  if (!mayAccess(file, 'read')) return [];
   const lines = (textOf(file) ?? '').matchAll(/^[ \t]*([a-z][\w-]*)[ \t]+(.*\S)/gim);
   return [...lines].flatMap(([, word = '', rest = '']) => {
     const [name, value] = [word.toLowerCase(), rest.replace(/^(["'])([^"']*)\1$/, '$2')];

@@ -4,7 +4,6 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
-import { mayAccess } from '../io/owned-files.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { configurationIn, wantsLog } from './redis-configuration.ts';
 import { type RedisConnection, unansweredBy, unlessRefused } from './redis-connection.ts';
@@ -70,10 +69,7 @@ export class RedisObserver {
         : undefined,
       lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
-      wantsLog:
-        mayTurnLogOn &&
-        mayAccess(settings.configuration, 'read') &&
-        wantsLog(configurationIn(settings.configuration)),
+      wantsLog: mayTurnLogOn && wantsLog(configurationIn(settings.configuration)),
       password: login.password === settings.password ? given : 'new',
       probes: this.#probes.results,
     };
