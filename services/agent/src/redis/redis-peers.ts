@@ -51,9 +51,9 @@ export async function askPeer(
   );
 }
 
-export async function awaitReplicas(
+export async function waitForReplicas(
   { connection, settings }: RedisInstance,
-  { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'await-replicas' }>,
+  { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'wait-for-replicas' }>,
   { signal }: Task,
 ): Promise<RedisFindings> {
   const pauseAndAsk = async (own: RedisConnection) => {

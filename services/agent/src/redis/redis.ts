@@ -11,10 +11,10 @@ import { demote, endScript, givePassword, promote, writeLog } from './redis-comm
 import { configurationIn } from './redis-configuration.ts';
 import { RedisInstance } from './redis-instance.ts';
 import { RedisObserver } from './redis-observer.ts';
-import { askPeer, awaitReplicas } from './redis-peers.ts';
+import { askPeer, waitForReplicas } from './redis-peers.ts';
 import { startServer, stopServer } from './redis-process.ts';
 
-type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'ask-peer' | 'await-replicas' }>;
+type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'ask-peer' | 'wait-for-replicas' }>;
 
 export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
   readonly #instance: RedisInstance;
@@ -45,7 +45,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     const instance = this.#instance;
     if (step.kind === 'inspect-disk') return { disk: await inspectDisk(instance, task) };
     if (step.kind === 'ask-peer') return { peer: await askPeer(instance, step, task) };
-    if (step.kind === 'await-replicas') return await awaitReplicas(instance, step, task);
+    if (step.kind === 'wait-for-replicas') return await waitForReplicas(instance, step, task);
     await this.#change(step, task);
     return undefined;
   }

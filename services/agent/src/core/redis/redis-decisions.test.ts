@@ -144,7 +144,7 @@ function play({ given, seen, effects }: Row) {
 const START = ['inspect-host', 'take-from-systemd', 'kill', 'inspect-disk'];
 const PLANNED = { ...MASTER, action: 'demote', reason: 'planned' } as const;
 const LEFT_BEHIND = {
-  'await-replicas': { awaited: { offset: 500n, behind: ['b'] } },
+  'wait-for-replicas': { awaited: { offset: 500n, behind: ['b'] } },
   demote: { seen: { server: ALONE } },
 };
 
@@ -326,7 +326,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     given: PLANNED,
     seen: { server: WRITABLE },
     effects: LEFT_BEHIND,
-    steps: ['await-replicas', 'demote'],
+    steps: ['wait-for-replicas', 'demote'],
     ending: 'ok',
     reports: { position: '7.500' },
   },
@@ -334,7 +334,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     given: { ...PLANNED, reason: 'failure' },
     seen: { server: WRITABLE },
     effects: LEFT_BEHIND,
-    steps: ['await-replicas', 'demote'],
+    steps: ['wait-for-replicas', 'demote'],
     ending: 'ok',
     reports: {},
   },

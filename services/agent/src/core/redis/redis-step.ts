@@ -30,7 +30,7 @@ export type RedisStep =
   | { readonly kind: 'promote' }
   /** Waits until these replicas have everything that is written here by now. */
   | {
-      readonly kind: 'await-replicas';
+      readonly kind: 'wait-for-replicas';
       readonly replicas: readonly Member[];
       readonly pausesWrites: boolean;
       readonly patience: Duration;

@@ -30,14 +30,14 @@ function waitForAnswer(situation: RedisSituation, limit: Duration): RedisMove | 
   return mayAnswer ? waitUpTo(situation, limit) : undefined;
 }
 
-function awaitReplicas(
+function waitForReplicas(
   situation: RedisSituation<Answering>,
   pausesWrites: boolean,
   patience: Duration,
 ): RedisMove | undefined {
-  if (lastOutcome(situation, 'await-replicas') !== undefined) return undefined;
+  if (lastOutcome(situation, 'wait-for-replicas') !== undefined) return undefined;
   return once(situation, {
-    kind: 'await-replicas',
+    kind: 'wait-for-replicas',
     replicas: followersOf(situation),
     pausesWrites,
     patience,
@@ -46,9 +46,9 @@ function awaitReplicas(
 
 /** Why the replicas may lack writes after the wait for them. */
 function shortfallOf(situation: RedisSituation): string | undefined {
-  const outcome = lastOutcome(situation, 'await-replicas');
+  const outcome = lastOutcome(situation, 'wait-for-replicas');
   const [host] = outcome?.awaited?.behind ?? [];
-  if (host === undefined || outcome?.step.kind !== 'await-replicas') return outcome?.failure;
+  if (host === undefined || outcome?.step.kind !== 'wait-for-replicas') return outcome?.failure;
   return `${host} does not have all writes after ${outcome.step.patience} ms`;
 }
 
@@ -82,13 +82,13 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
     {
       name: 'let-replicas-catch-up',
       move: (situation) =>
-        awaitReplicas(situation, false, Math.floor(situation.assignment.timeLimit * 0.8)),
+        waitForReplicas(situation, false, Math.floor(situation.assignment.timeLimit * 0.8)),
     },
   ]),
   {
     name: 'tell-who-is-behind',
     move: (situation) => {
-      if (lastOutcome(situation, 'await-replicas') === undefined) {
+      if (lastOutcome(situation, 'wait-for-replicas') === undefined) {
         return waitForAnswer(situation, answerMax) ?? end('failed', 'the server does not answer');
       }
       const shortfall = shortfallOf(situation);
@@ -100,7 +100,7 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
 /** The next master needs all writes, or declines. This host could continue with them only if it is healthy. */
 function demoted(situation: RedisSituation): End {
   const { epoch, reason } = situation.assignment;
-  const offset = lastOutcome(situation, 'await-replicas')?.awaited?.offset;
+  const offset = lastOutcome(situation, 'wait-for-replicas')?.awaited?.offset;
   const shortfall = shortfallOf(situation);
   const isDemanded = offset !== undefined && (shortfall === undefined || reason === 'planned');
   return end('ok', shortfall, isDemanded ? { position: `${epoch}.${offset}` } : {});
@@ -112,7 +112,8 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
   ...ofRedis('answering', [
     {
       name: 'pause-until-replicas-have-all',
-      move: (situation) => awaitReplicas(situation, true, Math.floor(demotionTime(situation) / 6)),
+      move: (situation) =>
+        waitForReplicas(situation, true, Math.floor(demotionTime(situation) / 6)),
     },
     {
       name: 'demote',
