@@ -51,6 +51,7 @@ const DIRECTORY_ORDER = {
     'core',
     'core/postgresql',
     'core/mysql',
+    'core/redis',
     'io',
     'mysql/server',
     'mysql/steps',
@@ -58,6 +59,7 @@ const DIRECTORY_ORDER = {
     'postgresql/server',
     'postgresql/steps',
     'postgresql',
+    'redis',
   ],
   'services/admin-cli/src': [
     'terminal',

@@ -57,7 +57,11 @@ export class ReleasedHosts {
   };
 
   /** Replaces a host's files with those of this checkout, and restarts its daemons as the package's postinst does. */
-  async upgrade(cluster: TestCluster, name: string, untilSettled: () => Promise<unknown>): Promise<void> {
+  async upgrade(
+    cluster: TestCluster,
+    name: string,
+    untilSettled: () => Promise<unknown>,
+  ): Promise<void> {
     this.#unpack(ROOT, name);
     await sleep(UNPACKED_FOR);
     const host = cluster.host(name);

@@ -124,7 +124,9 @@ export function testSqlPage(
       await cluster.guest(host).type(line);
     }
     await cluster.untilTrue('c has the rows again', async () => {
-      const { out } = await cluster.guest('c').attempt(`${agent} -N -e "select count(*) from shop.deed"`);
+      const { out } = await cluster
+        .guest('c')
+        .attempt(`${agent} -N -e "select count(*) from shop.deed"`);
       return out.trim() === '2' || undefined;
     });
     t.is(await untilReady(), 'a');

@@ -96,6 +96,10 @@ class SqlDatabase implements Database {
       const { primary, ...findings } = await askPrimary(instance, 0, task);
       return findings;
     }
+    if (step.kind === 'catch-up') {
+      const detail = await catchUp(this.#assigned.server, step.host, task);
+      return detail === undefined ? undefined : { detail };
+    }
     // A statement may be waiting for a lock, and would change something later (A5).
     const cancel = () => instance.cancelStatement();
     task.signal.addEventListener('abort', cancel);
@@ -111,7 +115,7 @@ class SqlDatabase implements Database {
   }
 
   async #change(
-    step: Exclude<Step, { kind: 'compare' | 'ask-master' }>,
+    step: Exclude<Step, { kind: 'compare' | 'ask-master' | 'catch-up' }>,
     task: Task,
   ): Promise<void> {
     const { server, observer } = this.#assigned;
@@ -138,8 +142,6 @@ class SqlDatabase implements Database {
         return await follow(server, step.source, task);
       case 'fetch':
         return await fetchFrom(server, step.host, task);
-      case 'catch-up':
-        return await catchUp(server, step.host, task);
       case 'forget-copies':
         return instance.run.remove('copies');
       case 'set-confirmers':

@@ -111,7 +111,10 @@ export class SqlObserver {
       directory: instance.data,
       mark,
       isThere: role !== undefined && existsSync(instance.inData('mysql')),
-      absence: assignment.isSealing && mark.state === 'none' ? await whyUnmounted(instance.inData()) : undefined,
+      absence:
+        assignment.isSealing && mark.state === 'none'
+          ? await whyUnmounted(instance.inData())
+          : undefined,
       identity: isPresumed ? assignment.value : role?.cluster,
       isPresumed,
       hasDatabases: mark.state === 'none' && ownDatabases(instance).length > 0,

@@ -76,6 +76,6 @@ export interface Outcome {
   /** It has failed before it changed anything that matters, so another host may be promoted without a failure here. */
   readonly isHarmless?: boolean;
   readonly finding?: Finding;
-  /** The master's own words for `refused` and `silent`. For `follows`: why this server does not, if that is known. */
+  /** The other host's own words for `refused` and `silent`. Otherwise why this server receives nothing, if known. */
   readonly detail?: string;
 }

@@ -161,7 +161,8 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       const { server, assignment, inSync } = situation;
       const host = server.mayLackFrom;
       if (!assignment.isSealing || host === undefined || inSync.commits === 'off') return undefined;
-      const why = `may have lost commits that it has confirmed, and waits for ${host}, which has them`;
+      const { detail = 'it has them' } = lastOutcome(situation, 'catch-up') ?? {};
+      const why = `may have lost commits that it has confirmed, and waits for ${host}: ${detail}`;
       return (
         once(situation, { kind: 'catch-up', host }) ??
         end('live', why, { data: positionText(server.position), asksStatus: true })

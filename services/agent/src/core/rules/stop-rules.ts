@@ -14,7 +14,7 @@ export const BEFORE_DEMOTE_RULES: readonly Rule[] = [
   { name: 'flushed', move: ({ memory }) => end('ok', memory.outcomes[0]?.failure) },
 ];
 
-/** A primary that does not become a standby while it runs is stopped. After the next status, `start` starts it as one. */
+/** A primary that does not become a standby while it runs is stopped, and `start` starts it as one. */
 export const DEMOTE_RULES: readonly Rule[] = [
   {
     name: 'demote-in-place',

@@ -9,11 +9,11 @@ import type { Confirmers } from '../../core/facts/snapshot.ts';
 import { STANDBY_IDS } from '../../core/mysql/mariadb-gtids.ts';
 import { type Role, roleIn, roleText } from '../../core/mysql/role-text.ts';
 import { BackgroundJob } from '../../io/background-job.ts';
+import { BootFiles } from '../../io/boot-files.ts';
 import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
-import { RunDirectory } from '../../io/run-directory.ts';
 import { processesNamed, processText } from '../../io/server-processes.ts';
 import type { Dialect } from './dialect.ts';
 import { type Look, lookAt } from './server-look.ts';
@@ -59,7 +59,7 @@ export interface Progress {
 export class SqlInstance {
   readonly agent: Agent;
   readonly dialect: Dialect;
-  readonly run: RunDirectory<RunFile>;
+  readonly run: BootFiles<RunFile>;
   readonly repair: BackgroundJob;
   readonly sending: BackgroundJob;
   readonly crashes = new Crashes();
@@ -88,7 +88,7 @@ export class SqlInstance {
   ) {
     this.agent = agent;
     this.dialect = dialect;
-    this.run = new RunDirectory(directory);
+    this.run = new BootFiles(directory);
     this.repair = new BackgroundJob(agent);
     this.sending = new BackgroundJob(agent);
     this.assignment = assignment;

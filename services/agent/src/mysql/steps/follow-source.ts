@@ -1,4 +1,5 @@
 // Makes a standby follow the primary, or fetch transactions from another standby.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Source } from '../../core/facts/snapshot.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
@@ -61,11 +62,8 @@ async function connectTo(
     run.write('whole');
   }
   const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
-  // A host that is not whole must remember who has the rest, until a primary has that, too.
-  await instance.changeRole({
-    own,
-    ...((instance.isWhole || epoch !== undefined) && { source: host }),
-  });
+  // It confirms only the commits of a primary.
+  await instance.changeRole({ own, ...(epoch !== undefined && { source: host }) });
   const address = instance.addressOf(host);
   await server.forgetSource(task);
   run.write('source', `${host} ${address} ${epoch ?? ''}`);
@@ -114,21 +112,22 @@ export async function fetchFrom(server: SqlServer, host: string, task: Task): Pr
     );
 }
 
-export async function catchUp(server: SqlServer, host: string, task: Task): Promise<void> {
+/** Resolves with why the server is not whole yet, if that is known. */
+export async function catchUp(
+  server: SqlServer,
+  host: string,
+  task: Task,
+): Promise<string | undefined> {
   const { instance } = server;
-  // The rule says for whom this host waits.
-  if (
-    !(await instance.lookAtPeer(host).then(
-      () => true,
-      () => false,
-    ))
-  )
-    return;
+  const trouble = await instance.lookAtPeer(host).then(() => undefined, messageOf);
+  if (trouble !== undefined) return trouble;
   await becomeWhole(instance, host, 0, task);
   if (instance.isWhole || !(await connectTo(server, { host, epoch: undefined }, 'koi', task)))
-    return;
+    return undefined;
   await becomeWhole(instance, host, fetchMax, task);
+  const error = (await instance.look()).channel?.receiveError;
   await stopReceiving(server, task);
+  return error?.text;
 }
 
 /** Whether a standby that has been told to follow the master does not do so as it should. */

@@ -19,13 +19,15 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   await removeTree(newCopyIn(instance.data));
   const { role, source } = instance.role ?? {};
   // An old primary may have commits that nobody has confirmed. MariaDB can take them back, and sometimes confirmed
-  // ones too: so another primary must have those.
-  const wasPrimary = role === 'primary' && source === '';
-  await launchServer(
-    server,
-    wasPrimary && (await askPrimary(instance, 0, task)).primary !== undefined,
-    task,
-  );
+  // ones too: so another primary must have those, and this host is not whole until it has fetched them.
+  const { master } = instance.assignment;
+  const mayTakeBack = role === 'primary' && source === '' && instance.dialect.name === 'MariaDB';
+  const takesBack = mayTakeBack && (await askPrimary(instance, 0, task)).primary !== undefined;
+  if (takesBack) {
+    instance.run.remove('whole');
+    await instance.changeRole({ source: master?.name ?? '' });
+  }
+  await launchServer(server, takesBack, task);
   if (role === 'copied') await server.adoptData('copy');
   await instance.changeRole({ role: 'standby' });
   // It may have confirmed transactions that it has not executed yet.

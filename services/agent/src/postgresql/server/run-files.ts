@@ -1,6 +1,6 @@
 // The files in which the agent remembers something until the host boots. A server that the scripts of 05514e2 have
 // started reads its configuration from here, too, so the files keep the names and forms of that release.
-import { RunDirectory } from '../../io/run-directory.ts';
+import { BootFiles } from '../../io/boot-files.ts';
 
 type RunFile =
   /** The server's directories, one in each line. The kill after a lost lease reads the first. */
@@ -28,7 +28,7 @@ type RunFile =
   | 'unarchived'
   | 'inherited';
 
-export class RunFiles extends RunDirectory<RunFile> {
+export class RunFiles extends BootFiles<RunFile> {
   /** The lines NAME=value of a file. */
   values(name: 'settings' | 'fitted'): ReadonlyMap<string, string> {
     const lines = [...this.read(name).matchAll(/^#?(\w+)=(.*)$/gm)];

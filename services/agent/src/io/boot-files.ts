@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceText, textOf } from './owned-files.ts';
 
-export class RunDirectory<Name extends string> {
+export class BootFiles<Name extends string> {
   readonly #directory: string;
 
   constructor(directory: string) {
