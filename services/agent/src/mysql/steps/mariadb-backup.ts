@@ -16,15 +16,10 @@ import type { JobTask } from '../../io/background-job.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { pause, unlessAborted } from '../../io/waiting.ts';
-import {
-  type Connection,
-  connectionsOf,
-  replicationOf,
-  waitsForStandby,
-} from '../server/server-look.ts';
+import { type Connection, replicationOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { literal, Text } from '../server/sql-session.ts';
-import { endClients } from './clients.ts';
+import { waitsInVain, withoutWriters } from './waiting-commits.ts';
 
 /** The last file of a copy. */
 const COMPLETE = 'koi.complete';
@@ -141,35 +136,14 @@ export function isCopyRequest({ user, info }: Connection): boolean {
   return user === 'koi' && REQUEST.test(info);
 }
 
-/**
- * With `strict`, commits may wait for the very standby that needs this copy, and the backup waits for them. Their
- * clients lose their connections, so none of them is confirmed.
- */
-async function endWaitingCommits(instance: SqlInstance, task: JobTask): Promise<void> {
-  const { dialect } = instance;
-  const session = await instance.steps.get();
-  const { connections, clients } = await replicationOf(session, dialect);
-  const isBackup = ({ user, state }: Connection) => user === 'koi' && state.endsWith('backup lock');
-  const waiting = connections.filter((one) => waitsForStandby(one) && one.time > 1n);
-  if (clients > 0 || waiting.length === 0 || !connections.some(isBackup)) return;
-  task.say(
-    'disconnects the clients: their commits wait for a standby, and its copy waits for them',
+/** The backup gets its lock as soon as the commits have ended. */
+async function passWaitingCommits(instance: SqlInstance, task: JobTask): Promise<void> {
+  const { connections } = await replicationOf(await instance.steps.get(), instance.dialect);
+  const isHeldUp = connections.some(
+    ({ user, state }) => user === 'koi' && state.endsWith('backup lock'),
   );
-  await (await instance.openLocal()).use(async (gate) => {
-    // While this waits, no new client can write. Its commit would be released together with a killed one.
-    await gate.run('set lock_wait_timeout = 60');
-    void gate.run('flush tables with read lock', DAY).catch(() => {});
-    const isWaiting = async () =>
-      (await connectionsOf(session, dialect, `id = ${gate.id}`)).some(isBackup);
-    for (let tries = 0; !(await isWaiting()); tries += 1) {
-      if (tries === 100) return await session.kill(`${gate.id}`);
-      await pause(10, task.signal);
-    }
-    await endClients(instance, ({ user }) => user === 'koi');
-    for (const { id } of waiting) await session.kill(`${id}`);
-    await pause(100, task.signal);
-    await session.kill(`${gate.id}`);
-  });
+  if (isHeldUp && instance.assignment.commits === 'strict' && waitsInVain(connections))
+    await withoutWriters(instance, () => pause(100, task.signal), task);
 }
 
 async function sendBackup(instance: SqlInstance, socket: TLSSocket, task: JobTask): Promise<void> {
@@ -188,7 +162,7 @@ async function sendBackup(instance: SqlInstance, socket: TLSSocket, task: JobTas
   });
   const end = endOf(backup);
   const timer = setInterval(
-    () => endWaitingCommits(instance, task).catch((error) => task.say(messageOf(error))),
+    () => passWaitingCommits(instance, task).catch((error) => task.say(messageOf(error))),
     2_000,
   );
   try {

@@ -11,9 +11,10 @@ import { removeTree } from '../../io/data-directory.ts';
 import { namesIn } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
-import { variablesOf } from '../server/server-look.ts';
+import { type Connection, connectionsOf, isConfirmer, variablesOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { Count, literal, SqlSession } from '../server/sql-session.ts';
+import { withoutWriters } from './waiting-commits.ts';
 
 /** The plugin insists on the primary's values. */
 const MIRRORED = [
@@ -153,4 +154,25 @@ export async function cloneFrom(
     await end;
   }
   await keepOwnFiles(instance, directory);
+}
+
+export function isClone({ user, command }: Connection): boolean {
+  return user === 'koi' && command === 'clone';
+}
+
+/** On the primary. A clone waits for commits only at its end, so writers wait before them until then. */
+export async function letClonesPass(instance: SqlInstance, task: JobTask): Promise<void> {
+  const name = 'rpl_semi_sync_source_enabled';
+  const meanwhile = async (session: SqlSession) => {
+    // Nothing else ends a wait.
+    await session
+      .run(`set global ${name} = 0`)
+      .finally(() => instance.execute([`set global ${name} = 1`]));
+    const isOver = async () => {
+      const connections = await connectionsOf(session, instance.dialect, "user like 'koi%'");
+      return !connections.some(isClone) || connections.some(isConfirmer);
+    };
+    await becomesTrue(isOver, { limit: WEEK, signal: task.signal, every: 200 });
+  };
+  await withoutWriters(instance, meanwhile, task);
 }

@@ -15,8 +15,9 @@ import { findProgram } from '../server/sql-places.ts';
 import { literal } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { LoggedWrites, writeLogged } from './logged-writes.ts';
-import { cloneFrom } from './mysql-clone.ts';
+import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
 import type { Login, SqlServer, Work } from './sql-server.ts';
+import { waitsInVain } from './waiting-commits.ts';
 
 /** It changes nothing, but is logged. Each one locks another name. */
 const NUDGE = 'drop procedure if exists mysql.koi_none_';
@@ -216,7 +217,15 @@ export class MysqlServer implements SqlServer {
       await new LoggedWrites(this.instance).begin([`${NUDGE}${Date.now()}`]);
   }
 
-  async dueChores(): Promise<ReadonlyMap<string, Work>> {
-    return new Map();
+  async dueChores(connections: readonly Connection[]): Promise<ReadonlyMap<string, Work>> {
+    const { instance } = this;
+    const { sending, assignment } = instance;
+    // Otherwise the primary continues alone in a moment.
+    const isDue =
+      assignment.commits === 'strict' && connections.some(isClone) && waitsInVain(connections);
+    if (!isDue || sending.state !== undefined) return new Map();
+    return new Map([
+      ['sends-copies', async () => sending.begin('sends', (job) => letClonesPass(instance, job))],
+    ]);
   }
 }

@@ -1,0 +1,57 @@
+// With `strict`, commits may wait for the very standby that needs a copy, while the copy waits for them. So their
+// clients lose their connections, and then the commits end without a confirmation to anybody.
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import {
+  type Connection,
+  connectionsOf,
+  isConfirmer,
+  waitsForStandby,
+} from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import type { SqlSession } from '../server/sql-session.ts';
+import { endClients } from './clients.ts';
+
+const closeMax: Duration = 2_000;
+const DAY: Duration = 86_400_000;
+
+export function waitsInVain(connections: readonly Connection[]): boolean {
+  return (
+    !connections.some(isConfirmer) &&
+    connections.some((one) => waitsForStandby(one) && one.time > 1n)
+  );
+}
+
+/** Nobody can begin to write until `meanwhile` has ended, and no client that has begun gets an answer. */
+export async function withoutWriters(
+  instance: SqlInstance,
+  meanwhile: (session: SqlSession) => Promise<void>,
+  task: Task,
+): Promise<void> {
+  task.say(
+    'disconnects the clients: their commits wait for a standby, and its copy waits for them',
+  );
+  await (await instance.openLocal()).use(async (session) => {
+    const connections = () => connectionsOf(session, instance.dialect);
+    const gate = await instance.openLocal();
+    try {
+      // It keeps new writers out while it waits for the commits, too. The kill below ends it.
+      await gate.run('set lock_wait_timeout = 86400');
+      void gate.run('flush tables with read lock', DAY).catch(() => {});
+      const isClosed = async () =>
+        (await connections()).some(
+          ({ id, state }) => id === gate.id && /^Waiting for .* lock$/.test(state),
+        );
+      if (!(await becomesTrue(isClosed, { limit: closeMax, signal: task.signal, every: 10 })))
+        return;
+      // In MariaDB, the one that waits does so for the others, which have to go first.
+      await endClients(instance, ({ user }) => user === 'koi');
+      for (const { id } of (await connections()).filter(waitsForStandby))
+        await session.kill(`${id}`);
+      await meanwhile(session);
+    } finally {
+      await session.kill(`${gate.id}`).finally(() => gate.close());
+    }
+  });
+}
