@@ -155,7 +155,7 @@ export function testActs(kind: ServerKind): void {
       'runs',
     );
     t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'warning'), /shop\.visit/);
-    trial.sql(standby, 'drop event shop.runs; drop table shop.visit; delete from shop.deed');
+    trial.sql(standby, 'drop event shop.runs; delete from shop.deed');
     switchOver(t, standby, primary);
     await settled();
     t.is(copies(), before);
