@@ -19,6 +19,7 @@ import { lastReleaseFigure } from './last-release.ts';
 import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
+import { mysqlAccidentFigures } from './mysql-accidents.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
@@ -61,6 +62,7 @@ const figures: readonly Figure[] = [
   ...[koiPostgres, koiPostgresFast, patroni, patroniQuick, pgAutoFailover].flatMap(postgresFigures),
   ...againstReleaseFigures,
   ...mysqlFamilyFigures,
+  ...mysqlAccidentFigures,
   ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),
 ];
 

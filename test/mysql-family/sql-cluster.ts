@@ -92,9 +92,22 @@ export class SqlCluster {
   /** The confirmed rows that no longer exist. */
   async lost(): Promise<readonly string[]> {
     const primary = await this.untilReady();
-    const rows = this.confirmed.map(({ row }) => row);
-    const there = new Set(this.files.sql(primary, 'select text from shop.deed').split('\n'));
-    return rows.filter((row) => !there.has(row));
+    return this.#lackedBy(primary, this.confirmed);
+  }
+
+  /** The same for each host, after time to execute them. */
+  async lostAnywhere(): Promise<readonly string[]> {
+    await this.untilReady();
+    const confirmed = [...this.confirmed];
+    const lost = () => hosts.flatMap((host) => this.#lackedBy(host, confirmed));
+    const deadline = performance.now() + patience;
+    while (lost().length > 0 && performance.now() < deadline) await sleep(500);
+    return lost();
+  }
+
+  #lackedBy(host: string, confirmed: readonly Confirmation[]): readonly string[] {
+    const there = new Set(this.files.sql(host, 'select text from shop.deed').split('\n'));
+    return confirmed.map(({ row }) => row).filter((row) => !there.has(row));
   }
 
   async switchOver(_from: string, to: string): Promise<void> {

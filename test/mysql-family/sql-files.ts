@@ -114,7 +114,11 @@ export class SqlFiles {
 }
 
 function run(command: string, ...words: readonly string[]): string {
-  const { status, stdout, stderr } = spawnSync(command, words, { encoding: 'utf8', cwd: '/' });
+  const { status, stdout, stderr } = spawnSync(command, words, {
+    encoding: 'utf8',
+    cwd: '/',
+    maxBuffer: 2 ** 28,
+  });
   if (status !== 0) throw new Error(`${command} ${words.at(-1)}: ${stderr || stdout}`);
   return stdout;
 }
