@@ -24,11 +24,12 @@ function textsOf(name: string): ReadonlyMap<string, string> {
   return new Map(texts);
 }
 
-/** The sources of the resident agent that read settings: those of all databases, and those of this one. */
-function residentSources(name: string): readonly string[] {
-  const own = name === 'mariadb' ? 'mysql' : name;
-  const directories = ['io', own].map((directory) => `../services/agent/src/${directory}`);
-  const files = directories.flatMap((directory) => [...textsOf(directory)]);
+function settingsReadBy(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts.join('\n').match(/KOI_SET_[A-Z_]+/g))].toSorted();
+}
+
+function residentSources(directory: string): readonly string[] {
+  const files = [...textsOf(`../services/agent/src/${directory}`)];
   return files.filter(([file]) => !file.endsWith('.test.ts')).map(([, text]) => text);
 }
 
@@ -39,11 +40,16 @@ for (const name of names) {
 
   test(`${name}: its scripts read every setting`, (t) => {
     const scripts = [...texts].filter(([file]) => file !== 'agent.yaml').map(([, text]) => text);
-    if (scripts.some((text) => text.includes(FAMILY))) scripts.push(...textsOf(FAMILY).values());
-    if (scripts.some((text) => text.includes('resident/stub')))
-      scripts.push(...residentSources(name));
-    const read = scripts.join('\n').match(/KOI_SET_[A-Z_]+/g) ?? [];
-    t.deepEqual([...new Set(read)].toSorted(), settings.map(variableOf).toSorted());
+    const isInFamily = scripts.some((text) => text.includes(FAMILY));
+    const sources = (directory: string) =>
+      texts.has('call') || isInFamily ? residentSources(directory) : [];
+    const own = settingsReadBy([...scripts, ...(isInFamily ? [] : sources(name))]);
+    // What several agents share may also read settings that this one lacks.
+    const family = isInFamily ? [...textsOf(FAMILY).values(), ...sources('mysql')] : [];
+    const shared = settingsReadBy([...sources('io'), ...family]);
+    const variables = settings.map(variableOf).toSorted();
+    const read = new Set([...own, ...shared.filter((variable) => variables.includes(variable))]);
+    t.deepEqual([...read].toSorted(), variables);
   });
 
   test(`${name}: its example is valid, and uses this agent`, async (t) => {

@@ -61,7 +61,7 @@ async function strike(scene: Scene): Promise<string> {
     // koi refuses a switchover to a host that is not ready.
     const gap = await playFault(fault, { network, servers, confirmed, primary, standby }).catch(
       (error) =>
-        fault.name === 'switchover' && error?.name === 'ClientError'
+        fault.name === 'switchover' && error?.reason === 'RUNNER_NOT_ELECTABLE'
           ? undefined
           : Promise.reject(error),
     );

@@ -55,7 +55,7 @@ test('an old primary is copied only if it has commits that nobody has confirmed'
     'b',
     "set global super_read_only=0; insert into shop.deed values ('stray'); set global super_read_only=1",
   );
-  t.regex(trial.run('b', 'status').said, /somebody has written to this standby/);
+  t.regex(trial.run('b', 'status').said, /written to this server without koi/);
   await trial.untilHas('b', 'c');
   t.is(trial.rows('b'), '1 2 3');
 });

@@ -141,7 +141,7 @@ test('a standby that was promoted by hand counts only up to there, and is repair
   trial.write(a, 'confirmed');
   const noticed = trial.run(c, 'status');
   t.is(noticed.code, 90);
-  t.regex(noticed.said, /somebody has promoted or restored this server without koi/);
+  t.regex(noticed.said, /somebody has promoted, restored or written to this server without koi/);
   trial.kill(a);
   trial.run(c, 'demote', { KOI_REASON: 'planned' });
   trial.master = '';

@@ -19,8 +19,8 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   postgresql: async () =>
     serve('postgres', SQL_DECISIONS, (await import('./postgresql/postgres.ts')).Postgres),
   mariadb: async () =>
-    serve('mysql', SQL_DECISIONS, (await import('./mysql/mysql-family.ts')).Mariadb),
-  mysql: async () => serve('mysql', SQL_DECISIONS, (await import('./mysql/mysql-family.ts')).Mysql),
+    serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mariadb),
+  mysql: async () => serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mysql),
   // Its user is redis or valkey, by the setting `program`.
   redis: async () =>
     serve(

@@ -73,7 +73,8 @@ const SQL_CHECKS: readonly SqlCheck[] = [
       ifAny(
         shutOut,
         (names) =>
-          `koi has taken REPLICATION SLAVE from ${names}, whose replica confirmed commits. ${NO_CONFIRMATIONS}, and grant the right again`,
+          `koi has taken REPLICATION SLAVE from ${names}, whose replica confirmed commits. ` +
+          `${NO_CONFIRMATIONS}, and grant the right again`,
       ),
   },
   {
@@ -88,7 +89,8 @@ const SQL_CHECKS: readonly SqlCheck[] = [
       ifAny(
         unknownEvents,
         (names) =>
-          `the event ${names} does not run: koi does not know whether it was enabled. Type ALTER EVENT with ENABLE or DISABLE`,
+          `the event ${names} does not run: koi does not know whether it was enabled. ` +
+          'Type ALTER EVENT with ENABLE or DISABLE',
       ),
   },
   {

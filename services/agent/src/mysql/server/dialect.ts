@@ -67,7 +67,8 @@ export const MYSQL: Dialect = {
   peerRights: 'replication slave, replication client, process, backup_admin',
   account: (name, password, rights) => [
     `create user if not exists ${name} identified by ${literal(password)}`,
-    `alter user ${name} identified by ${literal(password)} password expire never password history 0 password reuse interval 0 day account unlock`,
+    `alter user ${name} identified by ${literal(password)}
+      password expire never password history 0 password reuse interval 0 day account unlock`,
     `grant ${rights} on *.* to ${name}`,
   ],
 };

@@ -165,9 +165,11 @@ export async function letClonesPass(instance: SqlInstance, task: JobTask): Promi
   const name = 'rpl_semi_sync_source_enabled';
   const meanwhile = async (session: SqlSession) => {
     // Nothing else ends a wait.
-    await session
-      .run(`set global ${name} = 0`)
-      .finally(() => instance.execute([`set global ${name} = 1`]));
+    try {
+      await session.run(`set global ${name} = 0`);
+    } finally {
+      await instance.execute([`set global ${name} = 1`]);
+    }
     const isOver = async () => {
       const connections = await connectionsOf(session, instance.dialect, "user like 'koi%'");
       return !connections.some(isClone) || connections.some(isConfirmer);

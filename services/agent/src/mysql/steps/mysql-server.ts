@@ -119,7 +119,11 @@ export class MysqlServer implements SqlServer {
     const { instance } = this;
     if (!(await instance.look()).isReadOnly) return await work();
     await instance.execute(['set global super_read_only = 0']);
-    await work().finally(() => instance.execute(['set global super_read_only = 1']));
+    try {
+      await work();
+    } finally {
+      await instance.execute(['set global super_read_only = 1']);
+    }
   }
 
   lackedBy({ logged }: Look, primary: Look): string {
@@ -166,8 +170,9 @@ export class MysqlServer implements SqlServer {
     await instance.execute([
       `set global rpl_semi_sync_replica_enabled = ${Number(user !== 'koi')}`,
       `change replication source to source_host = ${literal(address)}, source_port = ${port},
-        source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1, source_ssl = 1,
-        source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1, source_delay = 0`,
+        source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1,
+        source_ssl = 1, source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1,
+        source_delay = 0`,
       'start replica io_thread',
     ]);
     // An old primary would wait for confirmations of what it executes.
@@ -210,7 +215,7 @@ export class MysqlServer implements SqlServer {
     });
   }
 
-  /** A wait cannot be cancelled, but the confirmation of a later commit ends it. That may wait too, so pauses double. */
+  /** Only the confirmation of a later commit ends a wait. That one may wait too, so the pauses double. */
   async releaseCommits(connections: readonly Connection[]): Promise<void> {
     const ages = connections.flatMap(({ info, time }) => (info.startsWith(NUDGE) ? [time] : []));
     if (ages.every((age) => age >= 2 ** ages.length))

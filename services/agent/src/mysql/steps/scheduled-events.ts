@@ -11,11 +11,12 @@ import {
 } from '../server/sql-session.ts';
 
 const TABLE = `create table if not exists mysql.koi_events (
-  \`schema\` varchar(64), name varchar(64), altered char(19) not null, enabled bool not null, primary key (\`schema\`, name)
+  \`schema\` varchar(64), name varchar(64), altered char(19) not null, enabled bool not null,
+  primary key (\`schema\`, name)
 ) engine = InnoDB character set utf8mb4 collate utf8mb4_bin`;
 
-const EVENTS = `select event_schema \`schema\`, event_name name, last_altered altered, definer \`definer\`, status \`status\`
-  from information_schema.events`;
+const EVENTS = `select event_schema \`schema\`, event_name name, last_altered altered,
+  definer \`definer\`, status \`status\` from information_schema.events`;
 
 const NAMES = { schema: Text, name: Text, altered: Text };
 
