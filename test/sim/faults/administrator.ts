@@ -168,11 +168,13 @@ export class Administrator {
   #acceptLoss({ runners }: ClusterView, random: Random): void {
     const servers = this.#cluster.servers?.all ?? [];
     const lost = servers.filter(({ mark }) => mark.state !== 'good');
-    // A standby cannot seal either if only such a host had what a power cut took.
+    // A standby cannot seal either if the host that had what a power cut took has lost its data or that log.
+    const waitsInVain = ({ mayLackFrom, memory }: MysqlServer) =>
+      servers.some(
+        (one) => one.name === mayLackFrom && (lost.includes(one) || !one.continues(memory)),
+      );
     const unusable = servers.filter(
-      (server) =>
-        lost.includes(server) ||
-        (server instanceof MysqlServer && lost.some(({ name }) => name === server.mayLackFrom)),
+      (server) => lost.includes(server) || (server instanceof MysqlServer && waitsInVain(server)),
     );
     const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
     if (unusable.length < 2 || isStarting) return;

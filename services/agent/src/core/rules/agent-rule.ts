@@ -71,5 +71,5 @@ export const STEP_FAILED: Rule = {
 /** Records that somebody else has made the data writable, before a start as a standby hides that. */
 export const MARK_BY_HAND = {
   step: { kind: 'mark', mark: { state: 'astray', role: 'by-hand' } },
-  say: 'somebody has promoted, restored or written to this server without koi: what it has written since then does not count',
+  say: 'somebody has promoted, restored or written to this server without koi: its changes since then do not count',
 } as const satisfies { step: Step; say: string };
