@@ -228,10 +228,10 @@ export class SqlInstance {
     return await lookAt(await this.looks.get(), this.dialect, limit);
   }
 
+  /** From this host's server. A copy may be using the other connections. */
   disconnect(): void {
     this.looks.close();
     this.steps.close();
-    for (const peer of this.#peers.values()) peer.close();
   }
 
   /** Of this host's server. */

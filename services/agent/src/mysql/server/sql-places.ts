@@ -89,10 +89,19 @@ export async function optionsOf(
   return (await ask(settings, 'my_print_defaults', dialect.groups)).split('\n');
 }
 
+/** The values that the server would have with its configuration. */
+export async function askValues(
+  settings: SqlSettings,
+  dialect: Dialect,
+  names: readonly string[],
+): Promise<string[]> {
+  const help = await ask(settings, dialect.program, ['--verbose', '--help']);
+  return names.map((name) => new RegExp(`^${name} +(.*)$`, 'm').exec(help)?.[1] ?? '');
+}
+
 /** The text for `sqlPlacesIn`. */
 export async function askPlaces(settings: SqlSettings, dialect: Dialect): Promise<string> {
-  const help = await ask(settings, dialect.program, ['--verbose', '--help']);
-  const values = OPTIONS.map((name) => new RegExp(`^${name} +(.*)$`, 'm').exec(help)?.[1] ?? '');
+  const values = await askValues(settings, dialect, OPTIONS);
   // With --help, MySQL ignores the configured log.
   if (values[2] === 'stderr') {
     const option = (await optionsOf(settings, dialect)).findLast((line) =>

@@ -13,6 +13,7 @@ import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import { type Connection, connectionsOf, isConfirmer, variablesOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
+import { askValues } from '../server/sql-places.ts';
 import { Count, literal, SqlSession } from '../server/sql-session.ts';
 import { withoutWriters } from './waiting-commits.ts';
 
@@ -38,8 +39,14 @@ async function helperOptions(
   const values = await (await instance.openPeer(host)).use((session) =>
     variablesOf(session, MIRRORED),
   );
+  const [base, plugins] = await askValues(instance.settings, instance.dialect, [
+    'basedir',
+    'plugin-dir',
+  ]);
   return [
     '--no-defaults',
+    `--basedir=${base}`,
+    `--plugin-dir=${plugins}`,
     ...MIRRORED.map((name) => `--${name}=${values.get(name)}`),
     `--datadir=${helper}`,
     `--socket=${helper}/socket`,
