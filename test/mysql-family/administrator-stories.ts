@@ -185,6 +185,48 @@ export function testActs(kind: ServerKind): void {
     t.is(copies(), before);
   });
 
+  test('a delay is ended, and a source of its own does not keep the old primary from following', async (t) => {
+    const [primary, delayed] = await settled();
+    const { source } = kind;
+    const change = kind.agent === 'mariadb' ? 'change master' : 'change replication source';
+    trial.sql(delayed, `stop ${replica}; ${change} to ${source}_delay = 3600; start ${replica}`);
+    const address = trial.network.addressOf(delayed);
+    const login = `${source}_host = '${address}', ${source}_port = 1, ${source}_user = 'feed'`;
+    const feed = {
+      mariadb: `change master 'feed' to ${login}; start slave 'feed'`,
+      mysql: `${change} to ${login} for channel 'feed'; start replica for channel 'feed'`,
+    };
+    trial.sql(primary, feed[kind.agent]);
+    trial.write(primary, 'not delayed');
+    t.true((await trial.untilCheck(primary, 'has-no-other-source', 'warning')).includes(address));
+    await settled();
+    t.regex(trial.said(delayed), /ends the delay of its replication/);
+    switchOver(t, primary, delayed);
+    t.regex(trial.said(primary), /no longer replicates from/);
+    await settled();
+  });
+
+  test('what a takeover cannot rely on is named', async (t) => {
+    const [primary, standby] = await settled();
+    if (kind.agent === 'mysql') {
+      trial.sql(standby, 'set global offline_mode = 1');
+      t.regex(await trial.untilCheck(standby, 'is-online', 'failed'), /offline_mode/);
+      trial.sql(standby, 'set global offline_mode = 0');
+    } else {
+      const client = trial.begin(
+        t,
+        primary,
+        'create temporary table shop.sum (number int); do sleep(29)',
+      );
+      t.regex(
+        await trial.untilCheck(standby, 'survives-a-restart', 'warning'),
+        /binlog_format = ROW/,
+      );
+      client.kill();
+      await trial.untilCheck(standby, 'survives-a-restart', 'passed');
+    }
+  });
+
   test('the primary continues alone although waiting commits have used all connections', async (t) => {
     const [primary, ...standbys] = await settled();
     for (const host of standbys) trial.kill(host);

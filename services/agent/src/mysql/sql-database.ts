@@ -135,7 +135,7 @@ class SqlDatabase implements Database {
         return await stopServer(instance, step.patience, task);
       case 'demote':
         await instance.sending.end();
-        return await demoteServer(server, step.patience);
+        return await demoteServer(server, step.patience, task);
       case 'flush':
         return (await instance.look()).isReadOnly ? undefined : await observer.upkeep.noteEvents();
       case 'follow':

@@ -8,6 +8,7 @@ import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import { now } from '../io/waiting.ts';
 import {
   accountsOf,
+  hasTemporaryTables,
   type Look,
   type Replication,
   variablesOf,
@@ -49,6 +50,7 @@ export class SqlUpkeep {
   readonly #writes: LoggedWrites;
   #details = { at: Number.NEGATIVE_INFINITY, of: '', accounts: '', events: planEvents([], []) };
   #tables = { at: Number.NEGATIVE_INFINITY, names: [] as readonly string[] };
+  #hasTemporaryTables = false;
   /** Why the details could not be read. */
   #trouble: string | undefined;
   chores = new Map<string, Work>();
@@ -107,6 +109,9 @@ export class SqlUpkeep {
     const { channel } = look;
     const facts = {
       passwordFault: passwordFaultOf(instance),
+      isOffline: look.isOffline,
+      feeds: look.feeds,
+      hasTemporaryTables: this.#hasTemporaryTables,
       filters: [
         ...(channel?.filters ?? []),
         ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
@@ -140,6 +145,7 @@ export class SqlUpkeep {
       const events: EventPlan = primary ? await eventPlanOf(session) : planEvents([], []);
       this.#details = { ...this.#details, accounts: await accountsState(instance), events };
       await this.#forgetReadmitted();
+      this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
       if (
         primary &&
         now() - this.#tables.at > (this.#tables.names.length > 0 ? 30_000 : tablesEvery)

@@ -4,6 +4,11 @@ import type { Check } from '../facts/snapshot.ts';
 
 export interface SqlFacts {
   readonly passwordFault: string | undefined;
+  readonly isOffline: boolean;
+  /** The addresses of sources that somebody else has given the server. */
+  readonly feeds: readonly string[];
+  /** Of a standby: whether it has temporary tables of the primary's sessions. */
+  readonly hasTemporaryTables: boolean;
   /** The settings in force with which a standby would lack changes, as NAME=value. */
   readonly filters: readonly string[];
   /** Of a standby: why it has stopped executing what it receives, and whether somebody has ordered that. */
@@ -37,6 +42,32 @@ const NO_CONFIRMATIONS = 'Turn semi-synchronous replication off on that replica'
 
 const SQL_CHECKS: readonly SqlCheck[] = [
   { name: 'has-password', result: 'failed', failure: ({ passwordFault }) => passwordFault },
+  {
+    name: 'is-online',
+    result: 'failed',
+    failure: ({ isOffline }) =>
+      isOffline
+        ? 'offline_mode keeps clients and the other hosts out: turn it off, and use koi-admin stop'
+        : undefined,
+  },
+  {
+    name: 'has-no-other-source',
+    result: 'warning',
+    failure: ({ feeds }) =>
+      ifAny(
+        feeds,
+        (names) =>
+          `it replicates from ${names}: koi ends that when its role changes, and moves it nowhere`,
+      ),
+  },
+  {
+    name: 'survives-a-restart',
+    result: 'warning',
+    failure: ({ hasTemporaryTables }) =>
+      hasTemporaryTables
+        ? "a restart would lose the temporary tables that the primary's statements use: set binlog_format = ROW"
+        : undefined,
+  },
   {
     name: 'replicates-everything',
     result: 'failed',

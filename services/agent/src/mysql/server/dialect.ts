@@ -15,7 +15,9 @@ export interface Dialect {
   /** The word in `start slave`, and the start of the names of semi-synchronous settings. */
   readonly replica: 'slave' | 'replica';
   readonly semiSync: string;
-  /** The columns `logged`, `applied`, `writer` and `hasTls` of a look. */
+  /** Shows its connections to all sources. */
+  readonly showChannels: string;
+  /** The columns `logged`, `applied`, `writer`, `hasTls` and `isOffline` of a look. */
   readonly columns: string;
   /** What `kill` needs to cancel exactly one statement. */
   readonly queryColumn: string;
@@ -37,8 +39,9 @@ export const MARIADB: Dialect = {
   gtids: MARIADB_GTIDS,
   replica: 'slave',
   semiSync: 'rpl_semi_sync_master',
+  showChannels: 'show all slaves status',
   columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
-    @@have_ssl = 'YES' hasTls`,
+    @@have_ssl = 'YES' hasTls, 0 isOffline`,
   queryColumn: 'query_id',
   lacksLog: 1236,
   unlogged: [
@@ -59,7 +62,9 @@ export const MYSQL: Dialect = {
   gtids: MYSQL_GTIDS,
   replica: 'replica',
   semiSync: 'rpl_semi_sync_source',
-  columns: "@@global.gtid_executed logged, '' applied, @@server_uuid writer, 1 hasTls",
+  showChannels: 'show replica status',
+  columns:
+    "@@global.gtid_executed logged, '' applied, @@server_uuid writer, 1 hasTls, @@offline_mode isOffline",
   queryColumn: 'id',
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.

@@ -17,6 +17,8 @@ const State = v.object({
   /** Its own name in GTIDs. */
   writer: v.pipe(v.string(), v.regex(/^[0-9a-f-]{1,36}$/)),
   hasTls: Flag,
+  /** It admits only administrators. */
+  isOffline: Flag,
   /** The file that lists its binary logs. */
   logIndex: Text,
 });
@@ -36,6 +38,7 @@ const ChannelRow = v.looseObject({
   Last_IO_Error: Text,
   Last_SQL_Errno: Count,
   Last_SQL_Error: Text,
+  SQL_Delay: Count,
   Gtid_IO_Pos: Text,
   Retrieved_Gtid_Set: Text,
 });
@@ -52,6 +55,8 @@ export interface Channel {
   readonly receives: 'yes' | 'connecting' | 'no';
   readonly executes: boolean;
   readonly state: string;
+  /** Somebody has told it to execute transactions later. */
+  readonly isDelayed: boolean;
   /** The complete transactions that it has received. */
   readonly retrieved: string;
   readonly readTo: LogPlace;
@@ -61,7 +66,11 @@ export interface Channel {
   readonly filters: readonly string[];
 }
 
-export type Look = v.InferOutput<typeof State> & { readonly channel: Channel | undefined };
+export type Look = v.InferOutput<typeof State> & {
+  readonly channel: Channel | undefined;
+  /** The addresses of sources that somebody else has given it, and from which it receives. */
+  readonly feeds: readonly string[];
+};
 
 function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
   const entries = Object.entries(answer);
@@ -79,6 +88,7 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
     receives: ({ Yes: 'yes', No: 'no' } as const)[row.Slave_IO_Running] ?? 'connecting',
     executes: row.Slave_SQL_Running === 'Yes',
     state: row.Slave_SQL_Running_State,
+    isDelayed: row.SQL_Delay > 0n,
     retrieved: row.Gtid_IO_Pos || row.Retrieved_Gtid_Set,
     readTo: { file: row.Master_Log_File, offset: row.Read_Master_Log_Pos },
     executedTo: { file: row.Relay_Master_Log_File, offset: row.Exec_Master_Log_Pos },
@@ -97,17 +107,19 @@ export async function lookAt(
   limit?: Duration,
 ): Promise<Look> {
   const channels = await session.rows(
-    `show ${dialect.replica} status`,
+    dialect.showChannels,
     v.record(v.string(), v.unknown()),
     limit,
   );
-  const own = channels.find((row) => !row['Channel_Name']);
+  const own = channels.find((row) => !row['Channel_Name'] && !row['Connection_name']);
   const state = await session.row(
     `select @@global.read_only isReadOnly, @@log_bin_index logIndex, ${dialect.columns}`,
     State,
     limit,
   );
-  return { ...state, channel: own && channelIn(own) };
+  const foreign = channels.filter((row) => row !== own || !state.isReadOnly).map(channelIn);
+  const feeds = foreign.filter(({ receives }) => receives !== 'no').map(({ address }) => address);
+  return { ...state, channel: own && channelIn(own), feeds };
 }
 
 const Connection = v.object({
@@ -184,6 +196,14 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
       .map(({ Value }) => Value)
       .join(),
   };
+}
+
+export async function hasTemporaryTables(
+  session: SqlSession,
+  { replica }: Dialect,
+): Promise<boolean> {
+  const query = `show global status like '${replica}_open_temp_tables'`;
+  return (await session.row(query, v.object({ Value: Count }))).Value > 0n;
 }
 
 const Account = v.object({ user: Text, host: Text, secret: Text });

@@ -24,6 +24,7 @@ export const ERRORS = {
   noSuchPlugin: 1524,
   deniedWithoutPassword: 1698,
   noSuchQuery: 1957,
+  offline: 3032,
   needsTls: 3159,
 } as const;
 
@@ -35,6 +36,7 @@ const REFUSALS: readonly number[] = [
   ERRORS.lacksRight,
   ERRORS.noSuchPlugin,
   ERRORS.deniedWithoutPassword,
+  ERRORS.offline,
   ERRORS.needsTls,
 ];
 

@@ -81,8 +81,16 @@ export async function makeFirst(server: SqlServer, task: Task): Promise<void> {
 }
 
 /** Clients connect to the next primary, which must have the last transaction. */
-export async function demoteServer(server: SqlServer, patience: Duration): Promise<void> {
+export async function demoteServer(
+  server: SqlServer,
+  patience: Duration,
+  task: Task,
+): Promise<void> {
   const { instance } = server;
+  const { channel, feeds } = await instance.look();
+  if (feeds.length > 0)
+    task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
+  if (channel !== undefined || feeds.length > 0) await server.stopFeeds();
   await endClients(instance);
   await server.refuseWrites(patience);
   await endClients(instance);

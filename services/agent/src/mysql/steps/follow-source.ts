@@ -22,7 +22,7 @@ const fetchMax: Duration = 5_000;
 /** Whom koi has told the server to follow. If it receives from anybody else, no epoch is known. */
 export function sourceOf({ run }: SqlInstance, look: Look | undefined): Source | undefined {
   const [host = '', address, epoch = ''] = run.read('source').split(' ');
-  const channel = look?.channel;
+  const channel = look?.isReadOnly ? look.channel : undefined;
   if (channel !== undefined && channel.receives !== 'no' && channel.address !== address)
     return { host: channel.address, epoch: undefined };
   return host === '' ? undefined : { host, epoch: epoch === '' ? undefined : Number(epoch) };
@@ -139,7 +139,7 @@ export function needsReconnection(instance: SqlInstance, look: Look, confirms: b
   const hasStopped = channel.receives === 'no' || channel.executeError !== undefined;
   const hasWrongLogin =
     channel.user !== wantedUser(instance) || confirms !== (channel.user !== 'koi');
-  return hasStopped || hasWrongLogin || error === ERRORS.denied;
+  return hasStopped || hasWrongLogin || channel.isDelayed || error === ERRORS.denied;
 }
 
 /** Undefined if the primary does not let this host in. It creates the account of a confirmer a moment later. */
@@ -162,7 +162,7 @@ export async function reconnect(server: SqlServer, source: Source, task: Task): 
   if (user === undefined || (await askPrimary(instance, 0, task)).primary === undefined) return;
   const look = await instance.look();
   const { channel } = look;
-  const isSound = channel !== undefined && channel.executeError === undefined;
+  const isSound = channel !== undefined && channel.executeError === undefined && !channel.isDelayed;
   const keepsLogin = isSound && channel.user === user && channel.receiveError === undefined;
   if (keepsLogin && channel.receives !== 'no' && user !== wantedUser(instance)) return;
   if (keepsLogin && channel.executes) {

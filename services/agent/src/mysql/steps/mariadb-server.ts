@@ -144,10 +144,20 @@ export class MariadbServer implements SqlServer {
     instance.run.write('received', rest.list);
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
-      `change master to master_use_gtid = no, master_user = 'nobody',
+      `change master to master_use_gtid = no, master_user = 'nobody', master_delay = 0,
         relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
       'start slave sql_thread',
     ]);
+  }
+
+  async endDelay(task: Task): Promise<void> {
+    await this.instance.execute(['stop slave'], stopMax);
+    await this.executeRelayLog(await this.instance.look(), task);
+  }
+
+  async stopFeeds(): Promise<void> {
+    await this.instance.execute(['stop all slaves'], stopMax);
+    await this.forgetSource();
   }
 
   async forgetSource(): Promise<void> {

@@ -143,6 +143,19 @@ export class MysqlServer implements SqlServer {
     if (channel !== undefined) await this.instance.execute(['start replica sql_thread'], stopMax);
   }
 
+  /** The change keeps the relay log only while the other thread runs. */
+  async endDelay(): Promise<void> {
+    const change = ['stop replica sql_thread', 'change replication source to source_delay = 0'];
+    await this.instance.execute(
+      ['start replica io_thread', ...change, 'start replica sql_thread'],
+      stopMax,
+    );
+  }
+
+  async stopFeeds(): Promise<void> {
+    await this.instance.execute(['stop replica', 'reset replica all'], stopMax);
+  }
+
   /**
    * If the primary has died in the middle of sending a transaction, `stop replica` would wait a minute for the rest. A
    * killed applier rolls it back at once.

@@ -23,6 +23,10 @@ export function hasExecutedAll(instance: SqlInstance, look: Look): boolean {
 export async function stopReceiving(server: SqlServer, task: Task): Promise<void> {
   const { instance } = server;
   const { replica } = instance.dialect;
+  if ((await instance.look()).channel?.isDelayed) {
+    task.say('ends the delay of its replication: a standby has to be able to take over');
+    await server.endDelay(task);
+  }
   const { channel } = await instance.look();
   if (channel !== undefined && channel.receives !== 'no') {
     // Once both threads have stopped, MariaDB would delete the relay log when one of them starts.

@@ -34,6 +34,10 @@ export interface SqlServer {
 
   /** Starts to execute the relay log while nothing is received, and loses none of it. */
   executeRelayLog(look: Look, task: Task): Promise<void>;
+  /** Makes it execute its relay log at once, and loses none of that. */
+  endDelay(task: Task): Promise<void>;
+  /** Receives nothing more from the sources that somebody else has given it. */
+  stopFeeds(): Promise<void>;
   /** Forgets its source, and deletes the relay log. */
   forgetSource(task: Task): Promise<void>;
   /** Follows a source after `forgetSource`. */
