@@ -41,8 +41,7 @@ for (const name of names) {
   test(`${name}: its scripts read every setting`, (t) => {
     const scripts = [...texts].filter(([file]) => file !== 'agent.yaml').map(([, text]) => text);
     const isInFamily = scripts.some((text) => text.includes(FAMILY));
-    const sources = (directory: string) =>
-      texts.has('call') ? residentSources(directory) : [];
+    const sources = (directory: string) => (texts.has('call') ? residentSources(directory) : []);
     const own = settingsReadBy([...scripts, ...(isInFamily ? [] : sources(name))]);
     // What several agents share may also read settings that this one lacks.
     const family = isInFamily ? [...textsOf(FAMILY).values(), ...sources('mysql')] : [];
