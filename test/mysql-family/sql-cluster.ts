@@ -76,17 +76,32 @@ export class SqlCluster {
 
   /** Waits until a row is confirmed and all hosts can take over. Returns the primary's host. */
   async untilReady(): Promise<string> {
-    const primary = await this.#untilInSync();
-    // After a switchover, hosts are in sync before they follow the new primary.
-    const confirmers =
-      "select count(*) from information_schema.processlist where user like 'koi-%' and state like '%has sent all%'";
     const deadline = performance.now() + patience;
-    while (this.files.sql(primary, confirmers) !== '2') {
-      if (performance.now() > deadline) throw new Error(`not all standbys follow ${primary}`);
+    for (;;) {
+      const primary = await this.#untilInSync();
+      // After a switchover, hosts are in sync before they follow the new primary.
+      const confirmers = this.#confirmersOf(primary);
+      if (confirmers === '2') {
+        await untilConfirmed(this.confirmed, performance.now(), patience);
+        return primary;
+      }
+      if (performance.now() > deadline)
+        throw new Error(`not all standbys follow ${primary}: ${confirmers}`);
       await sleep(100);
     }
-    await untilConfirmed(this.confirmed, performance.now(), patience);
-    return primary;
+  }
+
+  /** Their number, or the error: a change of its role ends the connection. */
+  #confirmersOf(primary: string): string {
+    const condition = "user like 'koi-%' and state like '%has sent all%'";
+    try {
+      return this.files.sql(
+        primary,
+        `select count(*) from information_schema.processlist where ${condition}`,
+      );
+    } catch (error) {
+      return String(error);
+    }
   }
 
   /** The confirmed rows that no longer exist. */
