@@ -93,7 +93,7 @@ export class SqlUpkeep {
     const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
     const chores = new Map<string, Work>();
     if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
-    if (look.isReadOnly && values.get(waits) === '1')
+    if (look.isReadOnly && look.channel !== undefined && values.get(waits) === '1')
       chores.set('waits-for-nobody', () => setWaiting(instance, false));
     const own = await this.#readDetails(`${settings.password} ${primary?.eventChanges}`, primary);
     if (

@@ -24,6 +24,7 @@ import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
 import { literal, Text } from '../server/sql-session.ts';
 import { accountName } from './accounts.ts';
+import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import type { Login, SqlServer, Work } from './sql-server.ts';
@@ -167,6 +168,8 @@ export class MariadbServer implements SqlServer {
 
   async startFollowing({ address, user, hasTls }: Login, executed: string): Promise<void> {
     const { port, password } = this.instance.settings;
+    // After a promotion that has not ended, it would wait for confirmations of what it executes.
+    await setWaiting(this.instance, false);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,

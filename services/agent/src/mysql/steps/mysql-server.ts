@@ -217,14 +217,13 @@ export class MysqlServer implements SqlServer {
     return [`set global gtid_purged = '+${this.#epochMark},${anchor}:1-${offset}'`];
   }
 
-  /** The wait for standbys takes a second to turn off. The statement continues without its client. */
+  /** The wait for standbys stays on until the next role: while one is connected, its end would take a second. */
   async refuseWrites(limit: Duration): Promise<void> {
-    const { instance } = this;
-    await (await instance.openLocal()).use(async (session) => {
-      await session.run(`set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`);
+    const patience = `set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`;
+    const session = await this.instance.openLocal();
+    await session.use(async () => {
+      await session.run(patience);
       await session.run('set global super_read_only = 1', limit);
-      // The next role repeats it, so neither its end nor its failure matters.
-      await session.run('set global rpl_semi_sync_source_enabled = 0', 5).catch(() => {});
     });
   }
 
