@@ -100,7 +100,9 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
 /** On a busy host the old primary needs a while to come back as a standby. The page has to wait for that. */
 async function delayNextStart(cluster: GuestCluster, { service }: Takeover): Promise<void> {
   const script = '#!/bin/sh\nsleep 8\nexec "$KOI_AGENT/start"';
-  await cluster.guest('b').type(`install -m 755 /dev/stdin /etc/koi/services/50-${service}/start <<'END'
+  await cluster
+    .guest('b')
+    .type(`install -m 755 /dev/stdin /etc/koi/services/50-${service}/start <<'END'
 ${script}
 END
 koi-admin reconfigure`);
