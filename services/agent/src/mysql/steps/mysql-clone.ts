@@ -11,7 +11,13 @@ import { removeTree } from '../../io/data-directory.ts';
 import { namesIn } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
-import { type Connection, connectionsOf, isConfirmer, variablesOf } from '../server/server-look.ts';
+import {
+  type Connection,
+  connectionsOf,
+  isConfirmer,
+  variablesOf,
+  waitsForStandby,
+} from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { askValues } from '../server/sql-places.ts';
 import { Count, literal, SqlSession } from '../server/sql-session.ts';
@@ -30,6 +36,8 @@ const WEEK: Duration = 604_800_000;
 
 /** The plugin would wait five minutes for a primary that has died. */
 const SILENCES_MAX = 5;
+
+const RELEASES_MAX = 5;
 
 async function helperOptions(
   instance: SqlInstance,
@@ -167,16 +175,26 @@ export function isClone({ user, command }: Connection): boolean {
   return user === 'koi' && command === 'clone';
 }
 
-/** On the primary. A clone waits for commits only at its end, so writers wait before them until then. */
-export async function letClonesPass(instance: SqlInstance, task: JobTask): Promise<void> {
+/** Nothing else ends a wait. A commit that wakes up only after the switch is on again goes on waiting. */
+async function releaseCommits(instance: SqlInstance, session: SqlSession, task: JobTask) {
   const name = 'rpl_semi_sync_source_enabled';
-  const meanwhile = async (session: SqlSession) => {
-    // Nothing else ends a wait.
+  const noneWaits = async () =>
+    !(await connectionsOf(session, instance.dialect)).some(waitsForStandby);
+  for (let tries = 0; tries < RELEASES_MAX; tries += 1) {
     try {
       await session.run(`set global ${name} = 0`);
+      if (await becomesTrue(noneWaits, { limit: 1_000, signal: task.signal, every: 10 })) return;
     } finally {
       await instance.execute([`set global ${name} = 1`]);
     }
+  }
+  throw new Error('commits go on waiting for a standby, although their clients are gone');
+}
+
+/** On the primary. A clone waits for commits only at its end, so writers wait before them until then. */
+export async function letClonesPass(instance: SqlInstance, task: JobTask): Promise<void> {
+  const meanwhile = async (session: SqlSession) => {
+    await releaseCommits(instance, session, task);
     const isOver = async () => {
       const connections = await connectionsOf(session, instance.dialect, "user like 'koi%'");
       return !connections.some(isClone) || connections.some(isConfirmer);
