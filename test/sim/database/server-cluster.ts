@@ -42,6 +42,7 @@ export class ServerCluster implements Servers {
   /** For servers whose commits an administrator has stopped from waiting: the status that puts this right. */
   readonly #tampered = new Map<SimServer, number>();
   #clientsPauseUntil = 0;
+  #identities = 0;
 
   constructor(plan: Plan, policy: CommitPolicy, sim: Simulation, network: Network) {
     this.#sim = sim;
@@ -169,6 +170,12 @@ export class ServerCluster implements Servers {
 
   pauseClients(until: number): void {
     this.#clientsPauseUntil = until;
+  }
+
+  /** Two databases never have the same one. */
+  newIdentity(): string {
+    this.#identities += 1;
+    return `${this.#identities}`;
   }
 
   passwordAt(end: number): number {

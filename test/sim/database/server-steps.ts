@@ -67,7 +67,7 @@ export class ServerSteps<Server extends SimServer = SimServer> {
     const { configuration } = server;
     switch (step.kind) {
       case 'create-data':
-        server.takeData({ identity: '7', last: ROOT });
+        server.takeData({ identity: this.servers.newIdentity(), last: ROOT });
         return {};
       case 'mark':
         server.mark = step.mark;

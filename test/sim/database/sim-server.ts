@@ -21,6 +21,7 @@ export interface Servers {
   travel(from: SimServer, to: SimServer, arrive: () => void): void;
   /** Whether the connection of a standby carries no records at present. */
   hangs(standby: SimServer): boolean;
+  newIdentity(): string;
   /** The password of koi's account in data that end with this record. */
   passwordAt(record: number): number;
   setPassword(record: number, password: number): void;

@@ -126,7 +126,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [
       publisher(
-        'return report.bulletin === bulletin.number ? undefined : bulletin;',
+        'return report?.bulletin === bulletin.number ? undefined : bulletin;',
         'return undefined;',
       ),
     ],

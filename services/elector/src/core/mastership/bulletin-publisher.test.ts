@@ -151,6 +151,15 @@ test('a runner of an earlier version gets no bulletin', (t) => {
   t.is(driver.assigned('s')?.bulletin, undefined);
 });
 
+test('a runner gets the values with its first assignment, also before its first report', (t) => {
+  const values = [{ service: 'database', text: 'seven' }];
+  const driver = led({ values });
+  attachAll(driver, ['r']);
+  reporting(driver, LED_AT + 50, LED_AT + 500, { r: HOLDING });
+  driver.attach('s', LED_AT + 510);
+  t.deepEqual(driver.assigned('s')?.bulletin?.values, values);
+});
+
 test('a standby cannot store values in the cluster', (t) => {
   const driver = led();
   attachAll(driver);

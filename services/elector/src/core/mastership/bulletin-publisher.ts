@@ -14,25 +14,30 @@ export class BulletinPublisher {
     this.#dependencies = dependencies;
   }
 
-  /** The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. */
+  /**
+   * The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. One that has not
+   * reported yet gets it, too: its services start at once, and would take the cluster for a new one.
+   */
   bulletinFor(
     { report }: RosterEntry,
     { runners, values, inSync, master }: Charter,
   ): Bulletin | undefined {
-    if (report?.bulletin === undefined) return undefined;
+    if (report !== undefined && report.bulletin === undefined) return undefined;
     const { roster } = this.#dependencies;
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
     }));
-    const tried = report.services.filter(({ onProbation }) => onProbation).map(({ name }) => name);
+    const tried = (report?.services ?? [])
+      .filter(({ onProbation }) => onProbation)
+      .map(({ name }) => name);
     const working =
       tried.length === 0 ? [] : (roster.get(master)?.report?.services ?? []).filter(isEstablished);
     const proven = tried.filter((name) =>
       working.some((one) => one.name === name && one.state === 'promoted'),
     );
     const bulletin = bulletinOf(members, values, inSync, proven);
-    return report.bulletin === bulletin.number ? undefined : bulletin;
+    return report?.bulletin === bulletin.number ? undefined : bulletin;
   }
 
   /** Stores the values that the master's services report. After the commit, every runner gets them. */
