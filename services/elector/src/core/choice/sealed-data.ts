@@ -128,6 +128,12 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
   });
 }
 
+/** D6 also holds for the sets that the charter does not have yet. */
+export function withAllSets<Input extends SealInput>(input: Input): Input {
+  const inSync = wantedSeals(input).map(({ set }) => set);
+  return { ...input, charter: { ...input.charter, inSync } };
+}
+
 /** The sets after an election: they name the record that the new master needs. */
 export function setsAfterElection(chosen: string, input: SealInput): readonly InSyncSet[] {
   return wantedSeals(input).map(({ set }) => {
@@ -227,8 +233,7 @@ function wantedSeals(input: SealInput): readonly Wanted[] {
 
 /**
  * The sets of services that have data although the charter has no set: an earlier release did not keep one. Its agent
- * may have left the members. Otherwise all hosts with the service have to seal. If a host still runs that release, its
- * services decide by themselves.
+ * may have left the members. If a host still runs that release, its services decide by themselves.
  */
 function unrecordedSets(input: SealInput): readonly Wanted[] {
   const { charter, roster, now } = input;
@@ -245,9 +250,20 @@ function unrecordedSets(input: SealInput): readonly Wanted[] {
     const { replicas = [], commits = 'available' } = left?.replication ?? {};
     const set = { ...emptySet(name, replicas), commits };
     if (replicas.length > 0) return { set, seals: sealsNeeded(set) };
-    const members = hostsOf(name, charter, roster, now);
+    const members = holdersOfAll({ ...set, members: hostsOf(name, charter, roster, now) }, input);
     return { set: { ...set, members }, seals: members.length };
   });
+}
+
+/**
+ * If nobody has left the members, all hosts with the service have to seal. Then only those with the most remain: one
+ * with less may lack confirmed commits, and would be enough for the next election.
+ */
+function holdersOfAll(set: InSyncSet, input: SealInput): readonly string[] {
+  const sealed = sealedOf(set, input);
+  if (set.commits === 'off' || sealed.length < set.members.length) return set.members;
+  const best = most(sealed)?.data ?? NO_DATA;
+  return sealed.filter(({ data }) => compareServiceData(data, best) === 0).map(({ host }) => host);
 }
 
 /** The runners whose service has data, and those that are not heard. */

@@ -24,6 +24,7 @@ import {
   awaitedSeals,
   setsAfterElection,
   setsAfterRelease,
+  withAllSets,
 } from '../choice/sealed-data.ts';
 import { type Charter, newestEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
@@ -178,7 +179,7 @@ export class MasterSelection {
     const inSync = setsAfterRelease(this.#roster.get(holder), draft, this.#seal.number);
     const input = { ...this.#obstacleInput(now), charter: { ...draft, inSync } };
     const blocked = obstacle(input) ?? awaitedSeals(input);
-    const choice = blocked === undefined ? choose(input) : undefined;
+    const choice = blocked === undefined ? choose(withAllSets(input)) : undefined;
     if (choice?.chosen !== undefined) {
       this.#elect(choice, why, input);
       return undefined;
@@ -204,7 +205,7 @@ export class MasterSelection {
       return undefined;
     }
     if (blocked !== undefined) return blocked;
-    const choice = choose(input);
+    const choice = choose(withAllSets(input));
     if (choice.chosen === undefined) return nobodyElectable(choice);
     this.#elect(choice, '', input);
     return undefined;

@@ -70,12 +70,13 @@ function sealing(
   from: number,
   until: number,
   seals: Readonly<Record<string, string>>,
+  changes: Readonly<Record<string, Partial<Report>>> = {},
 ): void {
   let asked = 0;
   for (let now = from; now < until; now += 50) {
     asked = NAMES.map((name) => driver.assigned(name)?.seal).find(Boolean) ?? asked;
     const runners = Object.entries(seals).map(([name, position]) => {
-      return [name, having(position, { sealed: asked, position })] as const;
+      return [name, having(position, { sealed: asked, position }, changes[name])] as const;
     });
     reporting(driver, now, now, Object.fromEntries(runners));
   }
@@ -174,7 +175,17 @@ test('D4: a host that is ready has to seal first, although the charter has no se
   const other = having('4.7', { sealed: seal, position: '4.7' });
   reporting(driver, until + 250, until + 1_500, { r: other, s: sealed, t: other });
   t.is(master(driver, until + 1_500), 's');
-  t.like(setOf(driver), { members: NAMES, needed: { data: '4.8', host: 's' } });
+  t.like(setOf(driver), { needed: { data: '4.8', host: 's' } });
+  t.deepEqual(setOf(driver)?.members, ['s'], 'the others may lack confirmed commits');
+});
+
+test('D6: if the charter has no set, a host with less than another one is not elected', (t) => {
+  const driver = led({ runners: NAMES, epoch: 0, master: undefined, masterSession: undefined });
+  attachAll(driver, NAMES);
+  const until = LED_AT + (TIMES.masterLease + TIMES.demoteGrace) * DRIFT + 8_000;
+  sealing(driver, LED_AT + 50, until, { r: '4.8', s: '4.7', t: '4.7' }, { r: { state: 'live' } });
+  t.is(master(driver, until), undefined);
+  t.regex(driver.core.cluster(until).waiting, /s: database may lack confirmed commits/);
 });
 
 test('D3: a report that answers an earlier request to seal does not count', (t) => {
