@@ -142,19 +142,21 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
+    if (view?.waiting.includes('does not send them'))
+      this.#restorePassword(() => /(\S+) has commits that this host lacks/.exec(view.waiting)?.[1]);
     if (view?.waiting.includes('--accept-loss')) {
-      this.#restorePassword();
+      this.#restorePassword(({ mayLackFrom }) => mayLackFrom);
       this.#acceptLoss(view, random);
     }
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
   }
 
   /** Only a primary applies a new password. A standby that has to catch up before there is one needs the old one. */
-  #restorePassword(): void {
+  #restorePassword(sourceOf: (server: MysqlServer) => string | undefined): void {
     const { servers, sim } = this.#cluster;
     for (const server of servers?.all ?? []) {
       const source =
-        server instanceof MysqlServer ? servers?.named(server.mayLackFrom)?.server : undefined;
+        server instanceof MysqlServer ? servers?.named(sourceOf(server))?.server : undefined;
       if (servers === undefined || !source?.answers || source.admits(server)) continue;
       sim.say('admin', `puts back the password that ${source.name} knows`);
       for (const one of servers.all) one.password = servers.passwordAt(source.replayed);
