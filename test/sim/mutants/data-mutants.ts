@@ -119,6 +119,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     promise,
   },
   {
+    name: 'without a set, hosts with less than the most become members',
+    rule: 'D6',
+    edits: [sealed('compareServiceData(data, best) === 0', 'compareServiceData(data, best) <= 0')],
+    trap: { scenario: 'the-first-primary-ends-before-there-is-a-set' },
+    promise,
+  },
+  {
     name: 'a host whose data are gone seals',
     rule: 'D8',
     edits: [
