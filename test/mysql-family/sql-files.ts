@@ -41,6 +41,8 @@ export class SqlFiles {
         ...places,
         log_error: this.logOf(host),
         pid_file: this.#place(host, 'pid'),
+        // A server that starts deletes the temporary tables there, also those of other servers.
+        tmpdir: join(this.folder, host),
       });
       const text = lines.map(([name, value]) => `${name} = ${value}\n`).join('');
       writeFileSync(
