@@ -25,6 +25,10 @@ const PACKAGES = [
   'needrestart',
   'unattended-upgrades',
   'resource-agents',
+  // PostgreSQL needs these. They are large, and each guest would have to unpack them.
+  'libllvm14',
+  'libxslt1.1',
+  'locales',
 ];
 
 /** The changes to the installed system, in sh. $1 is its directory. */

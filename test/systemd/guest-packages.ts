@@ -23,6 +23,8 @@ export async function fetchPackages(
     `Dir::Etc::sourcelist=${join(guestBase(), 'etc/apt/sources.list')}`,
     'Dir::Etc::sourceparts=/dev/null',
     'APT::Sandbox::User=root',
+    // Each guest would have to read the descriptions of all packages.
+    'Acquire::Languages=none',
     // Another test may be downloading packages with the same Debian system.
     'DPkg::Lock::Timeout=300',
   ].flatMap((option) => ['-o', option]);
