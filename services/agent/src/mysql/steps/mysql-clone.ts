@@ -175,7 +175,7 @@ export function isClone({ user, command }: Connection): boolean {
   return user === 'koi' && command === 'clone';
 }
 
-/** Nothing else ends a wait. A commit that wakes up only after the switch is on again goes on waiting. */
+/** Only turning semi-sync off ends a commit's wait. It stays off until they have ended, or they may wait again. */
 async function releaseCommits(instance: SqlInstance, session: SqlSession, task: JobTask) {
   const name = 'rpl_semi_sync_source_enabled';
   const noneWaits = async () =>
