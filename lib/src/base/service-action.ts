@@ -5,13 +5,25 @@ import type { Duration } from './time.ts';
 export const COMMON_ACTIONS = ['start', 'stop', 'promote', 'demote', 'status', 'failed'] as const;
 
 /** Scripts that only a service with a koi-service.yaml can have. */
-export const EXTRA_ACTIONS = ['before-demote', 'master-changed'] as const;
+export const EXTRA_ACTIONS = [
+  'before-demote',
+  'master-changed',
+  'before-switchover',
+  'master-promoted',
+] as const;
 
 export const ACTIONS = [...COMMON_ACTIONS, ...EXTRA_ACTIONS] as const;
 
 export type CommonAction = (typeof COMMON_ACTIONS)[number];
 export type ExtraAction = (typeof EXTRA_ACTIONS)[number];
 export type Action = (typeof ACTIONS)[number];
+
+/** A promotion or a demotion may wait for the end of these scripts, so they get almost no time when interrupted. */
+export const ENDED_AT_ONCE: ReadonlySet<Action> = new Set([
+  'status',
+  'before-switchover',
+  'master-promoted',
+]);
 
 /** How often the status of a service is checked, and how many equal results in a row count. */
 export interface StatusRule {

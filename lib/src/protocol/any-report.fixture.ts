@@ -92,6 +92,7 @@ const service = fc.record({
   onProbation: fc.constantFrom(true, undefined),
   disabled: fc.constantFrom(true, undefined),
   removed: fc.constantFrom(true, undefined),
+  proxy: fc.constantFrom(true, undefined),
   digests: fc.constantFrom('agent=0a1b port=2c3d', '', undefined),
   checks: fc.option(fc.array(check, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
@@ -132,6 +133,12 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   leaseLeft: fc.option(duration, { nil: undefined }),
   scriptTimes: fc.option(scriptTimes, { nil: undefined }),
   differs: fc.option(fc.array(name, { minLength: 1, maxLength: 2 }), { nil: undefined }),
+  announces: fc.constantFrom(true, undefined),
+  prepared: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  leaseLow: fc.option(
+    fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),
+    { nil: undefined },
+  ),
   reportTime: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   readings: fc.option(fc.array(readings, { minLength: 1, maxLength: 2 }), { nil: undefined }),
 });
@@ -160,6 +167,18 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
     { nil: undefined },
   ),
   fewer: fc.boolean(),
+  proxies: fc.option(
+    fc.record(
+      {
+        announcement: count,
+        awaited: fc.boolean(),
+        promoted: fc.subarray(['database', 'web']),
+        restarting: fc.boolean(),
+      },
+      { noNullPrototype: true },
+    ),
+    { nil: undefined },
+  ),
   seal: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   reason: fc.string({ unit: 'grapheme' }),
 });

@@ -58,6 +58,8 @@ const COMMON = {
   failed: limit,
   'before-demote': limit,
   'master-changed': limit,
+  'before-switchover': limit,
+  'master-promoted': limit,
 } satisfies Record<Action | 'agent', v.GenericSchema>;
 
 type Common = { readonly [Key in Action]: v.InferOutput<(typeof COMMON)[Key]> };

@@ -14,6 +14,8 @@ export const CRASH_POINTS = [
   'failed',
   'before-demote',
   'master-changed',
+  'before-switchover',
+  'master-promoted',
 ] as const;
 
 export type CrashPoint = (typeof CRASH_POINTS)[number];

@@ -24,6 +24,8 @@ function databaseOf(runner: DatabaseHost, { servers, draw }: RunnerKit<never>) {
 const DATABASE_STATUS = 1_000;
 const DATABASE_TIMEOUT = 6_000;
 
+const TALKING = ['before-demote', 'master-changed'] as const;
+
 /** The service definitions that a runner reads from its services directory. */
 export function definitionsOf(
   { services, groupServices = services }: NonNullable<HostPlan['runner']>,
@@ -39,11 +41,14 @@ export function definitionsOf(
     ...service,
     disabled: false,
     fingerprint: '',
-    ...(manners.talks && { extra: ['before-demote', 'master-changed'], status: { fall } }),
+    ...(manners.talks && {
+      extra: [...new Set([...(service.extra ?? []), ...TALKING])],
+      status: { fall },
+    }),
     ...(servers &&
       group === undefined &&
       service.name === DATABASE && {
-        extra: ['before-demote', 'master-changed'],
+        extra: TALKING,
         status: { every, fall, ...service.status },
         timeouts: { status: timeout, promote: timeout },
       }),

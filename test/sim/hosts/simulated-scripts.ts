@@ -9,7 +9,7 @@ import type {
 } from '../../../services/runner/src/core/facts/input.ts';
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
 import { DATABASE, type SimDatabase } from '../database/sim-database.ts';
-import type { ScriptManners } from '../plan/plan.ts';
+import { PROXY, type ScriptManners } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { ScriptEvents, ScriptOrder } from './script-order.ts';
@@ -342,7 +342,9 @@ export class SimulatedScripts {
     if (running.reason !== undefined) return;
     running.reason = reason;
     running.callOff();
-    const takes = running.ignoresTerm ? TERM_GRACE : this.#random.between(0.5, 10);
+    const isUrgent =
+      reason.kind === 'cut-short' && PROXY.extra?.some((one) => one === running.order.action);
+    const takes = running.ignoresTerm && !isUrgent ? TERM_GRACE : this.#random.between(0.5, 10);
     const signal = running.ignoresTerm ? 'SIGKILL' : 'SIGTERM';
     running.callOff = this.#sim.after(takes, () =>
       this.#finish(running, { kind: 'signalled', signal }),

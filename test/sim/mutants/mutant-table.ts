@@ -10,6 +10,7 @@ import { ELECTION_MUTANTS } from './election-mutants.ts';
 import { GROUP_MUTANTS } from './group-mutants.ts';
 import { MASTERSHIP_MUTANTS } from './mastership-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { PROXY_MUTANTS } from './proxy-mutants.ts';
 import { RARITY_MUTANTS } from './rarity-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
 
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADOPTION_MUTANTS,
   ...DEADMAN_MUTANTS,
   ...CONTRACT_MUTANTS,
+  ...PROXY_MUTANTS,
 ];
 
 export function mutantNamed(name: string): Mutant {

@@ -2,6 +2,7 @@
 // It stops once the given promise was broken often enough.
 import { readFileSync } from 'node:fs';
 import { DATABASE_EVERY, DATABASE_REMAINDER } from '../plan/database-plan.ts';
+import type { Trouble } from '../plan/run-excerpt.ts';
 import { simulate } from '../runs/simulate.ts';
 import { play } from '../scenarios/scenario-play.ts';
 import { parseScenario } from '../scenarios/scenario-text.ts';
@@ -13,8 +14,9 @@ function* runs(trap: Trap): Generator<TrialLine> {
     yield tell(trap.scenario);
     return;
   }
-  const { from, count, grouped = false, database = false } = trap.seeds;
-  const without = grouped || database ? [] : (['groups', 'database'] as const);
+  const { from, count, grouped = false, database = false, proxies = false } = trap.seeds;
+  const without: Trouble[] = grouped || database ? [] : ['groups', 'database'];
+  if (!proxies) without.push('proxies');
   for (let index = 0; index < count; index += 1) {
     const seed = database ? (from + index) * DATABASE_EVERY + DATABASE_REMAINDER : from + index;
     const { violation } = simulate(seed, { traced: false, excerpt: { without } });

@@ -25,6 +25,8 @@ export interface Seeds {
   readonly count: number;
   /** Whether hosts have a second service group. */
   readonly grouped?: true;
+  /** Whether hosts may have proxies. */
+  readonly proxies?: true;
   /**
    * Whether to run only storms in which a service replicates its data. `from` and `count` then refer to those storms.
    */

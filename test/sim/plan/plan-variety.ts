@@ -8,7 +8,7 @@ import {
 } from '@koi/lib/config/timing-rules';
 import type { Times } from '../../../services/elector/src/core/facts/options.ts';
 import { Random } from '../simulation/random.ts';
-import { type FaultKind, type HostPlan, type Plan, RARE_FAULT_KINDS } from './plan.ts';
+import { type FaultKind, type HostPlan, type Plan, PROXY, RARE_FAULT_KINDS } from './plan.ts';
 
 /** Share of seeds without such variety. */
 const PLAIN = 0.3;
@@ -48,6 +48,16 @@ function withTalk(plan: Plan): Plan {
 function withGroups(plan: Plan): Plan {
   const grouped = !plan.gentle && plan.lone !== true && new Random(plan.seed, 'groups').chance(0.6);
   return grouped ? { ...plan, grouped } : plan;
+}
+
+/** Gives all runners a proxy in about a third of the storms. */
+export function withProxies(plan: Plan): Plan {
+  if (!new Random(plan.seed, 'proxies').chance(0.35)) return plan;
+  const hosts = plan.hosts.map(({ runner, ...host }) => ({
+    ...host,
+    runner: runner && { ...runner, services: [...runner.services, PROXY] },
+  }));
+  return { ...plan, hosts };
 }
 
 /** Applies all kinds of variety to a plan. */

@@ -97,6 +97,13 @@ export interface Talks {
 /** A service as defined by its folder. */
 export type ServicePlan = Pick<ServiceDefinition, 'name' | 'priority' | 'extra' | 'status'>;
 
+/** M14: a service that passes clients on to the master. */
+export const PROXY: ServicePlan = {
+  name: 'proxy',
+  priority: undefined,
+  extra: ['before-switchover', 'master-promoted'],
+};
+
 export interface HostPlan {
   readonly name: string;
   readonly elector: { readonly name: string; readonly priority: number } | undefined;

@@ -2,7 +2,7 @@
 // shorter storm. The remaining faults draw the same random numbers as in the whole run.
 import { withDatabase } from './database-plan.ts';
 import { drawPlan, type Plan } from './plan.ts';
-import { vary } from './plan-variety.ts';
+import { vary, withProxies } from './plan-variety.ts';
 
 /** Permanent disturbances that can be switched off by name. */
 export const TROUBLES = [
@@ -17,6 +17,7 @@ export const TROUBLES = [
   'variety',
   'groups',
   'database',
+  'proxies',
 ] as const;
 
 export type Trouble = (typeof TROUBLES)[number];
@@ -45,6 +46,7 @@ const CALMED: Readonly<Record<Trouble, (plan: Plan) => Partial<Plan>>> = {
   variety: () => ({}),
   groups: () => ({ grouped: false }),
   database: () => ({}),
+  proxies: () => ({}),
   'clock-rates': ({ hosts }) => ({ hosts: hosts.map((host) => ({ ...host, rate: 1 })) }),
 };
 
@@ -59,7 +61,7 @@ export function planOf(seed: number, { without = [], stormLasts }: Excerpt): Pla
   const isPlain = without.includes('variety');
   const varied = isPlain ? drawn : vary(drawn);
   const plan = isPlain || without.includes('database') ? varied : withDatabase(varied);
-  let calmer = plan;
+  let calmer = isPlain || without.includes('proxies') ? plan : withProxies(plan);
   for (const trouble of without) calmer = { ...calmer, ...CALMED[trouble](calmer) };
   return { ...calmer, stormLasts: stormLasts ?? plan.stormLasts };
 }

@@ -11,7 +11,7 @@ export interface FailedSeed {
   readonly what: string;
 }
 
-/** `30  description`, or `30 without variety  description`. */
+/** `30  description`, or `30 without groups,proxies  description`. */
 const LINE = /^(\d+)(?: without (\S+))? {2}(\S.*)$/;
 
 /** Reads a list, in which lines with a # are comments. Throws an error that names the first invalid line. */
@@ -26,8 +26,9 @@ export function readSeedList(text: string, file: string): readonly FailedSeed[] 
     if (!Number.isSafeInteger(seed)) throw refuse('no seed is so large');
     if (known.has(seed)) throw refuse('this seed is in the list already');
     known.add(seed);
-    const without = TROUBLES.filter((trouble) => trouble === left);
-    if (left !== undefined && without.length === 0) throw refuse('no trouble is called so');
+    const names = left?.split(',') ?? [];
+    const without = TROUBLES.filter((trouble) => names.includes(trouble));
+    if (without.length < names.length) throw refuse('no trouble is called so');
     return [{ seed, excerpt: { without }, what }];
   });
 }

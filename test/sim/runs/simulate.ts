@@ -10,6 +10,7 @@ import { LeaderChecker } from '../checkers/leader-checker.ts';
 import { LeaseEndChecker } from '../checkers/lease-end-checker.ts';
 import { judge, patience, watch } from '../checkers/liveness.ts';
 import { MasterChecker } from '../checkers/master-checker.ts';
+import { ProxyChecker } from '../checkers/proxy-checker.ts';
 import { PublicRoleChecker } from '../checkers/public-role-checker.ts';
 import { ScriptChecker } from '../checkers/script-checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
@@ -95,11 +96,12 @@ export function simulate(seed: number, options: SimulateOptions): Result {
   const lone = new LoneFailovers(sim);
   const calm = new CalmChecker(sim);
   const adoptions = new AdoptionChecker(sim, leases);
+  const proxies = new ProxyChecker(sim);
   const observers: Observer[] = [
     leaders,
     new CharterChecker(sim),
     new DurabilityChecker(sim),
-    onlyOf(undefined, [masters, new ScriptChecker(sim), leases, adoptions, lone]),
+    onlyOf(undefined, [masters, new ScriptChecker(sim), leases, adoptions, lone, proxies]),
     new PublicRoleChecker(sim),
     calm,
   ];
@@ -122,6 +124,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     faults.end();
     administrator.putToWork();
     checkRecovery(cluster);
+    proxies.check(cluster);
     if (plan.isMysql === true) checkReadiness(cluster);
     if (plan.calmLasts !== undefined) calm.pass(cluster, plan.calmLasts);
   }

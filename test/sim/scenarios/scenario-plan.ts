@@ -1,9 +1,10 @@
 // Reads a story's first command, which describes its cluster: the hosts with their daemons, protocol times and
 // clocks. Only details of a few milliseconds are random, such as the length of a script.
-import { EXTRA_ACTIONS } from '@koi/lib/base/service-action';
+
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { HostPlan, Plan, ServicePlan } from '../plan/plan.ts';
+import { PROXY } from '../plan/plan.ts';
 import { type Line, parseDuration, ScenarioRefusal } from './scenario-text.ts';
 
 /** The largest error of a clock's rate (P10, drift). */
@@ -189,14 +190,16 @@ class ClusterOptions {
   services(option: 'services' | 'group'): readonly ServicePlan[] {
     const every = this.commits() && { every: this.duration('status') };
     const status = { ...every, fall: this.number('fall'), rise: this.number('rise') };
-    const extra = this.flags.has('all-scripts') ? EXTRA_ACTIONS : [];
+    const extra = this.flags.has('all-scripts')
+      ? (['before-demote', 'master-changed'] as const)
+      : [];
     return this.list(option).map((word) => {
       const [name = '', priority] = word.split(':');
       return {
         name,
         priority: priority === undefined ? undefined : Number(priority),
         status,
-        extra,
+        extra: name === PROXY.name ? PROXY.extra : extra,
       };
     });
   }

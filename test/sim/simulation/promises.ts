@@ -28,6 +28,7 @@ export const PROMISES = [
   'a lone failure is over in time',
   'what is READY takes over',
   'a cluster comes back',
+  'no proxy goes on holding its clients',
   'in calm nothing changes',
   'in calm the leader stays',
   'in calm the master stays',

@@ -18,7 +18,7 @@ export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = 
 
 /** `past`: the user asked for an earlier epoch, so the current state is left out. */
 function whyPage(response: ExplainResponse, runner: string, past: boolean, wide: boolean): Page {
-  const { text, decision, events, candidates, waiting, blocked } = response;
+  const { text, decision, events, candidates, waiting, blocked, leaseReserve } = response;
   const concerned = (name: string) => runner === '' || name === runner;
   const forecasts = response.forecasts
     .filter(({ subject, master }) => concerned(subject) || concerned(master))
@@ -32,6 +32,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ...section('not chosen then', rejected.map(rejectionRow)),
     ...section('other events in that epoch', past || wide ? events.map(eventRow) : []),
     ...replicatedLines(response),
+    leaseReserve && span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
     ...response.warnings.map((warning) => span(`warning: ${warning}`, 'warning')),
     waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),

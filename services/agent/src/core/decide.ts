@@ -25,6 +25,9 @@ const TABLES: Readonly<Record<Action, readonly Rule[]>> = {
   demote: DEMOTE_RULES,
   stop: STOP_RULES,
   failed: FAILED_RULES,
+  // Only a proxy has these scripts.
+  'before-switchover': [],
+  'master-promoted': [],
 };
 
 export interface Decision {

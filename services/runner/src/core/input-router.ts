@@ -100,6 +100,7 @@ export class InputRouter {
     const sentAt = reporting.sentAt(assignment.number);
     if (!ownLease.accept(assignment, sentAt, now)) return;
     reporting.answered(assignment.number, elector, now);
+    this.#parts.proxies = assignment.proxies;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     const { data, replicas, services, newServices } = supervision;

@@ -1,9 +1,16 @@
 // Decides whether this runner's services may be stopped, started or promoted now, and what their scripts are told.
 import { earliest, type Instant } from '@koi/lib/base/time';
+import type { ProxyOrders } from '@koi/lib/protocol/report';
 import type { TakedownReason } from './facts/effect.ts';
-import type { Level } from './facts/record.ts';
 import type { RunnerParts } from './runner-parts.ts';
 import type { Orders } from './service/permission.ts';
+
+const NO_PROXIES: ProxyOrders = {
+  announcement: 0,
+  awaited: false,
+  promoted: [],
+  restarting: false,
+};
 
 export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   const { options, ownLease, shutdown, subscriber, supervision, declining } = parts;
@@ -11,8 +18,12 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   const { epoch, told, killAt, fenceAt } = ownLease.record;
   const master = told?.master;
   const follows = master === options.name ? undefined : master;
+  const stopCause = stopCauseOf(parts);
+  const rises = ownLease.mayBeMaster(now) && !declined;
   return {
-    level: levelOf(parts, declined, now),
+    level: stopCause !== undefined ? 'stopped' : rises ? 'promoted' : 'started',
+    stopCause,
+    proxies: parts.proxies ?? NO_PROXIES,
     scripts: permissionOf(parts),
     holding: ownLease.holding(now),
     leaving: shutdown.begun,
@@ -34,14 +45,17 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   };
 }
 
-function levelOf(
-  { shutdown, supervision, ownLease }: RunnerParts,
-  declined: boolean,
-  now: Instant,
-): Level {
-  if (shutdown.begun || supervision.failed) return 'stopped';
-  if (ownLease.heard && ownLease.target === 'stopped') return 'stopped';
-  return ownLease.mayBeMaster(now) && !declined ? 'promoted' : 'started';
+function stopCauseOf({
+  shutdown,
+  supervision,
+  ownLease,
+  proxies,
+}: RunnerParts): Orders['stopCause'] {
+  if (shutdown.begun || supervision.services.some(({ definition }) => definition.disabled))
+    return 'order';
+  if (ownLease.heard && ownLease.target === 'stopped')
+    return proxies?.restarting ? 'restart' : 'order';
+  return supervision.failed ? 'failure' : undefined;
 }
 
 function reasonOf({ shutdown, supervision, ownLease }: RunnerParts, now: Instant): TakedownReason {

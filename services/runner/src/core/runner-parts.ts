@@ -1,10 +1,11 @@
 // Creates the parts of koi-runner's core, and has the few facts and actions that need several of them.
 import type { Instant } from '@koi/lib/base/time';
-import type { RunnerState } from '@koi/lib/protocol/report';
+import type { ProxyOrders, RunnerState } from '@koi/lib/protocol/report';
 import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
 import type { RunnerRecord } from './facts/record.ts';
 import { Declining } from './lease/declining.ts';
+import { LeaseWatch } from './lease/lease-watch.ts';
 import { LostRecord } from './lease/lost-record.ts';
 import { OwnLease } from './lease/own-lease.ts';
 import { LostLeaseSteps } from './lost-lease/lost-lease-steps.ts';
@@ -31,6 +32,9 @@ export class RunnerParts {
   readonly shutdown: Shutdown;
   readonly declining = new Declining();
   readonly subscriber = new BulletinSubscriber();
+  readonly leaseWatch = new LeaseWatch();
+  /** M14: from the last assignment. */
+  proxies: ProxyOrders | undefined;
   /** When the services directory is read next, which starts a round of statuses. */
   roundAt: Instant;
 

@@ -22,7 +22,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/admin/v1/admin_service.proto.
  */
 export const file_koi_admin_v1_admin_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIuICCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjMKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiNQoTU3RhcnRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjIKEVN0b3BSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI0ChJTdG9wUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI3ChVSZXN0YXJ0UnVubmVyc1JlcXVlc3QSDwoHcnVubmVycxgBIAMoCRINCgVncm91cBgCIAEoCSI4ChZSZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiFgoUQ2FuY2VsUmVzdGFydFJlcXVlc3QiNwoVQ2FuY2VsUmVzdGFydFJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiJQoTRm9yZ2V0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkiNgoURm9yZ2V0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI1ChRSZWNvdmVyUnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiKQoVUmVjb3ZlclJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIjkKGENvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiLQoZQ29uZmlybVJ1bm5lckRvd25SZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCIkChJSZWNvbmZpZ3VyZVJlcXVlc3QSDgoGcnVubmVyGAEgASgJIicKE1JlY29uZmlndXJlUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQqewoFRmF1bHQSFQoRRkFVTFRfVU5TUEVDSUZJRUQQABITCg9GQVVMVF9IT1NUX0RJRVMQARIWChJGQVVMVF9FTEVDVE9SX0RJRVMQAhIVChFGQVVMVF9SVU5ORVJfRElFUxADEhcKE0ZBVUxUX1NFUlZJQ0VfRkFJTFMQBDK/DQoMQWRtaW5TZXJ2aWNlElQKCkdldENsdXN0ZXISHy5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlc3BvbnNlIgOQAgESXAoMV2F0Y2hDbHVzdGVyEiEua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVzcG9uc2UiA5ACATABEksKB0dldE5vZGUSHC5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlcXVlc3QaHS5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlc3BvbnNlIgOQAgESVAoKTGlzdEV2ZW50cxIfLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVzcG9uc2UiA5ACARJZCgtXYXRjaEV2ZW50cxIgLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1JlcXVlc3QaIS5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXNwb25zZSIDkAIBMAESWgoMTGlzdEZhaWx1cmVzEiEua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1JlcXVlc3QaIi5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVzcG9uc2UiA5ACARJLCgdFeHBsYWluEhwua29pLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBEl0KDVByb21vdGVSdW5uZXISIi5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlc3BvbnNlIgOQAgISWgoMRGVtb3RlTWFzdGVyEiEua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVzcG9uc2UiA5ACAhJXCgtFbGVjdE1hc3RlchIgLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXNwb25zZSIDkAICEmAKDlNldE1haW50ZW5hbmNlEiMua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVxdWVzdBokLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlc3BvbnNlIgOQAgISVwoLU3RhcnRSdW5uZXISIC5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVzcG9uc2UiA5ACAhJUCgpTdG9wUnVubmVyEh8ua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXNwb25zZSIDkAICElsKDlJlc3RhcnRSdW5uZXJzEiMua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVxdWVzdBokLmtvaS5hZG1pbi52MS5SZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEl0KDUNhbmNlbFJlc3RhcnQSIi5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlcXVlc3QaIy5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlc3BvbnNlIgOQAgISWgoMRm9yZ2V0UnVubmVyEiEua29pLmFkbWluLnYxLkZvcmdldFJ1bm5lclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVzcG9uc2UiA5ACAhJYCg1SZWNvdmVyUnVubmVyEiIua29pLmFkbWluLnYxLlJlY292ZXJSdW5uZXJSZXF1ZXN0GiMua29pLmFkbWluLnYxLlJlY292ZXJSdW5uZXJSZXNwb25zZRJpChFDb25maXJtUnVubmVyRG93bhImLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlcXVlc3QaJy5rb2kuYWRtaW4udjEuQ29uZmlybVJ1bm5lckRvd25SZXNwb25zZSIDkAICElIKC1JlY29uZmlndXJlEiAua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVxdWVzdBohLmtvaS5hZG1pbi52MS5SZWNvbmZpZ3VyZVJlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIpUDCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlIrwBCgxMZWFzZVJlc2VydmUSDgoGcnVubmVyGAEgASgJEicKBGxlZnQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLAoIbG93X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBXRpZ2h0GAUgASgIEgwKBHRleHQYBiABKAkiWQoUUHJvbW90ZVJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWZvcmNlGAIgASgIEg0KBWdyb3VwGAMgASgJEhMKC2FjY2VwdF9sb3NzGAQgASgIIjcKFVByb21vdGVSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiQKE0RlbW90ZU1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNgoURGVtb3RlTWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChJFbGVjdE1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNQoTRWxlY3RNYXN0ZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiMKFVNldE1haW50ZW5hbmNlUmVxdWVzdBIKCgJvbhgBIAEoCCI4ChZTZXRNYWludGVuYW5jZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMwoSU3RhcnRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI1ChNTdGFydFJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMgoRU3RvcFJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIjQKElN0b3BSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjcKFVJlc3RhcnRSdW5uZXJzUmVxdWVzdBIPCgdydW5uZXJzGAEgAygJEg0KBWdyb3VwGAIgASgJIjgKFlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIWChRDYW5jZWxSZXN0YXJ0UmVxdWVzdCI3ChVDYW5jZWxSZXN0YXJ0UmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIlChNGb3JnZXRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSI2ChRGb3JnZXRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjUKFFJlY292ZXJSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSIpChVSZWNvdmVyUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiOQoYQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSItChlDb25maXJtUnVubmVyRG93blJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIiQKElJlY29uZmlndXJlUmVxdWVzdBIOCgZydW5uZXIYASABKAkiJwoTUmVjb25maWd1cmVSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCp7CgVGYXVsdBIVChFGQVVMVF9VTlNQRUNJRklFRBAAEhMKD0ZBVUxUX0hPU1RfRElFUxABEhYKEkZBVUxUX0VMRUNUT1JfRElFUxACEhUKEUZBVUxUX1JVTk5FUl9ESUVTEAMSFwoTRkFVTFRfU0VSVklDRV9GQUlMUxAEMr8NCgxBZG1pblNlcnZpY2USVAoKR2V0Q2x1c3RlchIfLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVxdWVzdBogLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVzcG9uc2UiA5ACARJcCgxXYXRjaENsdXN0ZXISIS5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5XYXRjaENsdXN0ZXJSZXNwb25zZSIDkAIBMAESSwoHR2V0Tm9kZRIcLmtvaS5hZG1pbi52MS5HZXROb2RlUmVxdWVzdBodLmtvaS5hZG1pbi52MS5HZXROb2RlUmVzcG9uc2UiA5ACARJUCgpMaXN0RXZlbnRzEh8ua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXF1ZXN0GiAua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXNwb25zZSIDkAIBElkKC1dhdGNoRXZlbnRzEiAua29pLmFkbWluLnYxLldhdGNoRXZlbnRzUmVxdWVzdBohLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1Jlc3BvbnNlIgOQAgEwARJaCgxMaXN0RmFpbHVyZXMSIS5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5MaXN0RmFpbHVyZXNSZXNwb25zZSIDkAIBEksKB0V4cGxhaW4SHC5rb2kuYWRtaW4udjEuRXhwbGFpblJlcXVlc3QaHS5rb2kuYWRtaW4udjEuRXhwbGFpblJlc3BvbnNlIgOQAgESXQoNUHJvbW90ZVJ1bm5lchIiLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVxdWVzdBojLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVzcG9uc2UiA5ACAhJaCgxEZW1vdGVNYXN0ZXISIS5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5EZW1vdGVNYXN0ZXJSZXNwb25zZSIDkAICElcKC0VsZWN0TWFzdGVyEiAua29pLmFkbWluLnYxLkVsZWN0TWFzdGVyUmVxdWVzdBohLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlc3BvbnNlIgOQAgISYAoOU2V0TWFpbnRlbmFuY2USIy5rb2kuYWRtaW4udjEuU2V0TWFpbnRlbmFuY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVzcG9uc2UiA5ACAhJXCgtTdGFydFJ1bm5lchIgLmtvaS5hZG1pbi52MS5TdGFydFJ1bm5lclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXNwb25zZSIDkAICElQKClN0b3BSdW5uZXISHy5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFJ1bm5lcnMSIy5rb2kuYWRtaW4udjEuUmVzdGFydFJ1bm5lcnNSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USXQoNQ2FuY2VsUmVzdGFydBIiLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVxdWVzdBojLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVzcG9uc2UiA5ACAhJaCgxGb3JnZXRSdW5uZXISIS5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5Gb3JnZXRSdW5uZXJSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * Requests the state of the cluster.
@@ -570,6 +570,13 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
    * @generated from field: repeated string warnings = 12;
    */
   warnings: string[];
+
+  /**
+   * How near a master has come to the end of its lease. Absent: no runner knows, or the present is not explained.
+   *
+   * @generated from field: koi.admin.v1.LeaseReserve lease_reserve = 13;
+   */
+  leaseReserve?: LeaseReserve | undefined;
 };
 
 /**
@@ -578,6 +585,62 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
   messageDesc(file_koi_admin_v1_admin_service, 15);
+
+/**
+ * The least that was left of a master's lease when it was renewed. Each runner remembers this until it restarts.
+ *
+ * @generated from message koi.admin.v1.LeaseReserve
+ */
+export type LeaseReserve = Message<"koi.admin.v1.LeaseReserve"> & {
+  /**
+   * The runner that was master.
+   *
+   * @generated from field: string runner = 1;
+   */
+  runner: string;
+
+  /**
+   * How much was left: a host that had stood still for that much longer would have lost its role. 0: the lease ended.
+   *
+   * @generated from field: google.protobuf.Duration left = 2;
+   */
+  left?: Duration | undefined;
+
+  /**
+   * The length of a whole lease.
+   *
+   * @generated from field: google.protobuf.Duration lease = 3;
+   */
+  lease?: Duration | undefined;
+
+  /**
+   * When that was, by the runner's wall clock.
+   *
+   * @generated from field: google.protobuf.Timestamp low_time = 4;
+   */
+  lowTime?: Timestamp | undefined;
+
+  /**
+   * Whether less than a quarter was left, so that longer times may suit this cluster better.
+   *
+   * @generated from field: bool tight = 5;
+   */
+  tight: boolean;
+
+  /**
+   * The same as a sentence.
+   *
+   * @generated from field: string text = 6;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.LeaseReserve.
+ * Use `create(LeaseReserveSchema)` to create a new message.
+ */
+export const LeaseReserveSchema: GenMessage<LeaseReserve> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 16);
 
 /**
  * Requests that a runner becomes master.
@@ -621,7 +684,7 @@ export type PromoteRunnerRequest = Message<"koi.admin.v1.PromoteRunnerRequest"> 
  * Use `create(PromoteRunnerRequestSchema)` to create a new message.
  */
 export const PromoteRunnerRequestSchema: GenMessage<PromoteRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 16);
+  messageDesc(file_koi_admin_v1_admin_service, 17);
 
 /**
  * Confirms that the command is committed.
@@ -649,7 +712,7 @@ export type PromoteRunnerResponse = Message<"koi.admin.v1.PromoteRunnerResponse"
  * Use `create(PromoteRunnerResponseSchema)` to create a new message.
  */
 export const PromoteRunnerResponseSchema: GenMessage<PromoteRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 17);
+  messageDesc(file_koi_admin_v1_admin_service, 18);
 
 /**
  * Requests manual mode without a master.
@@ -670,7 +733,7 @@ export type DemoteMasterRequest = Message<"koi.admin.v1.DemoteMasterRequest"> & 
  * Use `create(DemoteMasterRequestSchema)` to create a new message.
  */
 export const DemoteMasterRequestSchema: GenMessage<DemoteMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 18);
+  messageDesc(file_koi_admin_v1_admin_service, 19);
 
 /**
  * Confirms that the command is committed.
@@ -698,7 +761,7 @@ export type DemoteMasterResponse = Message<"koi.admin.v1.DemoteMasterResponse"> 
  * Use `create(DemoteMasterResponseSchema)` to create a new message.
  */
 export const DemoteMasterResponseSchema: GenMessage<DemoteMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 19);
+  messageDesc(file_koi_admin_v1_admin_service, 20);
 
 /**
  * Requests the end of manual mode.
@@ -719,7 +782,7 @@ export type ElectMasterRequest = Message<"koi.admin.v1.ElectMasterRequest"> & {
  * Use `create(ElectMasterRequestSchema)` to create a new message.
  */
 export const ElectMasterRequestSchema: GenMessage<ElectMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 20);
+  messageDesc(file_koi_admin_v1_admin_service, 21);
 
 /**
  * Confirms that the command is committed.
@@ -747,7 +810,7 @@ export type ElectMasterResponse = Message<"koi.admin.v1.ElectMasterResponse"> & 
  * Use `create(ElectMasterResponseSchema)` to create a new message.
  */
 export const ElectMasterResponseSchema: GenMessage<ElectMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 21);
+  messageDesc(file_koi_admin_v1_admin_service, 22);
 
 /**
  * Requests the start or end of maintenance.
@@ -768,7 +831,7 @@ export type SetMaintenanceRequest = Message<"koi.admin.v1.SetMaintenanceRequest"
  * Use `create(SetMaintenanceRequestSchema)` to create a new message.
  */
 export const SetMaintenanceRequestSchema: GenMessage<SetMaintenanceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 22);
+  messageDesc(file_koi_admin_v1_admin_service, 23);
 
 /**
  * Confirms that the command is committed. Runners receive it at once, with their next assignment.
@@ -796,7 +859,7 @@ export type SetMaintenanceResponse = Message<"koi.admin.v1.SetMaintenanceRespons
  * Use `create(SetMaintenanceResponseSchema)` to create a new message.
  */
 export const SetMaintenanceResponseSchema: GenMessage<SetMaintenanceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 23);
+  messageDesc(file_koi_admin_v1_admin_service, 24);
 
 /**
  * Requests the start of a stopped runner's services.
@@ -824,7 +887,7 @@ export type StartRunnerRequest = Message<"koi.admin.v1.StartRunnerRequest"> & {
  * Use `create(StartRunnerRequestSchema)` to create a new message.
  */
 export const StartRunnerRequestSchema: GenMessage<StartRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 24);
+  messageDesc(file_koi_admin_v1_admin_service, 25);
 
 /**
  * Confirms that the command is committed.
@@ -852,7 +915,7 @@ export type StartRunnerResponse = Message<"koi.admin.v1.StartRunnerResponse"> & 
  * Use `create(StartRunnerResponseSchema)` to create a new message.
  */
 export const StartRunnerResponseSchema: GenMessage<StartRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 25);
+  messageDesc(file_koi_admin_v1_admin_service, 26);
 
 /**
  * Requests the stop of a runner's services.
@@ -880,7 +943,7 @@ export type StopRunnerRequest = Message<"koi.admin.v1.StopRunnerRequest"> & {
  * Use `create(StopRunnerRequestSchema)` to create a new message.
  */
 export const StopRunnerRequestSchema: GenMessage<StopRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 26);
+  messageDesc(file_koi_admin_v1_admin_service, 27);
 
 /**
  * Confirms that the command is committed.
@@ -908,7 +971,7 @@ export type StopRunnerResponse = Message<"koi.admin.v1.StopRunnerResponse"> & {
  * Use `create(StopRunnerResponseSchema)` to create a new message.
  */
 export const StopRunnerResponseSchema: GenMessage<StopRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 27);
+  messageDesc(file_koi_admin_v1_admin_service, 28);
 
 /**
  * Requests a rolling restart.
@@ -936,7 +999,7 @@ export type RestartRunnersRequest = Message<"koi.admin.v1.RestartRunnersRequest"
  * Use `create(RestartRunnersRequestSchema)` to create a new message.
  */
 export const RestartRunnersRequestSchema: GenMessage<RestartRunnersRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 28);
+  messageDesc(file_koi_admin_v1_admin_service, 29);
 
 /**
  * Confirms that the command is committed.
@@ -964,7 +1027,7 @@ export type RestartRunnersResponse = Message<"koi.admin.v1.RestartRunnersRespons
  * Use `create(RestartRunnersResponseSchema)` to create a new message.
  */
 export const RestartRunnersResponseSchema: GenMessage<RestartRunnersResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 29);
+  messageDesc(file_koi_admin_v1_admin_service, 30);
 
 /**
  * Requests the end of a rolling restart.
@@ -979,7 +1042,7 @@ export type CancelRestartRequest = Message<"koi.admin.v1.CancelRestartRequest"> 
  * Use `create(CancelRestartRequestSchema)` to create a new message.
  */
 export const CancelRestartRequestSchema: GenMessage<CancelRestartRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 30);
+  messageDesc(file_koi_admin_v1_admin_service, 31);
 
 /**
  * Confirms that the command is committed.
@@ -1007,7 +1070,7 @@ export type CancelRestartResponse = Message<"koi.admin.v1.CancelRestartResponse"
  * Use `create(CancelRestartResponseSchema)` to create a new message.
  */
 export const CancelRestartResponseSchema: GenMessage<CancelRestartResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 31);
+  messageDesc(file_koi_admin_v1_admin_service, 32);
 
 /**
  * Requests that a runner is forgotten.
@@ -1028,7 +1091,7 @@ export type ForgetRunnerRequest = Message<"koi.admin.v1.ForgetRunnerRequest"> & 
  * Use `create(ForgetRunnerRequestSchema)` to create a new message.
  */
 export const ForgetRunnerRequestSchema: GenMessage<ForgetRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 32);
+  messageDesc(file_koi_admin_v1_admin_service, 33);
 
 /**
  * Confirms that the command is committed.
@@ -1056,7 +1119,7 @@ export type ForgetRunnerResponse = Message<"koi.admin.v1.ForgetRunnerResponse"> 
  * Use `create(ForgetRunnerResponseSchema)` to create a new message.
  */
 export const ForgetRunnerResponseSchema: GenMessage<ForgetRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 33);
+  messageDesc(file_koi_admin_v1_admin_service, 34);
 
 /**
  * Requests that failures are forgotten.
@@ -1084,7 +1147,7 @@ export type RecoverRunnerRequest = Message<"koi.admin.v1.RecoverRunnerRequest"> 
  * Use `create(RecoverRunnerRequestSchema)` to create a new message.
  */
 export const RecoverRunnerRequestSchema: GenMessage<RecoverRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 34);
+  messageDesc(file_koi_admin_v1_admin_service, 35);
 
 /**
  * Confirms that the command is committed.
@@ -1105,7 +1168,7 @@ export type RecoverRunnerResponse = Message<"koi.admin.v1.RecoverRunnerResponse"
  * Use `create(RecoverRunnerResponseSchema)` to create a new message.
  */
 export const RecoverRunnerResponseSchema: GenMessage<RecoverRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 35);
+  messageDesc(file_koi_admin_v1_admin_service, 36);
 
 /**
  * Confirms that a runner is down.
@@ -1134,7 +1197,7 @@ export type ConfirmRunnerDownRequest = Message<"koi.admin.v1.ConfirmRunnerDownRe
  * Use `create(ConfirmRunnerDownRequestSchema)` to create a new message.
  */
 export const ConfirmRunnerDownRequestSchema: GenMessage<ConfirmRunnerDownRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 36);
+  messageDesc(file_koi_admin_v1_admin_service, 37);
 
 /**
  * Confirms that the command is committed.
@@ -1155,7 +1218,7 @@ export type ConfirmRunnerDownResponse = Message<"koi.admin.v1.ConfirmRunnerDownR
  * Use `create(ConfirmRunnerDownResponseSchema)` to create a new message.
  */
 export const ConfirmRunnerDownResponseSchema: GenMessage<ConfirmRunnerDownResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 37);
+  messageDesc(file_koi_admin_v1_admin_service, 38);
 
 /**
  * Requests that the configuration file is read again.
@@ -1176,7 +1239,7 @@ export type ReconfigureRequest = Message<"koi.admin.v1.ReconfigureRequest"> & {
  * Use `create(ReconfigureRequestSchema)` to create a new message.
  */
 export const ReconfigureRequestSchema: GenMessage<ReconfigureRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 38);
+  messageDesc(file_koi_admin_v1_admin_service, 39);
 
 /**
  * Confirms that the command is committed.
@@ -1197,7 +1260,7 @@ export type ReconfigureResponse = Message<"koi.admin.v1.ReconfigureResponse"> & 
  * Use `create(ReconfigureResponseSchema)` to create a new message.
  */
 export const ReconfigureResponseSchema: GenMessage<ReconfigureResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 39);
+  messageDesc(file_koi_admin_v1_admin_service, 40);
 
 /**
  * The kind of a single failure.

@@ -20,7 +20,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/runner/v1/runner_service.proto.
  */
 export const file_koi_runner_v1_runner_service: GenFile = /*@__PURE__*/
-  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSKtCAoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzEikKCHJlYWRpbmdzGB0gAygLMhcua29pLnJ1bm5lci52MS5SZWFkaW5ncxIPCgdkaWZmZXJzGB4gAygJEi8KC3JlcG9ydF90aW1lGB8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEINCgtfZGF0YV9yb3VuZEILCglfYnVsbGV0aW4iwAEKCFJlYWRpbmdzEg8KB3NlcnZpY2UYASABKAkSLQoKc3RhdHVzX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZjaGVja3MYAyADKAsyFS5rb2kuY2x1c3Rlci52MS5DaGVjaxIhCgRsYWdzGAQgAygLMhMua29pLmNsdXN0ZXIudjEuTGFnEioKCHByb2dyZXNzGAUgASgLMhgua29pLmNsdXN0ZXIudjEuUHJvZ3Jlc3MiaAoLU2NyaXB0VGltZXMSDwoHc2VydmljZRgBIAEoCRIOCgZhY3Rpb24YAiABKAkSDgoGY291bnRzGAMgAygNEigKBXRvdGFsGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKBUxlYXNlEg0KBWVwb2NoGAEgASgEEisKCGR1cmF0aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIikKC01haW50ZW5hbmNlEgoKAm9uGAEgASgIEg4KBmNoYW5nZRgCIAEoBCK3AwoKQXNzaWdubWVudBIMCgR0ZXJtGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEg8KB3Nlc3Npb24YAyABKAkSDgoGbnVtYmVyGAQgASgEEiUKBnRhcmdldBgFIAEoDjIVLmtvaS5ydW5uZXIudjEuVGFyZ2V0EiMKBWxlYXNlGAYgASgLMhQua29pLnJ1bm5lci52MS5MZWFzZRIPCgdyZWxlYXNlGAcgASgEEg4KBm1hc3RlchgIIAEoCRIvCgttYWludGVuYW5jZRgJIAEoCzIaLmtvaS5ydW5uZXIudjEuTWFpbnRlbmFuY2USEAoIcmVjb3ZlcnkYCiABKAQSEwoLcmVjb25maWd1cmUYCyABKAQSDgoGcmVhc29uGAwgASgJEjcKD2Fzc2lnbm1lbnRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBCAhgBEhIKCmRhdGFfcm91bmQYDiABKAQSKQoIYnVsbGV0aW4YDyABKAsyFy5rb2kucnVubmVyLnYxLkJ1bGxldGluEgwKBHNlYWwYECABKAQSDQoFZmV3ZXIYESABKAgiJwoGTWVtYmVyEgwKBG5hbWUYASABKAkSDwoHYWRkcmVzcxgCIAEoCSKpAQoIQnVsbGV0aW4SDgoGbnVtYmVyGAEgASgEEiYKB21lbWJlcnMYAiADKAsyFS5rb2kucnVubmVyLnYxLk1lbWJlchIpCgZ2YWx1ZXMYAyADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSKgoHaW5fc3luYxgEIAMoCzIZLmtvaS5jbHVzdGVyLnYxLkluU3luY1NldBIOCgZwcm92ZW4YBSADKAkiJgoFSGVhcmQSDgoGbnVtYmVyGAEgASgEEg0KBWZld2VyGAIgASgIKlsKBlRhcmdldBIWChJUQVJHRVRfVU5TUEVDSUZJRUQQABISCg5UQVJHRVRfU1RPUFBFRBABEhIKDlRBUkdFVF9TVEFOREJZEAISEQoNVEFSR0VUX01BU1RFUhADMloKDVJ1bm5lclNlcnZpY2USSQoGQXR0YWNoEhwua29pLnJ1bm5lci52MS5BdHRhY2hSZXF1ZXN0Gh0ua29pLnJ1bm5lci52MS5BdHRhY2hSZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSL+CAoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzEikKCHJlYWRpbmdzGB0gAygLMhcua29pLnJ1bm5lci52MS5SZWFkaW5ncxIPCgdkaWZmZXJzGB4gAygJEi8KC3JlcG9ydF90aW1lGB8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglhbm5vdW5jZXMYICABKAgSEAoIcHJlcGFyZWQYISABKAQSKgoJbGVhc2VfbG93GCIgASgLMhcua29pLnJ1bm5lci52MS5MZWFzZUxvd0INCgtfZGF0YV9yb3VuZEILCglfYnVsbGV0aW4iYQoITGVhc2VMb3cSJwoEbGVmdBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIsCghsb3dfdGltZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiwAEKCFJlYWRpbmdzEg8KB3NlcnZpY2UYASABKAkSLQoKc3RhdHVzX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZjaGVja3MYAyADKAsyFS5rb2kuY2x1c3Rlci52MS5DaGVjaxIhCgRsYWdzGAQgAygLMhMua29pLmNsdXN0ZXIudjEuTGFnEioKCHByb2dyZXNzGAUgASgLMhgua29pLmNsdXN0ZXIudjEuUHJvZ3Jlc3MiaAoLU2NyaXB0VGltZXMSDwoHc2VydmljZRgBIAEoCRIOCgZhY3Rpb24YAiABKAkSDgoGY291bnRzGAMgAygNEigKBXRvdGFsGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKBUxlYXNlEg0KBWVwb2NoGAEgASgEEisKCGR1cmF0aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIikKC01haW50ZW5hbmNlEgoKAm9uGAEgASgIEg4KBmNoYW5nZRgCIAEoBCLkAwoKQXNzaWdubWVudBIMCgR0ZXJtGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEg8KB3Nlc3Npb24YAyABKAkSDgoGbnVtYmVyGAQgASgEEiUKBnRhcmdldBgFIAEoDjIVLmtvaS5ydW5uZXIudjEuVGFyZ2V0EiMKBWxlYXNlGAYgASgLMhQua29pLnJ1bm5lci52MS5MZWFzZRIPCgdyZWxlYXNlGAcgASgEEg4KBm1hc3RlchgIIAEoCRIvCgttYWludGVuYW5jZRgJIAEoCzIaLmtvaS5ydW5uZXIudjEuTWFpbnRlbmFuY2USEAoIcmVjb3ZlcnkYCiABKAQSEwoLcmVjb25maWd1cmUYCyABKAQSDgoGcmVhc29uGAwgASgJEjcKD2Fzc2lnbm1lbnRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBCAhgBEhIKCmRhdGFfcm91bmQYDiABKAQSKQoIYnVsbGV0aW4YDyABKAsyFy5rb2kucnVubmVyLnYxLkJ1bGxldGluEgwKBHNlYWwYECABKAQSDQoFZmV3ZXIYESABKAgSKwoHcHJveGllcxgSIAEoCzIaLmtvaS5ydW5uZXIudjEuUHJveHlPcmRlcnMiWgoLUHJveHlPcmRlcnMSFAoMYW5ub3VuY2VtZW50GAEgASgEEg8KB2F3YWl0ZWQYAiABKAgSEAoIcHJvbW90ZWQYAyADKAkSEgoKcmVzdGFydGluZxgEIAEoCCInCgZNZW1iZXISDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJIqkBCghCdWxsZXRpbhIOCgZudW1iZXIYASABKAQSJgoHbWVtYmVycxgCIAMoCzIVLmtvaS5ydW5uZXIudjEuTWVtYmVyEikKBnZhbHVlcxgDIAMoCzIZLmtvaS5jbHVzdGVyLnYxLktlcHRWYWx1ZRIqCgdpbl9zeW5jGAQgAygLMhkua29pLmNsdXN0ZXIudjEuSW5TeW5jU2V0Eg4KBnByb3ZlbhgFIAMoCSImCgVIZWFyZBIOCgZudW1iZXIYASABKAQSDQoFZmV3ZXIYAiABKAgqWwoGVGFyZ2V0EhYKElRBUkdFVF9VTlNQRUNJRklFRBAAEhIKDlRBUkdFVF9TVE9QUEVEEAESEgoOVEFSR0VUX1NUQU5EQlkQAhIRCg1UQVJHRVRfTUFTVEVSEAMyWgoNUnVubmVyU2VydmljZRJJCgZBdHRhY2gSHC5rb2kucnVubmVyLnYxLkF0dGFjaFJlcXVlc3QaHS5rb2kucnVubmVyLnYxLkF0dGFjaFJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * A message from a runner.
@@ -430,6 +430,27 @@ export type Report = Message<"koi.runner.v1.Report"> & {
    * @generated from field: google.protobuf.Timestamp report_time = 31;
    */
   reportTime?: Timestamp | undefined;
+
+  /**
+   * Whether this master waits for the proxies of all hosts before its planned demotion (rule M14).
+   *
+   * @generated from field: bool announces = 32;
+   */
+  announces: boolean;
+
+  /**
+   * The present announcement (ProxyOrders.announcement), if the runner's proxies have prepared for it. Otherwise 0.
+   *
+   * @generated from field: uint64 prepared = 33;
+   */
+  prepared: bigint;
+
+  /**
+   * When the runner was nearest to the end of a lease since the daemon started. Absent: it has not been master.
+   *
+   * @generated from field: koi.runner.v1.LeaseLow lease_low = 34;
+   */
+  leaseLow?: LeaseLow | undefined;
 };
 
 /**
@@ -438,6 +459,34 @@ export type Report = Message<"koi.runner.v1.Report"> & {
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_koi_runner_v1_runner_service, 4);
+
+/**
+ * The moment at which a master was nearest to the end of its lease.
+ *
+ * @generated from message koi.runner.v1.LeaseLow
+ */
+export type LeaseLow = Message<"koi.runner.v1.LeaseLow"> & {
+  /**
+   * How much of the lease was left. 0: it ended.
+   *
+   * @generated from field: google.protobuf.Duration left = 1;
+   */
+  left?: Duration | undefined;
+
+  /**
+   * When that was, by the runner's wall clock.
+   *
+   * @generated from field: google.protobuf.Timestamp low_time = 2;
+   */
+  lowTime?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message koi.runner.v1.LeaseLow.
+ * Use `create(LeaseLowSchema)` to create a new message.
+ */
+export const LeaseLowSchema: GenMessage<LeaseLow> = /*@__PURE__*/
+  messageDesc(file_koi_runner_v1_runner_service, 5);
 
 /**
  * The part of a service's health that changes with each status.
@@ -486,7 +535,7 @@ export type Readings = Message<"koi.runner.v1.Readings"> & {
  * Use `create(ReadingsSchema)` to create a new message.
  */
 export const ReadingsSchema: GenMessage<Readings> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 5);
+  messageDesc(file_koi_runner_v1_runner_service, 6);
 
 /**
  * Counts the runs of a service's script by their duration.
@@ -529,7 +578,7 @@ export type ScriptTimes = Message<"koi.runner.v1.ScriptTimes"> & {
  * Use `create(ScriptTimesSchema)` to create a new message.
  */
 export const ScriptTimesSchema: GenMessage<ScriptTimes> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 6);
+  messageDesc(file_koi_runner_v1_runner_service, 7);
 
 /**
  * Allows a runner to be master in an epoch for a limited time.
@@ -557,7 +606,7 @@ export type Lease = Message<"koi.runner.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 7);
+  messageDesc(file_koi_runner_v1_runner_service, 8);
 
 /**
  * The cluster's maintenance, as committed.
@@ -585,7 +634,7 @@ export type Maintenance = Message<"koi.runner.v1.Maintenance"> & {
  * Use `create(MaintenanceSchema)` to create a new message.
  */
 export const MaintenanceSchema: GenMessage<Maintenance> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 8);
+  messageDesc(file_koi_runner_v1_runner_service, 9);
 
 /**
  * Sets the whole target state of a runner. The runner drops an assignment that is not newer by (term, sequence).
@@ -715,6 +764,13 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
    * @generated from field: bool fewer = 17;
    */
   fewer: boolean;
+
+  /**
+   * What the runner has to know for the sake of proxies. Absent: no runner has one.
+   *
+   * @generated from field: koi.runner.v1.ProxyOrders proxies = 18;
+   */
+  proxies?: ProxyOrders | undefined;
 };
 
 /**
@@ -722,7 +778,49 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
  * Use `create(AssignmentSchema)` to create a new message.
  */
 export const AssignmentSchema: GenMessage<Assignment> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 9);
+  messageDesc(file_koi_runner_v1_runner_service, 10);
+
+/**
+ * Lets the services that pass clients on to the master hold them during a switchover (rule M14).
+ *
+ * @generated from message koi.runner.v1.ProxyOrders
+ */
+export type ProxyOrders = Message<"koi.runner.v1.ProxyOrders"> & {
+  /**
+   * The switchover that the master has announced. Another number is a new one. 0: none.
+   *
+   * @generated from field: uint64 announcement = 1;
+   */
+  announcement: bigint;
+
+  /**
+   * For the master: whether a proxy that is heard has not prepared for a switchover.
+   *
+   * @generated from field: bool awaited = 2;
+   */
+  awaited: boolean;
+
+  /**
+   * The services that are promoted on the master. Empty while it is silent or about to go.
+   *
+   * @generated from field: repeated string promoted = 3;
+   */
+  promoted: string[];
+
+  /**
+   * Whether the runner is stopped only for a rolling restart.
+   *
+   * @generated from field: bool restarting = 4;
+   */
+  restarting: boolean;
+};
+
+/**
+ * Describes the message koi.runner.v1.ProxyOrders.
+ * Use `create(ProxyOrdersSchema)` to create a new message.
+ */
+export const ProxyOrdersSchema: GenMessage<ProxyOrders> = /*@__PURE__*/
+  messageDesc(file_koi_runner_v1_runner_service, 11);
 
 /**
  * A runner and the address of its host.
@@ -750,7 +848,7 @@ export type Member = Message<"koi.runner.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 10);
+  messageDesc(file_koi_runner_v1_runner_service, 12);
 
 /**
  * Information about the cluster that every runner passes on to its services.
@@ -799,7 +897,7 @@ export type Bulletin = Message<"koi.runner.v1.Bulletin"> & {
  * Use `create(BulletinSchema)` to create a new message.
  */
 export const BulletinSchema: GenMessage<Bulletin> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 11);
+  messageDesc(file_koi_runner_v1_runner_service, 13);
 
 /**
  * Confirms that a report has arrived.
@@ -827,7 +925,7 @@ export type Heard = Message<"koi.runner.v1.Heard"> & {
  * Use `create(HeardSchema)` to create a new message.
  */
 export const HeardSchema: GenMessage<Heard> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 12);
+  messageDesc(file_koi_runner_v1_runner_service, 14);
 
 /**
  * The state that a runner should reach. The runner chooses the steps itself.

@@ -32,6 +32,9 @@ const TABLES: Readonly<Record<Action, readonly RedisRule[]>> = {
   demote: REDIS_DEMOTE_RULES,
   stop: REDIS_STOP_RULES,
   failed: REDIS_FAILED_RULES,
+  // Only a proxy has these scripts.
+  'before-switchover': [],
+  'master-promoted': [],
 };
 
 /** The time between two statuses of a settled server. The agent asks for one as soon as something changes. */

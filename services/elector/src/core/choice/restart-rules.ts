@@ -102,11 +102,17 @@ export function isSettled(input: RuleInput): boolean {
   return target === undefined && report?.state === 'master' && isComplete(report.services);
 }
 
+/** M14: a proxy keeps its clients, unless it waits for a restart itself. */
 export function isDown(host: string, input: RuleInput): boolean {
   const report = heardReport(host, input);
   return (
     report?.state === 'stopped' &&
-    report.services.every(({ state }) => state === 'stopped' || state === 'failed')
+    report.services.every(
+      ({ state, proxy, pendingRestart }) =>
+        state === 'stopped' ||
+        state === 'failed' ||
+        (proxy && state === 'started' && !pendingRestart),
+    )
   );
 }
 

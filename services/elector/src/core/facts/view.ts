@@ -4,6 +4,7 @@ import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import type {
   FailureReport,
+  LeaseLow,
   LostLease,
   Report,
   RunnerState,
@@ -171,6 +172,14 @@ export interface CandidateView {
   readonly services: readonly ServiceView[];
 }
 
+/** The lowest point of all runners' leases. */
+export interface LeaseReserve extends LeaseLow {
+  readonly runner: string;
+  readonly lease: Duration;
+  readonly tight: boolean;
+  readonly text: string;
+}
+
 /**
  * The explanation of `koi-admin why`: why the cluster is in its present state, or what happened in an earlier epoch.
  */
@@ -183,6 +192,7 @@ export interface ExplainView
   readonly events: readonly Decision[];
   /** For the present epoch only: the master first, then the others by rank. */
   readonly candidates: readonly CandidateView[];
+  readonly leaseReserve?: LeaseReserve | undefined;
   readonly replicated: readonly ReplicatedService[];
   readonly text: string;
 }

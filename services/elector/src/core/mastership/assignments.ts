@@ -10,6 +10,7 @@ import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
 import { LED_HEARTBEATS } from '../leadership/peers.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
+import { Announcement } from './announcement.ts';
 import type { BulletinPublisher } from './bulletin-publisher.ts';
 
 /** A master in one of these states must step down. */
@@ -35,6 +36,7 @@ export class Assignments {
   readonly #publisher: BulletinPublisher;
   readonly #question: DataQuestion;
   readonly #seal: SealRequest;
+  readonly #announcement: Announcement;
   #sequence = 0;
   readonly #told = new Map<string, Told>();
 
@@ -48,6 +50,18 @@ export class Assignments {
     this.#publisher = publisher;
     this.#question = question;
     this.#seal = seal;
+    this.#announcement = new Announcement(dependencies.replication.term, dependencies.roster);
+  }
+
+  /** M14: brings the orders for proxies up to date. This comes before assignments are sent. */
+  look(now: Instant): void {
+    const {
+      replication: { committed },
+      roster,
+    } = this.#dependencies;
+    if (committed === undefined) return;
+    const stays = this.reasonToGo(roster.get(committed.master)) === undefined;
+    this.#announcement.look(committed, stays, now);
   }
 
   /** Sends a runner its assignment. It contains a lease if the runner's last report is recent enough. */
@@ -93,7 +107,9 @@ export class Assignments {
     // This runs in every step. Except for the master, the orders follow from the charter alone, so they need no
     // comparison.
     const asked =
-      told?.orders.dataRound !== this.#question.number || told.orders.seal !== this.#seal.number;
+      told?.orders.dataRound !== this.#question.number ||
+      told.orders.seal !== this.#seal.number ||
+      !deepEqual(told.orders.proxies, this.#announcement.ordersFor(entry.name, charter));
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
     if (same && deepEqual(told.orders, this.#ordersFor(entry, charter))) return;
     this.assign(entry, now);
@@ -114,6 +130,7 @@ export class Assignments {
     const stopped = charter.stopped.includes(entry.name);
     const stays = holds && reason === undefined;
     const target: Target = stopped ? 'stopped' : stays ? 'master' : 'standby';
+    const proxies = this.#announcement.ordersFor(entry.name, charter);
     return {
       target,
       // M7: a master that must step down releases its epoch. All others release the one before.
@@ -124,6 +141,7 @@ export class Assignments {
       maintenanceChange: charter.maintenanceChange,
       dataRound: this.#question.number,
       seal: this.#seal.number,
+      ...(proxies && { proxies }),
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
   }

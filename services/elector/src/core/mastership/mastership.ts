@@ -67,6 +67,7 @@ export class Mastership {
     const { committed } = this.replication;
     const holds = entry.name === committed?.master && mayHold(entry, committed);
     if (holds) this.#publisher.take(entry, now);
+    this.#assignments.look(now);
     this.#assignments.assign(entry, now);
   }
 
@@ -93,6 +94,7 @@ export class Mastership {
     this.waiting = waiting;
     if (!this.selection.isCommitting) this.#watch.lookAtWait(waiting, now);
     this.timeline.flush(waiting?.until ?? NEVER, now);
+    this.#assignments.look(now);
     for (const entry of this.#dependencies.roster.all()) {
       this.#assignments.assignIfChanged(entry, now);
     }

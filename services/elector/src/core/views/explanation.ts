@@ -14,6 +14,7 @@ import type { CandidateView, ExplainRefusal, ExplainView, RunnerView } from '../
 import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
+import { leaseReserve } from './lease-reserve.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** Explains the present (epoch 0 or the current one) or an earlier epoch. */
@@ -49,7 +50,15 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
   const asked = candidates.find((each) => each.runner === runner && !each.master);
   const text =
     asked === undefined ? describePresent(source, decision, waiting) : describeCandidate(asked);
-  const present = { master, epoch, waiting, blocked, replicated, warnings };
+  const present = {
+    master,
+    epoch,
+    waiting,
+    blocked,
+    replicated,
+    warnings,
+    leaseReserve: leaseReserve(source),
+  };
   return { kind: 'explained', ...present, decision, events, candidates, text };
 }
 

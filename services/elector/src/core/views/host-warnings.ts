@@ -2,7 +2,7 @@
 // disabled or have never worked, and clocks that are off.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
-import { failedChecks } from '../choice/failed-checks.ts';
+import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import { differingSettings, lackedServices } from '../choice/service-differences.ts';
 import type { ViewSource } from './view-source.ts';
@@ -43,7 +43,20 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
             `${service} has never worked on ${name}: \`koi-admin why ${name}\` shows the cause`,
         ),
     );
-  return [...differences, ...untried, ...disabledEverywhere(active)];
+  return [...differences, ...untried, ...disabledEverywhere(active), ...failedProxies(source)];
+}
+
+/** A passive host does not count for READY, but its clients depend on its proxies. */
+function failedProxies(source: ViewSource): readonly string[] {
+  return heardRunners(source)
+    .filter(({ report }) => report.mode === 'passive')
+    .flatMap(({ name, report }) => {
+      const services = report.services.filter(({ proxy }) => proxy);
+      const failure = describeFailedChecks(failedChecks({ ...report, services }));
+      return failure === undefined
+        ? []
+        : `the clients of ${name} may not reach the master: ${failure}`;
+    });
 }
 
 function differencesOf(host: Report, master: Report): readonly string[] {

@@ -32,6 +32,8 @@ export interface RunnerOptions {
 const EXTRA_TIMEOUTS: Readonly<Record<ExtraAction, Duration>> = {
   'before-demote': 10_000,
   'master-changed': 30_000,
+  'before-switchover': 5_000,
+  'master-promoted': 10_000,
 };
 
 export function timeoutOf(

@@ -1,6 +1,7 @@
 // Decides which script a service may run now, and whether its running script must end early.
 import type { Duration } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import type { ProxyOrders } from '@koi/lib/protocol/report';
 import type { ScriptEnvironment, TakedownReason } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
 import { mayAct } from './priority-order.ts';
@@ -10,6 +11,11 @@ import { BEFORE_DEMOTE, type Step } from './transition.ts';
 /** How far services may go now. */
 export interface Orders {
   readonly level: Level;
+  /** Why the level is `stopped`. Undefined: it is not. */
+  readonly stopCause: 'order' | 'restart' | 'failure' | undefined;
+  readonly proxies: ProxyOrders;
+  /** M14: whether this master's demotion waits for the proxies. */
+  readonly announces?: boolean;
   /**
    * `demotions`: scripts start only to finish a demotion (M6, M8). `none`: no script starts, because the deadman
    * demotes the services, or may do so (M4).
@@ -49,24 +55,24 @@ export function permittedStep(
   if (step.action === 'demote' && isPlanned(orders)) {
     // All services prepare before the first is demoted: clients still work, and a service may need others to prepare.
     if (wantsPreparation(service)) return BEFORE_DEMOTE;
-    if (all.some(isPreparing)) return undefined;
+    if (all.some(isPreparing) || orders.announces) return undefined;
   }
   return mayAct(step.action, service, all) ? step : undefined;
 }
 
 /** Whether the demotion is planned, so that there is time to prepare it. */
-function isPlanned({ reason, declined, holding, scripts }: Orders): boolean {
+export function isPlanned({ reason, declined, holding, scripts }: Orders): boolean {
   if (!holding || declined || scripts !== 'all') return false;
   return reason === 'planned' || reason === 'shutdown';
 }
 
 /** Whether its `before-demote` script still has to run. */
-function wantsPreparation({ definition, state, isPrepared, running }: Service): boolean {
+function wantsPreparation({ definition, state, isPrepared }: Service): boolean {
   if (definition.extra?.includes('before-demote') !== true) return false;
-  return state === 'promoted' && !isPrepared && running === undefined;
+  return state === 'promoted' && !isPrepared;
 }
 
-function isPreparing(service: Service): boolean {
+export function isPreparing(service: Service): boolean {
   if (service.running?.action === 'before-demote') return true;
   return service.aim !== 'promoted' && wantsPreparation(service);
 }
@@ -83,8 +89,13 @@ export function masterStep(service: Service, orders: Orders): Step | undefined {
 }
 
 /** The status script, if it is due and nothing else has to be done. */
-export function statusStep(service: Service, { scripts, leaving }: Orders): Step | undefined {
+export function statusStep(
+  service: Service,
+  { scripts, leaving, announces }: Orders,
+): Step | undefined {
   if (!service.wantsStatus || scripts !== 'all' || leaving) return undefined;
+  // M14: a master that waits for proxies must notice a failure as soon as at other times.
+  if (service.next !== undefined && !announces) return undefined;
   return { action: 'status', during: service.state, reason: '' };
 }
 
@@ -110,6 +121,11 @@ export function reasonToCut(
   switch (running.action) {
     case 'before-demote':
       return isPlanned(orders) ? undefined : 'it has to go down at once';
+    case 'before-switchover':
+    case 'master-promoted': {
+      const step = permittedStep(service, all, orders, goingDown);
+      return step && `${step.action} is more urgent: ${step.reason}`;
+    }
     case 'master-changed':
     case 'status': {
       if (orders.leaving) return 'the daemon ends';

@@ -22,7 +22,7 @@ export interface ScriptResult {
   readonly moved: boolean;
   readonly failed: boolean;
   readonly kill: boolean;
-  /** Whether it was a bad status that does not count yet. */
+  /** Whether it has failed without making the service fail, like a bad status that does not count yet. */
   readonly doubtful?: boolean;
 }
 
@@ -58,10 +58,17 @@ export function hasDeclined(action: Action, end: ScriptEnd, reported: ScriptRepo
   return action === 'promote' && isCode && reported.declined !== undefined;
 }
 
+/** Nothing depends on how these scripts end. */
+const ONLY_TOLD: ReadonlySet<Action> = new Set([
+  'failed',
+  'before-demote',
+  'before-switchover',
+  'master-promoted',
+]);
+
 /** Translates the end of a script into its meaning for the service. */
 export function outcomeOf(action: Action, end: ScriptEnd, reported: ScriptReport = {}): Outcome {
-  // Nothing depends on how these scripts end.
-  if (action === 'failed' || action === 'before-demote') return 'told';
+  if (ONLY_TOLD.has(action)) return 'told';
   if (hasDeclined(action, end, reported)) return 'declined';
   if (end.kind === 'cut-short' || end.kind === 'unknown') return end.kind;
   // The status script did not run. The next look at the services directory shows whether it still has to.

@@ -1,6 +1,6 @@
 // Decides which script of which service starts, and which one ends early. `Orders` limits how far the services may go,
 // and priority-order.ts defines which of them wait for others.
-import type { Instant } from '@koi/lib/base/time';
+import { earliest, type Instant } from '@koi/lib/base/time';
 import type { Effect, Say } from '../facts/effect.ts';
 import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
@@ -13,6 +13,7 @@ import { beginScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
 import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
+import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './switchover.ts';
 import type { Step } from './transition.ts';
 
 export type SchedulerOptions = Pick<
@@ -31,6 +32,7 @@ interface SchedulerDependencies {
 export class ScriptScheduler {
   /** M8: whether a demotion has started. It is finished even in maintenance. */
   goingDown: boolean;
+  readonly switchover: Switchover;
   readonly #options: SchedulerOptions;
   readonly #emit: (effect: Effect) => void;
   readonly #say: Say;
@@ -52,6 +54,7 @@ export class ScriptScheduler {
     this.#options = options;
     this.#emit = emit;
     this.#say = (level, text) => emit({ kind: 'log', level, text });
+    this.switchover = new Switchover(this.#say);
     this.#list = list;
     this.#data = data;
     this.#replicas = replicas;
@@ -67,7 +70,7 @@ export class ScriptScheduler {
 
   /** When a waiting script may start. */
   get deadline(): Instant {
-    return this.#startLimits.deadline;
+    return earliest(this.#startLimits.deadline, this.switchover.deadline);
   }
 
   /** Whether a service is not promoted because enough others are. */
@@ -81,10 +84,12 @@ export class ScriptScheduler {
   }
 
   /** Lets each service start or end one script. True: a script has started, so other services may act now. */
-  schedule(orders: Orders, now: Instant): boolean {
+  schedule(given: Orders, now: Instant): boolean {
     const isPromoted = this.#list.all.some(({ promoted }) => promoted);
-    if (!isPromoted || orders.level === 'promoted') this.goingDown = false;
-    this.#setWanted(orders);
+    if (!isPromoted || given.level === 'promoted') this.goingDown = false;
+    this.#setWanted(given);
+    this.switchover.look(this.#list.all, given, now);
+    const orders = this.switchover.announces ? whileAnnouncing(given) : given;
     this.#startLimits.look(this.#list.all, now);
     this.#replicas.look(orders.inSync, this.#list.all);
     for (const service of this.#list.all) service.status.look(service.definition.status, now);
@@ -97,7 +102,8 @@ export class ScriptScheduler {
     return changed;
   }
 
-  #setWanted({ level, environment }: Orders): void {
+  #setWanted(orders: Orders): void {
+    const { level, environment } = orders;
     const waiting = new Set<string>();
     let room =
       this.#startLimits.promotedMax - this.#list.all.filter(({ promoted }) => promoted).length;
@@ -106,7 +112,7 @@ export class ScriptScheduler {
       const rises = !isExcluded && level === 'promoted' && !service.promoted;
       if (rises) room -= 1;
       if (rises && room < 0) waiting.add(service.name);
-      const highest = rises && room < 0 ? 'started' : level;
+      const highest = (rises && room < 0) || keepsClients(service, orders) ? 'started' : level;
       service.want(isExcluded ? 'stopped' : highest, environment.epoch);
     }
     if (waiting.size > 0 && this.#waiting.size === 0) {
@@ -120,13 +126,16 @@ export class ScriptScheduler {
     if (service.running !== undefined) {
       if (direction !== 'down') return false;
       const reason =
-        reasonToCut(service, this.#list.all, orders, this.goingDown) ?? this.#replicas.cut(service);
+        reasonToCut(service, this.#list.all, orders, this.goingDown) ??
+        this.#replicas.cut(service) ??
+        reasonToCutForNews(service, orders);
       if (reason !== undefined) this.#cutShort(service, reason);
       return false;
     }
     const step =
       permittedStep(service, this.#list.all, orders, this.goingDown) ??
       masterStep(service, orders) ??
+      proxyStep(service, orders) ??
       statusStep(service, orders);
     if (step === undefined || directionOf(step.action) !== direction) return false;
     if (!this.#startLimits.admit(direction, now)) return false;
@@ -141,6 +150,8 @@ export class ScriptScheduler {
     if (action === 'demote') this.goingDown = true;
     if (action === 'status') this.#data.begins(service.name);
     if (action === 'master-changed') service.knownMaster = orders.follows;
+    if (action === 'before-switchover' || action === 'master-promoted')
+      service.knownNews = newsIn(orders);
     if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
     const timeout = timeoutOf(action, service.definition, this.#options);
     const reason = TAKEDOWN_ACTIONS.has(action) ? orders.reason : undefined;
@@ -156,6 +167,7 @@ export class ScriptScheduler {
         time,
         ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
         promoted: service.promoted,
+        ...(service.isProxy && { masterPromoted: orders.proxies.promoted }),
         ...(service.held && { held: service.held }),
         reason,
         ...this.#replicas.begins(service, action, orders),
@@ -171,6 +183,11 @@ export class ScriptScheduler {
     this.#say('info', `${service.name}: ${running.action} is cut short: ${reason}`);
     this.#emit({ kind: 'cut-short', run: running.run });
   }
+}
+
+/** M14: nothing is demoted yet, so for its scripts this host is still the master. */
+function whileAnnouncing(orders: Orders): Orders {
+  return { ...orders, announces: true, environment: { ...orders.environment, state: 'master' } };
 }
 
 const NOTHING_KEPT = { value: '', kept: false };

@@ -23,6 +23,7 @@ export function beginScript(
   if (action === 'before-demote') service.isPrepared = true;
   if (action === 'start') {
     service.status.reset();
+    service.knownNews = undefined;
     service.begun = true;
     service.promotable = false;
   }
@@ -64,6 +65,11 @@ export function endScript(
   if (removal !== undefined) return removal;
   const nothing = { text, reason: '', moved: false, failed: false, kill: false };
   if (action === 'before-demote') return nothing;
+  if (action === 'before-switchover' || action === 'master-promoted') {
+    if (end.kind === 'cut-short') service.knownNews = undefined;
+    const isGood = end.kind === 'cut-short' || (end.kind === 'exited' && end.code === 0);
+    return isGood ? nothing : { ...nothing, reason: 'its clients may get errors', doubtful: true };
+  }
   if (action === 'master-changed' && outcome !== 'failed') return nothing;
   service.data = reported.data ?? service.data;
   if (action === 'status') service.pendingRestart = reported.pendingRestart ?? '';

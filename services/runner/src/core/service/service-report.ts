@@ -41,6 +41,7 @@ export function reportOf(
     ...(probation && { onProbation: true }),
     ...(definition.disabled && { disabled: true }),
     ...(removed && { removed }),
+    ...(service.isProxy && { proxy: true }),
     digests: definition.digests ?? '',
   };
 }

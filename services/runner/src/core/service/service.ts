@@ -32,6 +32,8 @@ export class Service {
   isPrepared = false;
   /** The last master that its scripts were told about. */
   knownMaster: string | undefined;
+  /** M14: the last news that it was told as a proxy. */
+  knownNews: string | undefined;
   /** The state that it should reach. `aim` may be lower for the moment. */
   wanted: Level = 'stopped';
   /** It has to go down to this level before it may rise again. `promoted`: it need not go down. */
@@ -92,6 +94,12 @@ export class Service {
 
   get name(): string {
     return this.definition.name;
+  }
+
+  /** M14: whether it passes clients on to the master. */
+  get isProxy(): boolean {
+    const { extra = [] } = this.definition;
+    return extra.includes('before-switchover') || extra.includes('master-promoted');
   }
 
   /** Whether its host is ready only with it, and other services wait for it. */
@@ -229,8 +237,7 @@ export class Service {
   }
 
   get wantsStatus(): boolean {
-    if (this.objection !== '') return false;
-    return this.status.due && RESTING.has(this.state) && this.next === undefined;
+    return this.objection === '' && this.status.due && RESTING.has(this.state);
   }
 
   /** Forgets its failure, if all its scripts for that have run. */

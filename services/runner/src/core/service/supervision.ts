@@ -21,6 +21,7 @@ import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
 import { judgeDemote, reportOf, sayCheck, sayResult } from './service-report.ts';
+import type { Switchover } from './switchover.ts';
 import { isDownUnseen } from './unproven-state.ts';
 
 export class Supervision {
@@ -54,6 +55,10 @@ export class Supervision {
   /** M8: whether a demotion has started. It is finished even in maintenance. */
   get goingDown(): boolean {
     return this.#scheduler.goingDown;
+  }
+
+  get switchover(): Pick<Switchover, 'announces' | 'prepared'> {
+    return this.#scheduler.switchover;
   }
 
   get services(): readonly Service[] {

@@ -12,6 +12,8 @@ export const PROVES_NOTHING: ReadonlySet<Action> = new Set([
   'demote',
   'before-demote',
   'master-changed',
+  'before-switchover',
+  'master-promoted',
 ]);
 
 /** Whether a service can be promoted: it has a promote or a demote script. */

@@ -161,6 +161,7 @@ export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, strin
     KOI_MASTER: master ?? '',
     KOI_MASTER_ADDRESS: members.find(({ name }) => name === master)?.address ?? '',
     KOI_MASTER_EPOCH: String(masterEpoch ?? ''),
+    ...(told.masterPromoted && { KOI_MASTER_PROMOTED: told.masterPromoted.join('\n') }),
     KOI_MEMBERS: members.map(({ name, address }) => `${name}=${address}`).join(' '),
     KOI_REASON: reason ?? '',
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),

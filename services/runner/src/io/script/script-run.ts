@@ -1,5 +1,6 @@
 // Follows one running script of a service, started by this process or by an earlier one. It ends the script
 // early if necessary, and reports when it has ended. If there are several reasons, the first one counts.
+import { ENDED_AT_ONCE } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { ScriptEnd } from '../../core/facts/input.ts';
@@ -13,7 +14,7 @@ import type { Wrapper } from './wrapper-pool.ts';
 /** The time between SIGTERM and SIGKILL for a script and its children. */
 export const TERM_GRACE: Duration = 1_000;
 
-/** The same for a status script. It is shorter, because a demotion after a lost lease may wait for it (M4). */
+/** The same for a status and its like. It is shorter, because a demotion after a lost lease may wait for it (M4). */
 export const STATUS_TERM_GRACE: Duration = 10;
 
 /** The most extra time that a script gets at once. It may ask for more again. */
@@ -107,7 +108,7 @@ export class ScriptRun {
     this.#reason = reason;
     clearTimeout(this.#timer);
     this.#signal('SIGTERM');
-    const isUrgent = reason.kind === 'cut-short' && this.order.action === 'status';
+    const isUrgent = reason.kind === 'cut-short' && ENDED_AT_ONCE.has(this.order.action);
     const grace = isUrgent ? STATUS_TERM_GRACE : TERM_GRACE;
     this.#timer = setTimeout(() => this.#signal('SIGKILL'), grace);
   }

@@ -1,0 +1,120 @@
+// M14: a runner's part in a planned change of master. The master announces it and waits for a bounded time. On every
+// host the proxies prepare for it, and learn afterwards which services are promoted.
+import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+import type { Say } from '../facts/effect.ts';
+import type { ExtraAction } from '../facts/service-definition.ts';
+import { isPlanned, isPreparing, type Orders } from './permission.ts';
+import type { Service } from './service.ts';
+import { RUNS, type Step } from './transition.ts';
+
+/** The longest time that a master waits for proxies, whatever the time limits of their scripts. */
+const ANNOUNCEMENT_MAX: Duration = 30_000;
+
+export class Switchover {
+  /** Until when this master waits for the proxies. NEVER: it does not wait. */
+  deadline: Instant = NEVER;
+  /** The present announcement, if all proxies of this host have prepared for it. */
+  prepared: number | undefined;
+  readonly #say: Say;
+  /** A master waits only once for each demotion. */
+  #hasWaited = false;
+
+  constructor(say: Say) {
+    this.#say = say;
+  }
+
+  /** Whether the demotion waits. */
+  get announces(): boolean {
+    return this.deadline !== NEVER;
+  }
+
+  look(all: readonly Service[], orders: Orders, now: Instant): void {
+    const { announcement, awaited } = orders.proxies;
+    const isBusy = (one: Service) =>
+      owesPreparation(one, orders) || one.running?.action === 'before-switchover';
+    this.prepared = announcement === 0 || all.some(isBusy) ? undefined : announcement;
+    if (orders.level === 'promoted') this.#hasWaited = false;
+    if (this.#hasWaited || !isAboutToDemote(all, orders)) {
+      this.deadline = NEVER;
+    } else if (!awaited || now >= this.deadline) {
+      if (awaited)
+        this.#say(
+          'warn',
+          `not all proxies have prepared within ${describeDuration(ANNOUNCEMENT_MAX)}: the switchover continues`,
+        );
+      this.#hasWaited = true;
+      this.deadline = NEVER;
+    } else if (!this.announces) {
+      this.#say('info', 'announces the switchover, and waits for the proxies');
+      this.deadline = now + ANNOUNCEMENT_MAX;
+    }
+  }
+}
+
+/** Clients are held only after `before-demote`, which may take long, and only if the master still serves them. */
+function isAboutToDemote(all: readonly Service[], orders: Orders): boolean {
+  if (orders.level === 'promoted' || !isPlanned(orders) || all.some(isPreparing)) return false;
+  return (
+    all.some(({ promoted }) => promoted) &&
+    all.every(({ state, counts }) => state === 'promoted' || !counts)
+  );
+}
+
+function mayRun(action: ExtraAction, { definition, state, objection }: Service): boolean {
+  return definition.extra?.includes(action) === true && RUNS.has(state) && objection === '';
+}
+
+function owesPreparation(service: Service, { proxies: { announcement } }: Orders): boolean {
+  return (
+    announcement !== 0 &&
+    service.knownNews !== `${announcement}` &&
+    mayRun('before-switchover', service)
+  );
+}
+
+/** What a proxy has to be told once: an announcement, or the master's promoted services. Empty: nothing. */
+export function newsIn({ proxies: { announcement, promoted }, environment }: Orders): string {
+  if (announcement !== 0) return `${announcement}`;
+  return promoted.length === 0
+    ? ''
+    : [environment.masterEpoch ?? environment.epoch, ...promoted].join('/');
+}
+
+/** The script that tells a proxy the news, if it does not know them. */
+export function proxyStep(service: Service, orders: Orders): Step | undefined {
+  const { state: during, isProxy, knownNews, proven } = service;
+  if (!isProxy || orders.scripts !== 'all') return undefined;
+  if (owesPreparation(service, orders))
+    return { action: 'before-switchover', during, reason: 'the master is about to change' };
+  const {
+    leaving,
+    proxies: { promoted },
+    environment: { master },
+  } = orders;
+  if (leaving || !proven || promoted.length === 0 || knownNews === newsIn(orders)) return undefined;
+  if (!mayRun('master-promoted', service)) return undefined;
+  return {
+    action: 'master-promoted',
+    during,
+    reason: `${master} has promoted ${promoted.join(', ')}`,
+  };
+}
+
+/** Why a running script has to end for the news, or because its own news are out of date. */
+export function reasonToCutForNews(service: Service, orders: Orders): string | undefined {
+  const { running, knownNews } = service;
+  if (running === undefined || running.cutting || orders.scripts !== 'all') return undefined;
+  if (running.action === 'before-switchover')
+    return knownNews === newsIn(orders) ? undefined : 'the master no longer waits for it';
+  if (running.action === 'master-promoted')
+    return orders.proxies.promoted.length > 0 ? undefined : 'the master is about to change';
+  const step = running.action === 'status' ? proxyStep(service, orders) : undefined;
+  return step && `${step.action} is more urgent: ${step.reason}`;
+}
+
+/** Whether a proxy keeps its clients although the other services of its host are stopped. */
+export function keepsClients(service: Service, { stopCause }: Orders): boolean {
+  if (!service.isProxy || !service.up) return false;
+  const needsRestart = service.pendingRestart !== '' || service.pendingSettings.length > 0;
+  return stopCause === 'failure' || (stopCause === 'restart' && !needsRestart);
+}
