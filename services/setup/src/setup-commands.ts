@@ -74,6 +74,7 @@ function addHostChanges(program: KoiCommand): void {
     .argument('<host>', 'a name for ssh, NAME=ADDRESS or NAME=ADDRESS:PORT')
     .option('--vote', 'it votes, too (default: only if it does already)')
     .option('--vote-only', 'it votes, and runs no services')
+    .option('--without <services>', 'it lacks these services (a,b), and never becomes master')
     .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
     .addOptions(STEPS)
     .details(`
@@ -141,8 +142,11 @@ type the command comes last.`)
 function addOwnHost(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
   hidden('write-electors <elector...>').runs(() => import('./own-host/write-electors.ts'));
+  hidden('write-without <service...>').runs(() => import('./own-host/write-without.ts'));
   hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));
-  hidden('list-passwords [directory]').runs(() => import('./own-host/password-files.ts'));
+  hidden('list-passwords [directory] [skipped...]').runs(
+    () => import('./own-host/password-files.ts'),
+  );
   hidden('stage-services [skipped...]').runs(() => import('./own-host/stage-services.ts'));
   hidden('take-services [skipped...]')
     .option('--delete')

@@ -38,6 +38,7 @@ interface AddOptions extends SurveyOptions {
   readonly package?: string;
   readonly vote?: boolean;
   readonly voteOnly?: boolean;
+  readonly without?: string;
 }
 
 /** The host that is added. */
@@ -84,7 +85,7 @@ export const run: Run<AddOptions> = async (session, [written = ''], options) => 
     [
       ...(options.package === undefined ? [] : [installation(host, options.package)]),
       ...(await certify(host, seen)),
-      ...(await equip(host, seen)),
+      ...(await equip(host, seen, options.without?.split(',') ?? [])),
       ...(changesList
         ? [
             ...changeList(seen, { wanted, note, subject }),
@@ -221,19 +222,46 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
   ];
 }
 
-/** A host that has never run services gets those of a host that does. */
-async function equip(host: Newcomer, { via, members, cluster }: Survey): Promise<readonly Step[]> {
-  const model = [via, ...members].find(({ facts }) => runs(facts, 'runner'));
-  if (
-    !host.runsServices ||
-    isHeard(cluster, host.name, 'runner') ||
-    runs(host.facts, 'runner') ||
-    model === undefined
-  )
-    return [];
-  const config = host.facts.config ?? via.config;
+/** A host that has never run services gets those of a host that does, apart from those named in `without`. */
+async function equip(
+  host: Newcomer,
+  { via, members, cluster }: Survey,
+  without: readonly string[],
+): Promise<readonly Step[]> {
+  const { name, facts } = host;
+  const runners = [via, ...members].filter((one) => runs(one.facts, 'runner'));
+  const model = runners.find(({ config }) => config.runner.mode === 'active') ?? runners[0];
+  if (!host.runsServices || model === undefined) return [];
+  const present = facts.config ?? via.config;
+  if (isHeard(cluster, name, 'runner') || runs(facts, 'runner')) {
+    if (without.every((service) => present.runner.differs.includes(service))) return [];
+    throw refused(
+      `${name} runs services already`,
+      'remove them there, and set runner.mode and runner.differs in its koi.yaml',
+    );
+  }
   const source = await sourceAt(model);
-  return [...stageOn(host, config, source), takeOn(host, config, source, false)];
+  const unknown = without.find((service) => !source.services.includes(service));
+  if (unknown !== undefined)
+    throw refused(
+      `${model.name} has no service named ${unknown}`,
+      `it has ${source.services.join(', ') || 'none'}`,
+    );
+  const runner = {
+    ...present.runner,
+    mode: 'passive' as const,
+    differs: [...present.runner.differs, ...without],
+  };
+  const config = without.length === 0 ? present : { ...present, runner };
+  const write = {
+    title: `makes ${name} passive`,
+    line: host.run(words('koi-setup', 'write-without', ...without)),
+  };
+  return [
+    ...(without.length === 0 ? [] : [write]),
+    ...(await stageOn(host, config, source)),
+    takeOn(host, config, source, false),
+  ];
 }
 
 /** The list of the other hosts stays as it is. */

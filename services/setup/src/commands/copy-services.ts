@@ -68,7 +68,7 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
     ...[...absent]
       .filter(([name]) => isRunner(name))
       .map(([name, why]) => ({ title: `leaves out ${name}: ${why}` })),
-    ...targets.flatMap((host) => stageOn(host, host.config, source)),
+    ...(await Promise.all(targets.map((host) => stageOn(host, host.config, source)))).flat(),
     ...targets.flatMap((host) => [
       takeOn(host, host.config, source, options.delete === true),
       ...watch(host, via, cluster),

@@ -11,23 +11,28 @@ export interface ServiceSource {
   readonly host: Member;
   readonly directory: string;
   readonly services: readonly string[];
-  /** The files outside of it that have passwords, which are the same on all hosts. */
-  readonly passwords: readonly string[];
 }
 
 export async function sourceAt(
   host: Member,
   directory = host.config.runner.servicesDirectory,
 ): Promise<ServiceSource> {
-  const list = async (command: string) => {
-    const { succeeded, out, errors } = await ask(host, words('koi-setup', command, directory));
-    if (!succeeded)
-      throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
-    return out.split('\n').filter(Boolean);
-  };
-  const services = await list('list-services');
-  const passwords = (await list('list-passwords')).filter((path) => path.startsWith('/'));
-  return { host, directory, services, passwords };
+  return { host, directory, services: await listOn(host, 'list-services', directory) };
+}
+
+async function listOn(
+  host: Host,
+  command: string,
+  directory: string,
+  skipped: readonly string[] = [],
+): Promise<readonly string[]> {
+  const { succeeded, out, errors } = await ask(
+    host,
+    words('koi-setup', command, directory, ...skipped),
+  );
+  if (!succeeded)
+    throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
+  return out.split('\n').filter(Boolean);
 }
 
 /** The services that a host has by its last report, and would lose by a copy with --delete. */
@@ -51,10 +56,18 @@ function skippedOn(name: string, config: Config, { host }: ServiceSource): reado
 }
 
 /** These steps change nothing that runs. */
-export function stageOn(host: Host, config: Config, from: ServiceSource): readonly Step[] {
-  const { host: source, directory, passwords } = from;
+export async function stageOn(
+  host: Host,
+  config: Config,
+  from: ServiceSource,
+): Promise<readonly Step[]> {
+  const { host: source, directory } = from;
   const { name } = host;
   const skipped = skippedOn(name, config, from);
+  // A host gets no password of a service that it lacks on purpose. One that only has other settings does need it.
+  const lacked = config.runner.mode === 'passive' ? config.runner.differs : [];
+  const listed = await listOn(source, 'list-passwords', directory, lacked);
+  const passwords = listed.filter((path) => path.startsWith('/'));
   const pack = source.run(words('tar', '-c', '-C', directory, '.'));
   const packPasswords = source.run(
     words('tar', '-c', '-h', '-C', '/', '--', ...passwords.map((path) => path.slice(1))),

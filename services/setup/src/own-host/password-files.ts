@@ -1,4 +1,4 @@
-// `koi-setup list-passwords [DIRECTORY]`: prints the files with passwords that the settings of services name.
+// `koi-setup list-passwords [DIRECTORY [SKIPPED...]]`: prints the files with passwords that services name.
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '@koi/lib/config/config-error';
@@ -11,10 +11,10 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
-export const run: Run = async (session, [named]) => {
+export const run: Run = async (session, [named, ...skipped]) => {
   const directory = resolve(named ?? (await readConfig(session)).runner.servicesDirectory);
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
-  const files = await namedFiles(directory, (_, isPassword) => isPassword);
+  const files = await namedFiles(directory, (_, isPassword) => isPassword, skipped);
   for (const file of files)
     if (!file.startsWith(`${directory}/`)) session.terminal.out(`${file}\n`);
 };
@@ -23,11 +23,12 @@ export const run: Run = async (session, [named]) => {
 export async function namedFiles(
   directory: string,
   isWanted: (setting: string, isPassword: boolean) => boolean,
+  skipped: readonly string[] = [],
 ): Promise<readonly string[]> {
   const found = new Set<string>();
-  for (const { path } of serviceEntries(directory)) {
+  for (const { name: entry, path } of serviceEntries(directory)) {
     const file = join(directory, path, SERVICE_FILE);
-    if (!existsSync(file)) continue;
+    if (skipped.includes(entry) || !existsSync(file)) continue;
     const service = await readServiceFile(file, findAgentsFolder()).catch((error) =>
       error instanceof ConfigError ? undefined : Promise.reject(error),
     );

@@ -1,26 +1,13 @@
 // `koi-setup write-electors NAME=ADDRESS,PRIORITY...`: replaces the elector list in this host's koi.yaml. The rest of
 // the file stays as it is, byte for byte.
-import { chownSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { parseConfig } from '@koi/lib/config/config-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
-import { configFailure, configFile } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { isSeq, parseDocument } from 'yaml';
 import { readNode } from '../pki/node-address.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
+import { rewriteConfig } from './config-rewrite.ts';
 
 export const run: Run = async (session, entries) => {
-  const file = realpathSync(configFile(session));
-  const text = withElectors(readFileSync(file, 'utf8'), entries.map(entryText), file);
-  try {
-    parseConfig(text, file, hostname());
-  } catch (error) {
-    throw configFailure(file, error);
-  }
-  const { mode, uid, gid } = statSync(file);
-  replaceFile(file, text, mode & 0o777);
-  chownSync(file, uid, gid);
+  rewriteConfig(session, (text, file) => withElectors(text, entries.map(entryText), file));
 };
 
 function entryText(entry: string): string {

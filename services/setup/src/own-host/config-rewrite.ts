@@ -1,0 +1,23 @@
+// Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
+import { chownSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { parseConfig } from '@koi/lib/config/config-file';
+import { configFailure, configFile } from '@koi/lib/terminal/config-choice';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
+import { replaceFile } from '../pki/pki-directory.ts';
+
+export function rewriteConfig(
+  session: CommandRun,
+  change: (text: string, file: string) => string,
+): void {
+  const file = realpathSync(configFile(session));
+  const text = change(readFileSync(file, 'utf8'), file);
+  try {
+    parseConfig(text, file, hostname());
+  } catch (error) {
+    throw configFailure(file, error);
+  }
+  const { mode, uid, gid } = statSync(file);
+  replaceFile(file, text, mode & 0o777);
+  chownSync(file, uid, gid);
+}
