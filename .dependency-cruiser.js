@@ -52,6 +52,7 @@ const DIRECTORY_ORDER = {
     'core/postgresql',
     'core/mysql',
     'core/redis',
+    'core/pgbouncer',
     'io',
     'mysql/server',
     'mysql/steps',
@@ -60,6 +61,7 @@ const DIRECTORY_ORDER = {
     'postgresql/steps',
     'postgresql',
     'redis',
+    'pgbouncer',
   ],
   'services/admin-cli/src': [
     'terminal',

@@ -36,6 +36,7 @@ export interface HostFile {
   /** The runner's state directory, instead of /run/koi. Default: `run` in the host's directory. */
   readonly stateDirectory?: string;
   readonly electors: readonly ListedAddress[];
+  readonly isPassive?: boolean | undefined;
   readonly times: ClusterTimes;
   /** The address for HTTP requests. Undefined: none. */
   readonly http: string | undefined;
@@ -64,6 +65,7 @@ export function clusterFile(file: HostFile): string {
       socket: join(directory, 'elector.sock'),
     },
     runner: {
+      ...(file.isPassive && { mode: 'passive' }),
       servicesDirectory: file.servicesDirectory,
       workingDirectory: file.servicesDirectory,
       stateDirectory: file.stateDirectory ?? join(directory, 'run'),

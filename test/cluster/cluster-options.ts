@@ -7,6 +7,8 @@ import type { Programs } from './test-host.ts';
 export interface ClusterOptions {
   /** Default: a, b and c. The first has the highest rank. */
   readonly hosts?: readonly string[];
+  /** The hosts that never become master. Default: none. */
+  readonly passive?: readonly string[];
   readonly times?: Partial<ClusterTimes>;
   /** Whether there is a web service with an exclusive port, in addition to the store. Default: yes. */
   readonly web?: boolean;

@@ -1,12 +1,14 @@
 // The files of the hosts' servers, in a directory of the test: Debian's own server is not touched.
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -93,6 +95,24 @@ export class PostgresFiles {
       process.once('exit', () => rmSync(template, { recursive: true, force: true }));
     }
     asPostgres('cp', '-a', template, join(this.folder, host, 'data'));
+  }
+
+  /** Replaces the running server's program, as an upgrade of the package does. The host needs mounts of its own. */
+  replaceProgram(host: string): void {
+    const copy = join(this.folder, host, 'postgres');
+    const server = Number.parseInt(
+      readFileSync(join(this.folder, host, 'data/postmaster.pid'), 'utf8'),
+      10,
+    );
+    copyFileSync(`${BIN}/postgres`, copy);
+    execFileSync('nsenter', [
+      `--mount=/proc/${server}/ns/mnt`,
+      '--',
+      'mount',
+      '--bind',
+      copy,
+      `${BIN}/postgres`,
+    ]);
   }
 
   remove(): void {

@@ -1,18 +1,15 @@
 // Tests settings and releases that need a restart: koi names them, and `koi-admin restart` applies them while a client
 // writes all the time.
-import { spawnSync } from 'node:child_process';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { koiAdmin } from '../cli/koi-admin.ts';
 import { test } from './namespaced-test.ts';
-import { BIN } from './postgres-files.ts';
 import {
   cluster,
   files,
   hosts,
   missingRows,
-  serverOf,
   sql,
   untilInSync,
   useWrittenCluster,
@@ -29,22 +26,6 @@ function configure(line: string): void {
     writeFileSync(file, `${readFileSync(file, 'utf8')}${line}\n`);
     sql(host, 'select pg_reload_conf()');
   }
-}
-
-/** Replaces the server's program on a host, as an upgrade of the package does. */
-function upgrade(host: string): void {
-  const copy = join(files.folder, host, 'postgres');
-  copyFileSync(`${BIN}/postgres`, copy);
-  const enter = `--mount=/proc/${serverOf(host)}/ns/mnt`;
-  const { status } = spawnSync('nsenter', [
-    enter,
-    '--',
-    'mount',
-    '--bind',
-    copy,
-    `${BIN}/postgres`,
-  ]);
-  if (status !== 0) throw new Error(`the program of ${host} is not replaced`);
 }
 
 /** Waits until all hosts report that this needs a restart. */
@@ -69,7 +50,7 @@ test('new settings and a new release are applied with a single switchover', asyn
   const { master } = await cluster.untilSettled();
   const [one = '', other = ''] = cluster.others(master);
   await untilPending('');
-  for (const host of hosts) upgrade(host);
+  for (const host of hosts) files.replaceProgram(host);
   configure('max_connections = 60');
   await untilPending('max_connections, the new release');
   await writer.untilWrites(performance.now(), patience);

@@ -29,6 +29,8 @@ const NOTICES_DEATH = 'tcp_user_timeout=9000 keepalives_idle=3 keepalives_interv
 const GAP_MAX = 8_000;
 
 let cluster: GuestCluster;
+/** The command that runs pgbench through the pooler of its host. */
+let pooled = '';
 let writer: SteadyWriter | undefined;
 
 const type = (host: string, line: string) => cluster.guest(host).type(line);
@@ -71,7 +73,7 @@ async function loseNothing(t: ExecutionContext, since: number | undefined): Prom
 test.before('install', async (t) => {
   t.timeout(900_000);
   cluster = await GuestCluster.open(trialPackage(), NAMES);
-  await fetchPackages(cluster, 'postgresql');
+  await fetchPackages(cluster, 'postgresql', 'pgbouncer');
   const rules = "echo 'host all app all trust' >>/etc/postgresql/15/main/pg_hba.conf";
   await cluster.typeEverywhere(
     () => `apt-get install -y --no-install-recommends postgresql && ${rules}`,
@@ -198,27 +200,76 @@ here(
   },
 );
 
-here('all hosts are rebooted with one switchover, which is no failure', async (t) => {
+here("PgBouncer's page gives a host without a database a pooler", async (t) => {
   t.timeout(600_000);
-  const since = performance.now();
-  const before = await view();
-  await type('f', 'systemctl disable koi-runner');
-  t.regex((await attempt('a', 'koi-setup reboot --via d')).err, /koi-runner would not start on f/);
-  await type('f', 'systemctl enable koi-runner');
-  const boots = ['d', 'e', 'f'].map(async (name) => {
-    t.is(await cluster.guest(name).ended, REBOOTED);
-    await cluster.switchOn(name);
-  });
-  t.regex(
-    await type('a', 'koi-setup reboot --via d'),
-    /reboots e\n[\s\S]*reboots f\n[\s\S]*makes e master\n[\s\S]*reboots d\n/,
+  const page = readFileSync(join(ROOT, 'docs/PGBOUNCER.md'), 'utf8');
+  await sql("create role shop login password 'change me'");
+  await sql('create database shop owner shop');
+  await type('b', 'apt-get purge -y koi && rm -rf /etc/koi');
+  for (const { line } of typedLines(page, 'Installation'))
+    await Promise.all([...'bdef'].map((host) => type(host, line)));
+  const admit = `echo 'host shop shop all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
+    cd / && runuser -u postgres -- psql -c 'select pg_reload_conf()'`;
+  for (const host of 'def') await type(host, admit);
+  const [, file, service] = /^# (\S+koi-service\.yaml)\n(.*)$/m.exec(page) ?? [];
+  await type(
+    'd',
+    `echo '${service}' | install -D -m 644 /dev/stdin ${file} && koi-setup copy-services`,
   );
-  await Promise.all(boots);
-  t.like(await view(), { master: 'e', epoch: before.epoch + 1n });
-  t.is(await type('d', 'koi-admin failures'), 'no failures are on record\n');
-  t.regex(await type('d', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
-  await loseNothing(t, since);
+  for (const { line } of typedLines(page, 'Hosts without a database'))
+    await type('d', line.replace('app', 'b'));
+  t.is(
+    await type(
+      'b',
+      'ls /etc/koi/services; ls /etc/koi/*.pass 2>/dev/null; systemctl is-enabled pgbouncer; true',
+    ),
+    'pgbouncer\ndisabled\n',
+  );
+  pooled = `PGPASSWORD='change me' exec pgbench ${/^postgresql:\S+$/m.exec(page)?.[0]}`;
+  await type('b', `${pooled} --initialize`);
 });
+
+here(
+  'all servers are rebooted with one switchover, which the clients of a pooler do not notice',
+  async (t) => {
+    t.timeout(600_000);
+    const since = performance.now();
+    const before = await view();
+    await type('f', 'systemctl disable koi-runner');
+    t.regex(
+      (await attempt('a', 'koi-setup reboot --via d')).err,
+      /koi-runner would not start on f/,
+    );
+    await type('f', 'systemctl enable koi-runner');
+    await type(
+      'b',
+      `(${pooled} -n -c 4 -R 10 -T 900) >pgbench.out 2>&1 </dev/null & echo $! >pgbench.pid`,
+    );
+    const boots = ['d', 'e', 'f'].map(async (name) => {
+      t.is(await cluster.guest(name).ended, REBOOTED);
+      await cluster.switchOn(name);
+    });
+    t.regex(
+      await type('a', 'koi-setup reboot d e f --via d'),
+      /reboots e\n[\s\S]*reboots f\n[\s\S]*makes e master\n[\s\S]*reboots d\n/,
+    );
+    await Promise.all(boots);
+    const said = await type(
+      'b',
+      'kill -s ALRM $(cat pgbench.pid); timeout 60 tail --pid=$(cat pgbench.pid) -f /dev/null; cat pgbench.out',
+    );
+    t.regex(said, /actually processed: [1-9]/);
+    t.notRegex(said, /error/);
+    await type(
+      'd',
+      'koi-setup remove-host b && rm -r /etc/koi/services/pgbouncer && koi-setup copy-services --delete --yes',
+    );
+    t.like(await view(), { master: 'e', epoch: before.epoch + 1n });
+    t.is(await type('d', 'koi-admin failures'), 'no failures are on record\n');
+    t.regex(await type('d', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
+    await loseNothing(t, since);
+  },
+);
 
 here('a report has all hosts, and no secret', async (t) => {
   await type(

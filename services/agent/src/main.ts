@@ -4,6 +4,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import { type Decisions, SQL_DECISIONS } from './core/decisions.ts';
 import type { CallMemory } from './core/facts/agent-memory.ts';
 import type { AnyStep } from './core/facts/move.ts';
+import { POOLER_DECISIONS } from './core/pgbouncer/pooler-decisions.ts';
 import { REDIS_DECISIONS } from './core/redis/redis-decisions.ts';
 import type { Agent, Database } from './io/database.ts';
 import { becomeUser } from './io/own-user.ts';
@@ -21,6 +22,12 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   mariadb: async () =>
     serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mariadb),
   mysql: async () => serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mysql),
+  pgbouncer: async () =>
+    serve(
+      process.env['AGENT_USER'] ?? 'postgres',
+      POOLER_DECISIONS,
+      (await import('./pgbouncer/pgbouncer.ts')).PgBouncer,
+    ),
   // Its user is redis or valkey, by the setting `program`.
   redis: async () =>
     serve(

@@ -1,0 +1,133 @@
+// Understands pgbouncer.ini as far as koi has to, and writes the copy with which PgBouncer runs. A copy keeps a mistake
+// in the user's file from stopping the reload of a switchover. PgBouncer itself judges the values.
+
+/** A line that is neither blank, nor a comment, nor an `%include`. */
+export interface IniLine {
+  /** FILE:LINE */
+  readonly place: string;
+  readonly text: string;
+}
+
+interface Entry extends IniLine {
+  readonly section: string;
+  /** Empty if the line sets nothing. */
+  readonly key: string;
+  readonly value: string;
+}
+
+/** After one failed login, as in any failover, PgBouncer would not try again for 15 s. */
+const LOGIN_RETRY = 'server_login_retry = 0.1';
+
+/** The pooler runs as its user from the start, so it could not change to one. */
+const REPLACED = ['server_login_retry', 'user'];
+
+/** The directory of a socket that does not exist: clients wait, instead of reaching a standby on this host. */
+const NO_PRIMARY = '/koi-knows-no-primary';
+
+function entriesOf(lines: readonly IniLine[]): readonly Entry[] {
+  let section = '';
+  return lines.map((line) => {
+    section = /^\[([^\]]*)\]/.exec(line.text)?.[1] ?? section;
+    const [, key = '', value = ''] =
+      /^([\w.*-]+|'(?:[^']|'')*')[ \t]*=[ \t]*(.*)$/.exec(line.text) ?? [];
+    return { ...line, section, key: unquoted(key), value };
+  });
+}
+
+function unquoted(word: string): string {
+  return word.startsWith("'") ? word.slice(1, -1).replaceAll("''", "'") : word;
+}
+
+/** A parameter in the line of a database or a user. */
+function parameterOf({ value }: Entry, name: string): string | undefined {
+  const pairs = [...value.matchAll(/(\w+)\s*=\s*('(?:[^']|'')*'|\S*)/g)];
+  const found = pairs.findLast(([, key]) => key === name)?.[2];
+  return found && unquoted(found);
+}
+
+function isDatabase({ section, key }: Entry): boolean {
+  return section === 'databases' && key !== '';
+}
+
+function followsPrimary(entry: Entry): boolean {
+  return isDatabase(entry) && parameterOf(entry, 'host') === undefined;
+}
+
+export class PoolerIni {
+  readonly lines: readonly IniLine[];
+  readonly #entries: readonly Entry[];
+
+  constructor(lines: readonly IniLine[]) {
+    this.lines = lines;
+    this.#entries = entriesOf(lines);
+  }
+
+  /** The section [pgbouncer]. */
+  get settings(): ReadonlyMap<string, string> {
+    const own = this.#entries.filter(({ section, key }) => section === 'pgbouncer' && key !== '');
+    return new Map(own.map(({ key, value }) => [key, value]));
+  }
+
+  get port(): number {
+    return Number(this.settings.get('listen_port') ?? 6432);
+  }
+
+  get socketDirectory(): string {
+    return this.settings.get('unix_socket_dir') ?? '/tmp';
+  }
+
+  /** The primary's port, by the first database that follows it. */
+  get serverPort(): number {
+    const first = this.#entries.find(followsPrimary);
+    return Number((first && parameterOf(first, 'port')) ?? 5432);
+  }
+
+  /** Whether koi chooses the host of the database that clients know by this name. */
+  follows(database: string): boolean {
+    const named = (name: string) =>
+      this.#entries.findLast((one) => isDatabase(one) && one.key === name);
+    const entry = named(database) ?? named('*');
+    return database !== 'pgbouncer' && entry !== undefined && followsPrimary(entry);
+  }
+
+  /** Why koi cannot work with it, although PgBouncer could. */
+  get objection(): string | undefined {
+    if (!this.#entries.some(followsPrimary))
+      return 'no database follows the primary: write one without "host=" below [databases], or "* =" for all';
+    if (this.socketDirectory.startsWith('/')) return undefined;
+    return 'koi gives its commands through the socket: set unix_socket_dir to a directory';
+  }
+
+  /** The databases and users whose clients keep a server for their whole session, each with its place. */
+  get sessionPools(): readonly string[] {
+    const usual = this.settings.get('pool_mode') ?? 'session';
+    const modeOf = (entry: Entry) => {
+      if (entry.section === 'users') return parameterOf(entry, 'pool_mode');
+      return followsPrimary(entry) ? (parameterOf(entry, 'pool_mode') ?? usual) : undefined;
+    };
+    return this.#entries
+      .filter((entry) => modeOf(entry)?.toLowerCase() === 'session')
+      .map(
+        ({ section, key, place }) =>
+          `the ${section === 'users' ? 'user' : 'database'} ${key} (${place})`,
+      );
+  }
+
+  /** The lines for PgBouncer. `address` is empty if no primary is known. */
+  pointedAt(address: string): readonly IniLine[] {
+    return this.#entries.flatMap((entry) => {
+      const { place, text, section, key } = entry;
+      if (section === 'pgbouncer' && REPLACED.includes(key)) return [];
+      // Each such heading sets all settings back, so koi cannot append a section of its own.
+      if (text.startsWith('[pgbouncer]'))
+        return [
+          { place, text },
+          { place, text: LOGIN_RETRY },
+        ];
+      return {
+        place,
+        text: followsPrimary(entry) ? `${text} host=${address || NO_PRIMARY}` : text,
+      };
+    });
+  }
+}

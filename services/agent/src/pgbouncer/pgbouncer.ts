@@ -1,0 +1,225 @@
+// PgBouncer for the resident agent: its snapshot, and which file takes which step.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { dirname } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { DatabaseError } from 'pg';
+import type { Assignment } from '../core/facts/agent-assignment.ts';
+import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
+import type { PoolerSnapshot, PoolerStep } from '../core/pgbouncer/pooler-snapshot.ts';
+import { BootFiles } from '../io/boot-files.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
+import type { Environment } from '../io/stub-link.ts';
+import { now, within } from '../io/waiting.ts';
+import { PoolerConsole } from './pooler-console.ts';
+import { iniText, keptIni, mistakeIn, type PoolerRun, readUserFiles } from './pooler-files.ts';
+import { PoolerPause } from './pooler-pause.ts';
+import { PoolerProcess } from './pooler-process.ts';
+
+const reachEvery: Duration = 5_000;
+const connectMax: Duration = 2_000;
+
+/** How long open transactions may delay a stop. */
+const stopMax: Duration = 5_000;
+
+function settingsIn(environment: Environment) {
+  const text = (name: string) => environment[name] ?? '';
+  const service = text('KOI_SET_SERVICE');
+  const isPromoted = text('KOI_MASTER_PROMOTED').split('\n').includes(service);
+  return {
+    file: text('KOI_SET_CONFIGURATION'),
+    program: text('KOI_SET_PROGRAM'),
+    pauseLimit: Number(text('KOI_SET_PAUSE_LIMIT')),
+    service,
+    primary: (isPromoted && text('KOI_MASTER_ADDRESS')) || undefined,
+  };
+}
+
+export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
+  readonly #agent: Agent;
+  readonly #run: PoolerRun;
+  readonly #console = new PoolerConsole(() => keptIni(this.#run, 'started'));
+  readonly #process: PoolerProcess;
+  readonly #pause: PoolerPause;
+  readonly #reach = new RepeatedProbe(
+    () => this.#tryTarget(),
+    () => this.#agent.wake(),
+  );
+  #settings = settingsIn({});
+  #accepted: PoolerIni;
+  #refused: { readonly stamp: string; readonly why: string } | undefined;
+  #failedStart: { readonly why: string; readonly at: Instant } | undefined;
+  #silentSince: Instant | undefined;
+
+  /** `directory` belongs to the pooler's user, and a boot removes it. */
+  constructor(agent: Agent, directory: string) {
+    // The copy of the configuration may have passwords.
+    process.umask(0o077);
+    this.#agent = agent;
+    this.#run = new BootFiles(directory);
+    this.#process = new PoolerProcess(this.#run, this.#console);
+    this.#pause = new PoolerPause(this.#run, this.#console);
+    this.#accepted = keptIni(this.#run, 'accepted');
+  }
+
+  get runningFile(): string {
+    return this.#run.pathOf('wanted');
+  }
+
+  assign(_assignment: Assignment, environment: Environment): Promise<void> {
+    this.#settings = settingsIn(environment);
+    return Promise.resolve();
+  }
+
+  async observe(_patience: Duration, isThorough: boolean): Promise<PoolerSnapshot> {
+    const { file, service, primary } = this.#settings;
+    const { stamp } = readUserFiles(file);
+    const refusal = this.#refused?.stamp === stamp ? this.#refused.why : undefined;
+    const target = this.#run.read('target');
+    if (primary !== target) this.#reach.forget();
+    else if (isThorough) void this.#reach.refresh(reachEvery, target);
+    return {
+      ...(await this.#look()),
+      isWanted: this.#run.has('wanted'),
+      hasNewFiles: refusal === undefined && stamp !== this.#run.read('stamp'),
+      refusal,
+      isConfigured: this.#accepted.lines.length > 0,
+      sessionPools: this.#accepted.sessionPools,
+      service,
+      primary,
+      target,
+      reach: this.#reach.result,
+      isPaused: this.#pause.isOn,
+    };
+  }
+
+  async #look(): Promise<Pick<PoolerSnapshot, 'pooler' | 'pending'>> {
+    const stopped = {
+      pooler: { kind: 'stopped', failedStart: this.#failedStart },
+      pending: [],
+    } as const;
+    if (this.#process.id === undefined) return stopped;
+    try {
+      const pools = (await this.#console.pools())
+        .filter(({ database }) => this.#accepted.follows(database))
+        .map((pool) => ({
+          database: pool.database,
+          user: pool.user,
+          isSessionMode: pool.pool_mode === 'session',
+          busy: pool.sv_active + pool.sv_tested,
+        }));
+      this.#silentSince = undefined;
+      return {
+        pooler: { kind: 'answering', pools },
+        pending: await this.#process.pending(this.#accepted),
+      };
+    } catch (error) {
+      if (this.#process.id === undefined) return stopped;
+      this.#silentSince ??= now();
+      return {
+        pooler: { kind: 'silent', why: messageOf(error), since: this.#silentSince },
+        pending: [],
+      };
+    }
+  }
+
+  async #tryTarget(): Promise<void> {
+    const socket = connect(this.#accepted.serverPort, this.#run.read('target'));
+    await within(connectMax, once(socket, 'connect')).finally(() => socket.destroy());
+  }
+
+  async perform(step: PoolerStep, task: Task): Promise<undefined> {
+    await this.#take(step, task);
+  }
+
+  async #take(step: PoolerStep, task: Task): Promise<void> {
+    const { id } = this.#process;
+    switch (step.kind) {
+      case 'begin':
+        return this.#run.write('wanted');
+      case 'load-files':
+        return await this.#loadFiles(task);
+      case 'start-pooler':
+        return await this.#start(task);
+      case 'kill-pooler':
+        return await this.#process.stop(0, task.signal);
+      case 'pause':
+        if (id !== undefined) await this.#pause.begin(id, this.#settings.pauseLimit, task.signal);
+        return;
+      case 'point':
+        return await this.#point(step.address, step.stuck, task);
+      case 'end':
+        await this.#process.stop(stopMax, task.signal);
+        this.#pause.forget();
+        return this.#run.remove('wanted', 'server', 'target');
+    }
+  }
+
+  async #loadFiles(task: Task): Promise<void> {
+    const { file, program } = this.#settings;
+    const { ini, stamp, failure } = readUserFiles(file);
+    const why =
+      failure ??
+      (await mistakeIn(ini, program, this.#run)) ??
+      (ini.objection && `${file}: ${ini.objection}`) ??
+      (await this.#reload(ini, this.#run.read('target')));
+    this.#refused = why === undefined ? undefined : { stamp, why };
+    if (why !== undefined) return;
+    this.#accepted = ini;
+    this.#failedStart = undefined;
+    this.#run.write('accepted', JSON.stringify(ini.lines));
+    this.#run.write('stamp', stamp);
+    task.say(`${file} is in force`);
+  }
+
+  /** Resolves with PgBouncer's complaint, if it has one. */
+  async #reload(ini: PoolerIni, address: string): Promise<string | undefined> {
+    this.#run.write('pgbouncer.ini', iniText(ini.pointedAt(address)));
+    try {
+      if (this.#process.id !== undefined) await this.#console.send('RELOAD');
+      return undefined;
+    } catch (error) {
+      if (error instanceof DatabaseError) return `${this.#settings.file}: ${error.message}`;
+      throw error;
+    }
+  }
+
+  async #point(address: string, stuck: readonly string[], task: Task): Promise<void> {
+    // A complaint about a certificate does not concern the hosts. And before 1.25 a failed reload has none.
+    const complaint = await this.#reload(this.#accepted, address);
+    if (complaint !== undefined) task.say(complaint);
+    const astray = (await this.#console.databases()).find(
+      ({ name, host }) => this.#accepted.follows(name) && host !== address,
+    );
+    if (astray !== undefined)
+      throw new Error(`after a reload, ${astray.name} still leads to ${astray.host}`);
+    await this.#pause.end(stuck);
+    this.#run.write('target', address);
+  }
+
+  async #start(task: Task): Promise<void> {
+    const { file, program, primary = this.#run.read('target') } = this.#settings;
+    this.#pause.forget();
+    this.#silentSince = undefined;
+    this.#failedStart = undefined;
+    try {
+      if (!(await task.asRoot('take-from-systemd')))
+        throw new Error('koi cannot stop and disable pgbouncer.service');
+      this.#run.write('pgbouncer.ini', iniText(this.#accepted.pointedAt(primary)));
+      this.#run.write('target', primary);
+      const onExit = () => this.#agent.wake();
+      await this.#process.start(this.#accepted, {
+        program,
+        directory: dirname(file),
+        signal: task.signal,
+        onExit,
+      });
+      task.say('PgBouncer has started');
+    } catch (error) {
+      this.#failedStart = { why: messageOf(error), at: now() };
+      throw error;
+    }
+  }
+}

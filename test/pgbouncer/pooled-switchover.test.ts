@@ -1,0 +1,208 @@
+// Tests the agent pgbouncer with real servers, poolers and clients. All tests share one cluster.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import anyTest from 'ava';
+import { test } from '../postgresql/namespaced-test.ts';
+import type { PooledClient } from './pooled-client.ts';
+import { PooledCluster, poolerIn, SERVERS, serverAfter } from './pooled-cluster.ts';
+
+let cluster: PooledCluster;
+
+anyTest.before('start', async () => {
+  // A slow machine must not cause a failover, after which clients do get errors.
+  cluster = await PooledCluster.start('shared_buffers = 16MB\nfsync = off\n', {
+    times: { masterLease: 4_000 },
+  });
+});
+anyTest.after.always('remove', () => cluster?.close());
+
+const psql = (host: string, ...words: readonly string[]) =>
+  cluster.client(host, 'psql', '-XAt', ...words);
+
+function untilPrints(client: PooledClient, pattern: RegExp) {
+  return cluster.koi.until(`a client prints ${pattern}`, () => pattern.test(client.output));
+}
+
+/** A client of `app` in the middle of a transaction. */
+async function openTransaction(...words: readonly string[]): Promise<PooledClient> {
+  const client = psql('app', ...words).type('begin; insert into row values (0);');
+  await untilPrints(client, /INSERT/);
+  return client;
+}
+
+/** Resolves with the text of the check. */
+async function untilCheck(host: string, name: string, result: CheckResult): Promise<string> {
+  const find = (view: Parameters<typeof poolerIn>[0]) =>
+    poolerIn(view, host)?.checks.find((one) => one.name === name && one.result === result);
+  return (
+    find(
+      await cluster.koi.until(
+        `${name} on ${host} has the result ${result}`,
+        (view) => find(view) !== undefined,
+      ),
+    )?.text ?? ''
+  );
+}
+
+/** Orders a switchover, and waits until `app` holds its clients. */
+async function announce(): Promise<string> {
+  const pauses = () =>
+    readFileSync(join(cluster.files.folder, 'app/sockets/pgbouncer.log'), 'utf8').split('SIGUSR1')
+      .length;
+  const { master } = await cluster.untilReady();
+  const before = pauses();
+  await cluster.koi.admin.of('app').promoteRunner({ runner: serverAfter(master), force: true });
+  await cluster.koi.until('app holds its clients', () => pauses() > before);
+  return master;
+}
+
+/** Runs `work` while clients on `app` and on a server write, some with a new connection for each transaction. */
+async function underLoad(work: () => Promise<unknown>) {
+  const first = (await cluster.untilReady()).master;
+  cluster.sql(first, 'truncate row');
+  const clients = [['app'], ['app', '-C'], ['a']].map(([host = '', ...words], index) =>
+    cluster
+      .client(host, 'pgbench', '-n', '-c4', '-j4', '-T900', '-f-', ...words)
+      .type(`begin;\ninsert into row values (${index});\n\\sleep 30 ms\ncommit;`)
+      .endInput(),
+  );
+  await cluster.koi.until(
+    'all clients write',
+    () => cluster.sql(first, 'select count(distinct n) from row') === '3',
+  );
+  await work();
+  const { master } = await cluster.untilReady();
+  const ends = await Promise.all(clients.map((client) => client.finish()));
+  const committed = ends.reduce((sum, one) => sum + one.committed, 0);
+  return {
+    errors: ends.flatMap(({ errors }) => errors),
+    lost: committed - Number(cluster.sql(master, 'select count(*) from row')),
+  };
+}
+
+test('no client gets an error in a switchover, even if the pooler logs in all the time', async (t) => {
+  cluster.configure('app', (text) => `${text}server_lifetime = 0.1\n`);
+  const result = await underLoad(async () => {
+    for (const _ of SERVERS) await cluster.switchOver();
+  });
+  t.deepEqual(result, { errors: [], lost: 0 });
+});
+
+test('a rolling restart leaves the poolers running, except one that waits for a restart', async (t) => {
+  cluster.configure('app', (text) => text);
+  cluster.configure('b', (text) => `${text}listen_backlog = 200\n`);
+  await cluster.koi.until(
+    'b waits for a restart',
+    (view) => poolerIn(view, 'b')?.pendingRestart === 'listen_backlog',
+  );
+  const before = SERVERS.map((host) => cluster.processOf(host, 'pooler'));
+  t.deepEqual(await underLoad(() => cluster.admin('restart')), { errors: [], lost: 0 });
+  t.deepEqual(
+    SERVERS.filter((host) => !before.includes(cluster.processOf(host, 'pooler'))),
+    ['b'],
+  );
+});
+
+test('a mistake in pgbouncer.ini is named with its line, and does not stop a switchover', async (t) => {
+  const file = cluster.configure('app', (text) => `${text}\n; more\nmax_clients = 5\n`);
+  const text = await untilCheck('app', 'configuration-starts', CheckResult.WARNING);
+  t.true(text.startsWith(`${file}:13: `) && text.includes('max_clients'), text);
+  t.deepEqual(await underLoad(() => cluster.switchOver()), { errors: [], lost: 0 });
+});
+
+test('session mode is named, and nobody waits for its clients', async (t) => {
+  cluster.configure('app', (text) =>
+    text.replace('* =', '* =\nold = dbname=postgres pool_mode=session'),
+  );
+  t.regex(
+    await untilCheck('app', 'holds-clients', CheckResult.WARNING),
+    /the database old \(.*ini:3\)/,
+  );
+  await openTransaction('old');
+  await cluster.switchOver();
+  t.notRegex(cluster.koi.host('app').lines('runner').join('\n'), /still open/);
+});
+
+test('a transaction that stays open is ended, and the held clients continue', async (t) => {
+  const slow = await openTransaction();
+  const master = await announce();
+  const held = psql('app', '-c', 'insert into row values (0) returning inet_server_addr()');
+  t.is(await held.ended, 0, held.output);
+  t.true(held.output.startsWith(cluster.network.addressOf(serverAfter(master))), held.output);
+  t.is(await slow.type('commit;').endInput().ended, 2);
+});
+
+test('a switchover that is called off lets the clients continue with the same primary', async (t) => {
+  await cluster.set('app', 'before-switchover: { timeout: 25s }');
+  const slow = await openTransaction();
+  const master = await announce();
+  const held = psql('app', '-c', 'select inet_server_addr()');
+  await cluster.admin('promote', master);
+  await held.ended;
+  t.is(held.output.trim(), cluster.network.addressOf(master));
+  t.is(await slow.type('commit;').endInput().ended, 0);
+});
+
+test('a pooler that ends is started again, and one that cannot start moves no master', async (t) => {
+  const { master, epoch } = await cluster.untilReady();
+  cluster.configure(master, (text) => text.replace('127.0.0.1', '127.0.0.1\nlisten_port = 5432'));
+  await cluster.koi.until('the port is pending', (view) =>
+    /listen_port/.test(poolerIn(view, master)?.pendingRestart ?? ''),
+  );
+  process.kill(cluster.processOf(master, 'pooler'), 'SIGKILL');
+  await cluster.koi.until('koi says why', ({ blocked }) =>
+    /another program listens on 127.0.0.1:5432/.test(blocked.join()),
+  );
+  cluster.configure(master, (text) => text);
+  t.is((await cluster.untilReady()).epoch, epoch);
+  t.is(await psql(master, '-c', 'insert into row values (0)').ended, 0);
+});
+
+test('a new password in the user list applies without a reload by hand', async (t) => {
+  const loads = () =>
+    cluster.koi
+      .host('c')
+      .lines('runner')
+      .filter((line) => line.includes('ini is in force')).length;
+  const before = loads();
+  cluster.files.write(join(cluster.files.folder, 'c/userlist.txt'), '"app" "another"\n');
+  await cluster.koi.until('c has loaded it', () => loads() > before);
+  const client = psql('c', '-c', 'select 1');
+  await client.ended;
+  t.regex(client.output, /password authentication failed/);
+});
+
+test('a pause ends by itself if koi-runner and the agent die', async (t) => {
+  await cluster.set('app', 'pause-limit: 8s');
+  cluster.configure('app', (text) =>
+    text.replace('* =', `* =\nfixed = dbname=postgres host=${cluster.network.addressOf('a')}`),
+  );
+  if ((await cluster.untilReady()).master === 'a') await cluster.switchOver();
+  await cluster.untilReady();
+  await untilCheck('app', 'holds-clients', CheckResult.PASSED);
+  await openTransaction();
+  await announce();
+  const view = await cluster.koi.until('its script is known', (now) => {
+    const { action, processId = 0 } = poolerIn(now, 'app') ?? {};
+    return action === 'before-switchover' && processId > 0;
+  });
+  cluster.koi.host('app').signal('runner', 'SIGKILL');
+  process.kill(-(poolerIn(view, 'app')?.processId ?? Number.NaN), 'SIGKILL');
+  process.kill(-cluster.processOf('app', 'agent'), 'SIGKILL');
+  const held = psql('app', 'fixed', '-c', 'select 6 * 7');
+  await untilPrints(held, /42/);
+  cluster.koi.host('app').startDaemon('runner');
+  await cluster.untilReady();
+  t.is(await held.ended, 0);
+});
+
+test('after a power cut, a client that waits for the dead host is disconnected', async (t) => {
+  const { master } = await cluster.untilReady();
+  const waiting = (await openTransaction()).type('select pg_sleep(600);').endInput();
+  cluster.network.blackOut(master);
+  cluster.koi.host(master).kill();
+  await untilPrints(waiting, /connection to server was lost/);
+  const next = psql('app', '-c', 'insert into row values (0)');
+  t.is(await next.ended, 0, next.output);
+});
