@@ -64,7 +64,7 @@ service contains one file, \`koi-service.yaml\`, the same on every host:
 agent: systemd-unit
 unit: nginx.service
 \`\`\`
-Then \`koi-admin try web\` runs every action that koi would run for the service, and reports problems.
+Then \`koi-admin try web\` starts, promotes, demotes and stops the service as koi would, and reports problems.
 
 A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](KOI-SERVICE.md)
 describes the file. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.

@@ -15,6 +15,10 @@ settings:
     summary: how long clients are held at most, even if there is no new primary or koi has died
     type: duration
     default: 30s
+  tls-domain:
+    summary: with `server_tls_sslmode = verify-full`, the domain after a host's name in its server's certificate
+    type: text
+    example: db.example.com
   program:
     summary: PgBouncer's program
     type: text

@@ -159,7 +159,76 @@ test('a pooler that ends is started again, and one that cannot start moves no ma
   t.is(await psql(master, '-c', 'insert into row values (0)').ended, 0);
 });
 
+test('the cluster warns if the pooler of a passive host cannot reach the primary', async (t) => {
+  cluster.configure('app', (text) => text.replace('* =', '* = port=5433'));
+  const { warnings } = await cluster.koi.until('it warns', (view) =>
+    /clients of app/.test(view.warnings.join()),
+  );
+  t.regex(warnings.join(), /reaches-primary.*ECONNREFUSED.*5433/);
+  cluster.configure('app', (text) => text);
+  await cluster.untilReady();
+});
+
+test('a broken user list or certificate is refused, and a skipped rule is named', async (t) => {
+  const write = (name: string, text: string) =>
+    cluster.files.write(join(cluster.files.folder, 'c', name), text);
+  const untilWarns = (pattern: RegExp) =>
+    cluster.koi.until(`c warns of ${pattern}`, (view) =>
+      (poolerIn(view, 'c')?.checks ?? []).some(({ text }) => pattern.test(text)),
+    );
+  write('userlist.txt', 'app secret\n');
+  await untilWarns(/broken auth file/);
+  await cluster.switchOver();
+  await cluster.untilReady();
+  t.is(await psql('c', '-c', 'select 1').ended, 0);
+  write('userlist.txt', '"app" "secret"\n');
+  write('wrong', 'host all all 127.0.0.1/32 md55\n');
+  cluster.configure(
+    'c',
+    (text) =>
+      `${text}client_tls_sslmode = allow\nclient_tls_cert_file = wrong\nclient_tls_key_file = wrong\n`,
+  );
+  await untilWarns(/TLS setup failed.*previous configuration/);
+  cluster.configure('c', (text) => `${text}auth_type = hba\nauth_hba_file = wrong\n`);
+  await untilWarns(/skips.*line 1.*md55/);
+  await cluster.set('c', 'tls-domain: koi.invalid');
+  cluster.configure('c', (text) => `${text}server_tls_sslmode = verify-full\n`);
+  await untilWarns(/the primary [abc]\.koi\.invalid cannot be reached/);
+  cluster.configure('c', (text) => text);
+  await cluster.untilReady();
+});
+
+test('clients that wait for a pause by hand are reported', async (t) => {
+  process.kill(cluster.processOf('app', 'pooler'), 'SIGUSR1');
+  const held = psql('app', '-c', 'select 1');
+  t.regex(await untilCheck('app', 'serves-clients', CheckResult.WARNING), /app in postgres/);
+  process.kill(cluster.processOf('app', 'pooler'), 'SIGUSR2');
+  t.is(await held.ended, 0);
+});
+
+test('a pooler that has met the primary as a standby no longer calls it read-only', async (t) => {
+  const { master } = await cluster.untilReady();
+  await cluster.admin('demote', '--wait');
+  await cluster.koi.until('it stands by', ({ runners }) =>
+    runners.some(
+      ({ name, rejected, services }) =>
+        name === master &&
+        rejected === '' &&
+        services.some(({ replication }) => replication?.sealed),
+    ),
+  );
+  // A new process holds nobody, and still knows the last primary.
+  await cluster.admin('stop', 'app', '--wait');
+  await cluster.admin('start', 'app', '--wait');
+  await untilPrints(psql('app', '-c', 'show in_hot_standby'), /^on/);
+  await cluster.admin('promote', master, '--wait');
+  await cluster.untilReady();
+  const client = psql('app', 'target_session_attrs=read-write', '-c', 'select 1');
+  t.is(await client.ended, 0, client.output);
+});
+
 test('a new password in the user list applies without a reload by hand', async (t) => {
+  await cluster.untilReady();
   const loads = () =>
     cluster.koi
       .host('c')

@@ -130,7 +130,8 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
     'a key that no agent has',
     `${PROXIED}colour: red\n`,
     '3:1: colour: is not a known key: there are unit, listen, peer, workers, max-lag, verbose, mode, rules, ' +
-      'agent, status, start, stop, promote, demote, failed, before-demote, master-changed, before-switchover, master-promoted',
+      'agent, status, start, stop, promote, demote, failed, before-demote, master-changed, ' +
+      'before-switchover, master-promoted',
   ],
   [
     'a time without its unit',

@@ -2,7 +2,7 @@
 import { editorOf, type Mutant } from './mutant.ts';
 
 const permission = editorOf('services/runner/src/core/service/permission.ts');
-const switchover = editorOf('services/runner/src/core/service/switchover.ts');
+const switchover = editorOf('services/runner/src/core/service/proxies.ts');
 const transitions = editorOf('services/runner/src/core/service/script-transitions.ts');
 const announcement = editorOf('services/elector/src/core/mastership/announcement.ts');
 

@@ -14,9 +14,17 @@ import { RepeatedProbe } from '../io/repeated-probe.ts';
 import type { Environment } from '../io/stub-link.ts';
 import { now, within } from '../io/waiting.ts';
 import { PoolerConsole } from './pooler-console.ts';
-import { iniText, keptIni, mistakeIn, type PoolerRun, readUserFiles } from './pooler-files.ts';
+import {
+  iniText,
+  keptIni,
+  type PoolerRun,
+  readUserFiles,
+  removeOtherCopies,
+  withCopies,
+} from './pooler-files.ts';
 import { PoolerPause } from './pooler-pause.ts';
 import { PoolerProcess } from './pooler-process.ts';
+import { tryIni } from './pooler-trial.ts';
 
 const reachEvery: Duration = 5_000;
 const connectMax: Duration = 2_000;
@@ -30,10 +38,13 @@ function settingsIn(environment: Environment) {
   const isPromoted = text('KOI_MASTER_PROMOTED').split('\n').includes(service);
   return {
     file: text('KOI_SET_CONFIGURATION'),
+    directory: dirname(text('KOI_SET_CONFIGURATION')),
     program: text('KOI_SET_PROGRAM'),
     pauseLimit: Number(text('KOI_SET_PAUSE_LIMIT')),
     service,
-    primary: (isPromoted && text('KOI_MASTER_ADDRESS')) || undefined,
+    address: isPromoted ? text('KOI_MASTER_ADDRESS') : '',
+    name: [text('KOI_MASTER'), text('KOI_SET_TLS_DOMAIN')].filter(Boolean).join('.'),
+    epoch: text('KOI_MASTER_EPOCH') || text('KOI_EPOCH'),
   };
 }
 
@@ -68,13 +79,20 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     return this.#run.pathOf('wanted');
   }
 
+  get #primary(): string | undefined {
+    const { address, name } = this.#settings;
+    if (address === '') return undefined;
+    return this.#accepted.needsName ? name : address;
+  }
+
   assign(_assignment: Assignment, environment: Environment): Promise<void> {
     this.#settings = settingsIn(environment);
     return Promise.resolve();
   }
 
   async observe(_patience: Duration, isThorough: boolean): Promise<PoolerSnapshot> {
-    const { file, service, primary } = this.#settings;
+    const { file, service, epoch } = this.#settings;
+    const primary = this.#primary;
     const { stamp } = readUserFiles(file);
     const refusal = this.#refused?.stamp === stamp ? this.#refused.why : undefined;
     const target = this.#run.read('target');
@@ -86,10 +104,12 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
       hasNewFiles: refusal === undefined && stamp !== this.#run.read('stamp'),
       refusal,
       isConfigured: this.#accepted.lines.length > 0,
+      skipped: this.#run.read('skipped'),
       sessionPools: this.#accepted.sessionPools,
       service,
       primary,
       target,
+      isNewEpoch: epoch !== this.#run.read('epoch'),
       reach: this.#reach.result,
       isPaused: this.#pause.isOn,
     };
@@ -109,6 +129,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
           user: pool.user,
           isSessionMode: pool.pool_mode === 'session',
           busy: pool.sv_active + pool.sv_tested,
+          waiting: pool.cl_waiting,
         }));
       this.#silentSince = undefined;
       return {
@@ -126,8 +147,10 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
   }
 
   async #tryTarget(): Promise<void> {
-    const socket = connect(this.#accepted.serverPort, this.#run.read('target'));
-    await within(connectMax, once(socket, 'connect')).finally(() => socket.destroy());
+    for (const port of this.#accepted.serverPorts) {
+      const socket = connect(port, this.#run.read('target'));
+      await within(connectMax, once(socket, 'connect')).finally(() => socket.destroy());
+    }
   }
 
   async perform(step: PoolerStep, task: Task): Promise<undefined> {
@@ -153,25 +176,28 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
       case 'end':
         await this.#process.stop(stopMax, task.signal);
         this.#pause.forget();
-        return this.#run.remove('wanted', 'server', 'target');
+        // The target stays for a start by `koi-admin try`, which knows no master.
+        return this.#run.remove('wanted', 'server');
     }
   }
 
   async #loadFiles(task: Task): Promise<void> {
-    const { file, program } = this.#settings;
-    const { ini, stamp, failure } = readUserFiles(file);
-    const why =
-      failure ??
-      (await mistakeIn(ini, program, this.#run)) ??
-      (ini.objection && `${file}: ${ini.objection}`) ??
-      (await this.#reload(ini, this.#run.read('target')));
+    const { file, directory } = this.#settings;
+    const { ini: written, stamp, failure } = readUserFiles(file);
+    const ini = withCopies(written, directory, this.#run);
+    const { mistake = failure, skipped = '' } =
+      failure === undefined ? await tryIni(ini, this.#settings, this.#run) : {};
+    const why = mistake ?? (await this.#reload(ini, this.#run.read('target')));
     this.#refused = why === undefined ? undefined : { stamp, why };
-    if (why !== undefined) return;
-    this.#accepted = ini;
-    this.#failedStart = undefined;
-    this.#run.write('accepted', JSON.stringify(ini.lines));
-    this.#run.write('stamp', stamp);
-    task.say(`${file} is in force`);
+    if (why === undefined) {
+      this.#accepted = ini;
+      this.#failedStart = undefined;
+      this.#run.write('accepted', JSON.stringify(ini.lines));
+      this.#run.write('skipped', skipped);
+      this.#run.write('stamp', stamp);
+      task.say(`${file} is in force`);
+      removeOtherCopies(ini, this.#run);
+    }
   }
 
   /** Resolves with PgBouncer's complaint, if it has one. */
@@ -190,17 +216,23 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     // A complaint about a certificate does not concern the hosts. And before 1.25 a failed reload has none.
     const complaint = await this.#reload(this.#accepted, address);
     if (complaint !== undefined) task.say(complaint);
-    const astray = (await this.#console.databases()).find(
-      ({ name, host }) => this.#accepted.follows(name) && host !== address,
+    const following = (await this.#console.databases()).filter(({ name }) =>
+      this.#accepted.follows(name),
     );
+    const astray = following.find(({ host }) => host !== address);
     if (astray !== undefined)
       throw new Error(`after a reload, ${astray.name} still leads to ${astray.host}`);
+    // The same host may have been a standby meanwhile, and PgBouncer would go on telling new clients so.
+    if (address === this.#run.read('target'))
+      for (const { name } of following) await this.#console.send('RECONNECT', name);
     await this.#pause.end(stuck);
     this.#run.write('target', address);
+    this.#run.write('epoch', this.#settings.epoch);
   }
 
   async #start(task: Task): Promise<void> {
-    const { file, program, primary = this.#run.read('target') } = this.#settings;
+    const { directory, program, epoch } = this.#settings;
+    const primary = this.#primary ?? this.#run.read('target');
     this.#pause.forget();
     this.#silentSince = undefined;
     this.#failedStart = undefined;
@@ -209,10 +241,11 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
         throw new Error('koi cannot stop and disable pgbouncer.service');
       this.#run.write('pgbouncer.ini', iniText(this.#accepted.pointedAt(primary)));
       this.#run.write('target', primary);
+      this.#run.write('epoch', this.#primary === undefined ? '' : epoch);
       const onExit = () => this.#agent.wake();
       await this.#process.start(this.#accepted, {
         program,
-        directory: dirname(file),
+        directory,
         signal: task.signal,
         onExit,
       });

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import { within } from '../io/waiting.ts';
 
-const answerMax: Duration = 1_500;
+const answerMax: Duration = 2_000;
 
 const Pools = v.array(
   v.object({
@@ -15,6 +15,7 @@ const Pools = v.array(
     sv_active: v.number(),
     sv_tested: v.number(),
     sv_login: v.number(),
+    cl_waiting: v.number(),
   }),
 );
 const Databases = v.array(v.object({ name: v.string(), host: v.nullable(v.string()) }));

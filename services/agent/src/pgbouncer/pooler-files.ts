@@ -1,13 +1,13 @@
-// Reads the user's pgbouncer.ini, lets PgBouncer judge it, and keeps the last good version until the host boots.
-import { readFileSync, statSync } from 'node:fs';
+// Reads the user's pgbouncer.ini with the files that it names, and keeps the last good version until the host boots.
+import { hash } from 'node:crypto';
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import * as v from 'valibot';
 import { type IniLine, PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import type { BootFiles } from '../io/boot-files.ts';
-import { mayAccess } from '../io/owned-files.ts';
-import { runProgram } from '../io/programs.ts';
+import { mayAccess, namesIn } from '../io/owned-files.ts';
 
 export type PoolerRun = BootFiles<
   /** Exists from `start` to `stop`. */
@@ -17,11 +17,16 @@ export type PoolerRun = BootFiles<
   | 'started'
   /** The stamp of the files that are in force. */
   | 'stamp'
+  /** What PgBouncer skips in them. */
+  | 'skipped'
+  | 'copies'
   | 'pgbouncer.ini'
   | 'trial.ini'
   /** The number of the process. agents/pgbouncer/call reads it, too. */
   | 'server'
+  /** The host to which clients are sent, and the epoch in which it was master then. */
   | 'target'
+  | 'epoch'
   /** The process that ends the present pause. */
   | 'paused'
   /** The databases that hold their clients after a KILL. */
@@ -30,9 +35,6 @@ export type PoolerRun = BootFiles<
 
 /** As in PgBouncer. */
 const INCLUDES_MAX = 10;
-
-/** PgBouncer has no option that only checks a file. If it complains first about this last line, the others are good. */
-const LAST_LINE = { place: '', text: '?' };
 
 const Lines = v.array(v.object({ place: v.string(), text: v.string() }));
 
@@ -61,7 +63,7 @@ function linesOf(file: string, directory: string, depth = 0): readonly IniLine[]
 }
 
 function requireReadable(file: string, prefix: string): void {
-  if (mayAccess(file, 'read')) return;
+  if (mayAccess(file, 'read') && !statSync(file).isDirectory()) return;
   throw new Error(
     `${prefix}${userInfo().username} cannot read ${file}: check its name, owner and mode`,
   );
@@ -91,30 +93,24 @@ export function keptIni(run: PoolerRun, name: 'accepted' | 'started'): PoolerIni
   return new PoolerIni(v.parse(Lines, JSON.parse(run.read(name) || '[]')));
 }
 
-/** PgBouncer's complaints, without their times and levels. */
-export function complaintsIn(output: string): readonly string[] {
-  return [...output.matchAll(/ (?:WARNING|ERROR|FATAL) (.*)/g)].map(([, text = '']) => text);
+/** A copy of a file with rules would not find the lists of names that it includes. */
+const COPIED = /^(auth|(client|server)_tls_\w+)_file$/;
+
+/** Copies the files of passwords and certificates, since each switchover reloads them. */
+export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): PoolerIni {
+  mkdirSync(run.pathOf('copies'), { recursive: true });
+  return ini.withValues((key, value) => {
+    if (!COPIED.test(key) || value === '') return value;
+    const content = readFileSync(resolve(directory, value));
+    const copy = join(run.pathOf('copies'), `${key}.${hash('sha256', content)}`);
+    writeFileSync(`${copy}.new`, content);
+    renameSync(`${copy}.new`, copy);
+    return copy;
+  });
 }
 
-/** The first mistake that PgBouncer finds, with its place in the user's files. */
-export async function mistakeIn(
-  ini: PoolerIni,
-  program: string,
-  run: PoolerRun,
-): Promise<string | undefined> {
-  // Else the trial would write its complaint about the last line to the user's log.
-  const lines = [
-    ...ini.pointedAt('').filter(({ text }) => !/^(logfile|syslog)\s*=/.test(text)),
-    LAST_LINE,
-  ];
-  run.write('trial.ini', iniText(lines));
-  const { errors } = await runProgram(program, [run.pathOf('trial.ini')], { limit: 10_000 });
-  const line = lines[Number(/trial\.ini:(\d+)\)/.exec(errors)?.[1]) - 1];
-  if (line === LAST_LINE) return undefined;
-  if (line === undefined) return `${program} cannot check its configuration: ${errors}`;
-  // The line of a database may have a password, and checks are public.
-  const [complaint = ''] = /password/i.test(line.text)
-    ? ['PgBouncer refuses it']
-    : complaintsIn(errors);
-  return `${line.place}: ${complaint.replace(/ in configuration \(.*/, '')}: correct that line`;
+export function removeOtherCopies({ settings }: PoolerIni, run: PoolerRun): void {
+  const used = new Set(settings.values());
+  const copies = namesIn(run.pathOf('copies')).map((name) => join(run.pathOf('copies'), name));
+  for (const copy of copies) if (!used.has(copy)) rmSync(copy);
 }

@@ -10,7 +10,8 @@ import { runProgram } from '../io/programs.ts';
 import { processText, signalQuietly } from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import type { PoolerConsole } from './pooler-console.ts';
-import { complaintsIn, keptIni, type PoolerRun } from './pooler-files.ts';
+import { keptIni, type PoolerRun } from './pooler-files.ts';
+import { complaintsIn } from './pooler-trial.ts';
 
 const startMax: Duration = 10_000;
 const killMax: Duration = 2_000;

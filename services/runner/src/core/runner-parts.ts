@@ -5,7 +5,7 @@ import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
 import type { RunnerRecord } from './facts/record.ts';
 import { Declining } from './lease/declining.ts';
-import { LeaseWatch } from './lease/lease-watch.ts';
+import { LeaseGauge } from './lease/lease-gauge.ts';
 import { LostRecord } from './lease/lost-record.ts';
 import { OwnLease } from './lease/own-lease.ts';
 import { LostLeaseSteps } from './lost-lease/lost-lease-steps.ts';
@@ -32,7 +32,7 @@ export class RunnerParts {
   readonly shutdown: Shutdown;
   readonly declining = new Declining();
   readonly subscriber = new BulletinSubscriber();
-  readonly leaseWatch = new LeaseWatch();
+  readonly leaseGauge = new LeaseGauge();
   /** M14: from the last assignment. */
   proxies: ProxyOrders | undefined;
   /** When the services directory is read next, which starts a round of statuses. */

@@ -6,7 +6,14 @@ import type { PoolerSnapshot } from './pooler-snapshot.ts';
 /** A primary that has just died is no fault of the pooler, and koi notices that within this time. */
 const unreachableMax: Duration = 1_500;
 
-export function poolerChecksOf(seen: PoolerSnapshot, now: Instant): readonly Check[] {
+/** Longer than a failover at default times. */
+const unservedMax: Duration = 5_000;
+
+export function poolerChecksOf(
+  seen: PoolerSnapshot,
+  unservedFor: Duration,
+  now: Instant,
+): readonly Check[] {
   const check = (
     name: string,
     result: Check['result'],
@@ -18,7 +25,7 @@ export function poolerChecksOf(seen: PoolerSnapshot, now: Instant): readonly Che
     triedAt,
     text: text ?? '',
   });
-  const { pooler, refusal, sessionPools, reach } = seen;
+  const { pooler, refusal, sessionPools, skipped, reach } = seen;
   if (pooler.kind === 'stopped')
     return [
       check(
@@ -42,8 +49,21 @@ export function poolerChecksOf(seen: PoolerSnapshot, now: Instant): readonly Che
       'warning',
       refusal && `${refusal}; the previous configuration stays in force`,
     ),
+    check(
+      'configuration-applies',
+      'warning',
+      skipped === '' ? undefined : `PgBouncer skips a part of its files: ${skipped}`,
+    ),
+    check('serves-clients', 'warning', unservedFor < unservedMax ? undefined : whyUnserved(seen)),
     check('holds-clients', 'warning', sessionPools.length > 0 ? `${unheld}: ${remedy}` : undefined),
   ];
+}
+
+export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | undefined {
+  if (pooler.kind !== 'answering' || isPaused) return undefined;
+  const pool = pooler.pools.find(({ busy, waiting }) => busy === 0 && waiting > 0);
+  const cause = "somebody has paused PgBouncer, or it cannot log in: see PgBouncer's log";
+  return pool && `clients of ${pool.user} in ${pool.database} get no server: ${cause}`;
 }
 
 function whyUnreached(

@@ -6,10 +6,14 @@ import type { Assignment } from '../facts/agent-assignment.ts';
 import { type CallMemory, withOutcome } from '../facts/agent-memory.ts';
 import type { Move, Taken } from '../facts/move.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
-import { poolerChecksOf } from './pooler-checks.ts';
+import { poolerChecksOf, whyUnserved } from './pooler-checks.ts';
 import type { Pool, PoolerSnapshot, PoolerStep } from './pooler-snapshot.ts';
 
-type PoolerMemory = CallMemory<Taken<PoolerStep>>;
+interface PoolerMemory extends CallMemory<Taken<PoolerStep>> {
+  /** Since when clients wait without any server. PgBouncer's own `maxwait` leaves out those that log in. */
+  readonly unservedSince?: Instant | undefined;
+}
+
 type PoolerMove = Move<PoolerStep>;
 
 interface PoolerSituation extends PoolerSnapshot {
@@ -31,7 +35,7 @@ const rest: Duration = 10_000;
 const DRAIN_SHARE = 0.9;
 
 function decidePooler(situation: PoolerSituation): PoolerMove {
-  const { assignment, isWanted, pending, now } = situation;
+  const { assignment, isWanted, pending, memory, now } = situation;
   switch (assignment.action) {
     case 'start':
       return once(situation, { kind: 'begin' }) ?? upkeep(situation) ?? end('ok');
@@ -39,7 +43,11 @@ function decidePooler(situation: PoolerSituation): PoolerMove {
       if (!isWanted) return end('stopped');
       return (
         upkeep(situation) ??
-        end('ok', undefined, { checks: poolerChecksOf(situation, now), pending, rest })
+        end('ok', undefined, {
+          checks: poolerChecksOf(situation, now - (memory.unservedSince ?? now), now),
+          pending,
+          rest,
+        })
       );
     case 'before-switchover':
       return drain(situation);
@@ -76,12 +84,16 @@ function upkeep(situation: PoolerSituation): PoolerMove | undefined {
 
 /** Clients continue only when the primary is promoted: a standby would let them in, too, and refuse their writes. */
 function follow(situation: PoolerSituation): PoolerMove | undefined {
-  const { pooler, primary, target, isPaused, memory } = situation;
-  if (pooler.kind !== 'answering' || primary === undefined || (primary === target && !isPaused))
+  const { pooler, primary, target, isPaused, isNewEpoch, memory } = situation;
+  if (
+    pooler.kind !== 'answering' ||
+    primary === undefined ||
+    (primary === target && !isPaused && !isNewEpoch)
+  )
     return undefined;
   if (memory.outcomes.some(({ step }) => step.kind === 'point')) return undefined;
   // A server that shuts down closes its connections. Those that are left wait for a dead host.
-  const left = primary === target ? [] : pooler.pools.filter(({ busy }) => busy > 0);
+  const left = primary === target || !isNewEpoch ? [] : pooler.pools.filter(({ busy }) => busy > 0);
   const stuck = [...new Set(left.map(({ database }) => database))];
   const dropped =
     stuck.length === 0 ? '' : `, and disconnects those of ${stuck.join(', ')} from ${target}`;
@@ -118,10 +130,14 @@ export const POOLER_DECISIONS: Decisions<PoolerSnapshot, PoolerStep, object, Poo
   noMemory: { startedAt: 0, outcomes: [] },
   decide: (snapshot, assignment, memory, now) => ({
     move: decidePooler({ ...snapshot, assignment, memory, now, elapsed: now - memory.startedAt }),
-    memory,
+    memory: {
+      ...memory,
+      unservedSince:
+        whyUnserved(snapshot) === undefined ? undefined : (memory.unservedSince ?? now),
+    },
   }),
   withOutcome,
   hasServer: ({ isWanted }) => isWanted,
   hasJob: () => false,
-  isReported: ({ kind }) => kind === 'start-pooler' || kind === 'load-files',
+  isReported: ({ kind }) => kind === 'start-pooler',
 };

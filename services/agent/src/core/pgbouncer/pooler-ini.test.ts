@@ -24,7 +24,7 @@ test('only the databases without a host follow the primary', (t) => {
     ['shop', 'reports', 'other', 'pgbouncer'].filter((name) => found.follows(name)),
     ['shop', 'other'],
   );
-  t.is(found.serverPort, 5433);
+  t.deepEqual(found.serverPorts, [5433, 5432]);
 });
 
 test("koi replaces only the pooler's user and its time between logins", (t) => {

@@ -76,10 +76,27 @@ export class PoolerIni {
     return this.settings.get('unix_socket_dir') ?? '/tmp';
   }
 
-  /** The primary's port, by the first database that follows it. */
-  get serverPort(): number {
-    const first = this.#entries.find(followsPrimary);
-    return Number((first && parameterOf(first, 'port')) ?? 5432);
+  /** The ports at which the databases expect the primary. */
+  get serverPorts(): readonly number[] {
+    const ports = this.#entries
+      .filter(followsPrimary)
+      .map((entry) => Number(parameterOf(entry, 'port') ?? 5432));
+    return [...new Set(ports)];
+  }
+
+  /** Whether PgBouncer compares the server's certificate with the host that it was given. */
+  get needsName(): boolean {
+    return this.settings.get('server_tls_sslmode') === 'verify-full';
+  }
+
+  /** The same with other values in the section [pgbouncer]. */
+  withValues(change: (key: string, value: string) => string): PoolerIni {
+    return new PoolerIni(
+      this.#entries.map(({ place, text, section, key, value }) => ({
+        place,
+        text: section === 'pgbouncer' && key !== '' ? `${key} = ${change(key, value)}` : text,
+      })),
+    );
   }
 
   /** Whether koi chooses the host of the database that clients know by this name. */
@@ -94,6 +111,7 @@ export class PoolerIni {
   get objection(): string | undefined {
     if (!this.#entries.some(followsPrimary))
       return 'no database follows the primary: write one without "host=" below [databases], or "* =" for all';
+    if (this.settings.size === 0) return 'it has no settings: write them below [pgbouncer]';
     if (this.socketDirectory.startsWith('/')) return undefined;
     return 'koi gives its commands through the socket: set unix_socket_dir to a directory';
   }
@@ -114,7 +132,7 @@ export class PoolerIni {
   }
 
   /** The lines for PgBouncer. `address` is empty if no primary is known. */
-  pointedAt(address: string): readonly IniLine[] {
+  pointedAt(address: string, ownSetting = LOGIN_RETRY): readonly IniLine[] {
     return this.#entries.flatMap((entry) => {
       const { place, text, section, key } = entry;
       if (section === 'pgbouncer' && REPLACED.includes(key)) return [];
@@ -122,7 +140,7 @@ export class PoolerIni {
       if (text.startsWith('[pgbouncer]'))
         return [
           { place, text },
-          { place, text: LOGIN_RETRY },
+          { place, text: ownSetting },
         ];
       return {
         place,

@@ -9,6 +9,8 @@ export interface Pool {
   readonly isSessionMode: boolean;
   /** How many of its server connections wait for the server or belong to a client. */
   readonly busy: number;
+  /** How many clients wait for one. */
+  readonly waiting: number;
 }
 
 export type Pooler =
@@ -29,15 +31,19 @@ export interface PoolerSnapshot {
   readonly refusal: string | undefined;
   /** Whether any files were accepted since the start. */
   readonly isConfigured: boolean;
+  /** What PgBouncer skips in them; empty: nothing. */
+  readonly skipped: string;
   readonly sessionPools: readonly string[];
   /** What takes effect only after a restart. */
   readonly pending: readonly string[];
   /** The name of the database's service. */
   readonly service: string;
-  /** The master's address, while that service is promoted there. */
+  /** The master's address or name, while that service is promoted there. */
   readonly primary: string | undefined;
   /** The address to which clients are sent; empty: none. */
   readonly target: string;
+  /** Whether the master has another epoch than when clients were sent there. */
+  readonly isNewEpoch: boolean;
   readonly reach: Probe | undefined;
   /** Whether koi holds clients. */
   readonly isPaused: boolean;

@@ -9,7 +9,11 @@ const TIGHT_SHARE = 0.25;
 
 const ADVICE = 'if no host or network had failed then, choose a longer timing.masterLease';
 
-export function leaseReserve({ roster, options, wall }: ViewSource): LeaseReserve | undefined {
+export function leaseReserve({
+  roster,
+  options,
+  wall,
+}: Pick<ViewSource, 'roster' | 'options' | 'wall'>): LeaseReserve | undefined {
   const [lowest] = roster
     .all()
     .flatMap(({ name, report }) => (report?.leaseLow ? { runner: name, ...report.leaseLow } : []))

@@ -7,13 +7,13 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { DataRound } from './data-round.ts';
 import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from './permission.ts';
+import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './proxies.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunningScript } from './script-outcome.ts';
 import { beginScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
 import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
-import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './switchover.ts';
 import type { Step } from './transition.ts';
 
 export type SchedulerOptions = Pick<

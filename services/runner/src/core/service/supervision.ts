@@ -15,13 +15,13 @@ import { Kills } from './kills.ts';
 import { ENTRIES_MAX } from './last-health.ts';
 import { NewServices } from './new-services.ts';
 import type { Orders } from './permission.ts';
+import type { Switchover } from './proxies.ts';
 import { Replicas } from './replicas.ts';
 import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
 import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
 import { judgeDemote, reportOf, sayCheck, sayResult } from './service-report.ts';
-import type { Switchover } from './switchover.ts';
 import { isDownUnseen } from './unproven-state.ts';
 
 export class Supervision {

@@ -3,7 +3,7 @@ import { type Instant, LONG_AGO, type WallTime } from '@koi/lib/base/time';
 import type { LeaseLow } from '@koi/lib/protocol/report';
 import type { LeaseRecord } from '../facts/record.ts';
 
-export class LeaseWatch {
+export class LeaseGauge {
   low: LeaseLow | undefined;
   /** The epoch that is watched; 0: none. */
   #epoch = 0;

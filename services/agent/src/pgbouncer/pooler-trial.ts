@@ -1,0 +1,49 @@
+// Lets PgBouncer judge a configuration. It has no option for that. So it is told to run as a user that does not exist:
+// it notices that after it has loaded all files, and before it opens any socket.
+import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
+import { runProgram } from '../io/programs.ts';
+import { iniText, type PoolerRun } from './pooler-files.ts';
+
+const NO_USER = 'koi:trial';
+
+export interface Verdict {
+  /** With its place in the user's files, as far as PgBouncer tells it. */
+  readonly mistake?: string;
+  /** PgBouncer's warnings, such as those of rules that it does not understand. */
+  readonly skipped?: string;
+}
+
+/** PgBouncer's complaints, without their times and levels. */
+export function complaintsIn(output: string): readonly string[] {
+  return [...output.matchAll(/ (?:WARNING|ERROR|FATAL) (.*)/g)].map(([, text = '']) => text);
+}
+
+export async function tryIni(
+  ini: PoolerIni,
+  { program, file, directory }: { program: string; file: string; directory: string },
+  run: PoolerRun,
+): Promise<Verdict> {
+  if (ini.objection !== undefined) return { mistake: `${file}: ${ini.objection}` };
+  // The trial must not write to the user's log.
+  const lines = ini
+    .pointedAt('', `user = ${NO_USER}`)
+    .filter(({ text }) => !/^(logfile|syslog)\s*=/.test(text));
+  run.write('trial.ini', iniText(lines));
+  const { errors } = await runProgram(program, [run.pathOf('trial.ini')], {
+    directory,
+    limit: 10_000,
+  });
+  const complaints = complaintsIn(errors).filter((text) => !text.includes(NO_USER));
+  if (errors.includes(NO_USER) && !errors.includes(' ERROR '))
+    return { skipped: complaints.join('; ') };
+  const line = lines[Number(/trial\.ini:(\d+)\)/.exec(errors)?.[1]) - 1];
+  if (line === undefined)
+    return {
+      mistake: `${file}: ${complaints.join('; ') || errors}: correct the file that it names for that`,
+    };
+  // The line of a database may have a password, and checks are public.
+  const [complaint = ''] = /password/i.test(line.text) ? ['PgBouncer refuses it'] : complaints;
+  return {
+    mistake: `${line.place}: ${complaint.replace(/ in configuration \(.*/, '')}: correct that line`,
+  };
+}
