@@ -62,8 +62,15 @@ export const FAULTS: readonly Fault[] = [
   },
 ];
 
-/** Causes a fault. Returns the time from the last row confirmed before its effect to the first one after it. */
-export async function playFault(fault: Fault, scene: Scene): Promise<Duration> {
+/**
+ * Causes a fault. Returns the time from the last row confirmed before its effect to the first one after it. The fault
+ * lasts until that row, and then until `beforeRepair` resolves.
+ */
+export async function playFault(
+  fault: Fault,
+  scene: Scene,
+  beforeRepair?: () => Promise<unknown>,
+): Promise<Duration> {
   const { confirmed, primary } = scene;
   const at = performance.now();
   const end = await fault.begin(scene);
@@ -72,6 +79,7 @@ export async function playFault(fault: Fault, scene: Scene): Promise<Duration> {
   const isOld = (one: Confirmation) => one.host === primary && one.connection === before;
   const next = await untilConfirmed(confirmed, at, patience, (one) => !isOld(one));
   const last = confirmed.findLast((one) => isOld(one) && one.at < next.at);
+  await beforeRepair?.();
   end();
   return next.at - Math.max(at, last?.at ?? at);
 }

@@ -22,10 +22,9 @@ export interface Figure {
   readonly minutes?: boolean;
   /** How many times `note` is called for each round; 1 by default. */
   readonly places?: number;
-  /**
-   * Runs the given number of rounds one after the other, on a cluster of its own. Calls `note` after each part of a
-   * round.
-   */
+  /** A cluster that consecutive measurements use. It is closed after the last of them, and after one that fails. */
+  readonly shared?: { close(): Promise<void> };
+  /** Runs the given number of rounds one after the other. Calls `note` after each part of a round. */
   measure(rounds: number, note: (round: string) => void): Promise<readonly Result[]>;
 }
 

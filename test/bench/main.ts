@@ -1,6 +1,6 @@
 // Runs the measurements (`npm run bench`) on real processes, and prints each result with its bound.
 //   npm run bench -- [--rounds N] [--minutes N] [NAME...]      NAME is the name of a measurement, or its start
-// Exits with 1 if a result exceeds its bound.
+// Exits with 1 if a result exceeds its bound, or if a measurement fails.
 import { parseArgs } from 'node:util';
 import { missingForGuests } from '../systemd/guest-base.ts';
 import { attacksFigure } from './attacks.ts';
@@ -23,8 +23,8 @@ import { mysqlAccidentFigures } from './mysql-accidents.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
-import { patroni, patroniQuick } from './postgresql/patroni.ts';
-import { pgAutoFailover } from './postgresql/pg-auto-failover.ts';
+import { patroni, patroniFast } from './postgresql/patroni.ts';
+import { pgAutoFailover, pgAutoFailoverFast } from './postgresql/pg-auto-failover.ts';
 import { postgresFigures } from './postgresql/postgresql.ts';
 import { restartFigure } from './restart.ts';
 import { scaleFigure } from './scale.ts';
@@ -59,7 +59,14 @@ const figures: readonly Figure[] = [
   groupFailoverFigure,
   groupCostFigure,
   ...hostFigures,
-  ...[koiPostgres, koiPostgresFast, patroni, patroniQuick, pgAutoFailover].flatMap(postgresFigures),
+  ...[
+    koiPostgres,
+    koiPostgresFast,
+    patroni,
+    patroniFast,
+    pgAutoFailover,
+    pgAutoFailoverFast,
+  ].flatMap(postgresFigures),
   ...againstReleaseFigures,
   ...mysqlFamilyFigures,
   ...mysqlAccidentFigures,
@@ -87,22 +94,37 @@ if (!isCount(askedRounds) || !isCount(askedMinutes) || asked.length === 0) {
 }
 
 const results: Result[] = [];
-for (const figure of asked) {
+const failed: string[] = [];
+for (const [index, figure] of asked.entries()) {
+  const start = performance.now();
   let round = 0;
   const rounds = (figure.minutes ? askedMinutes : askedRounds) ?? figure.rounds ?? defaultRounds;
-  const measured = await figure.measure(rounds, (text) => {
-    round += 1;
-    console.log(`  ${figure.name} ${round}/${rounds * (figure.places ?? 1)}: ${text}`);
-  });
-  for (const result of measured) console.log(describeResult(result));
-  results.push(...measured);
+  try {
+    const measured = await figure.measure(rounds, (text) => {
+      round += 1;
+      console.log(`  ${figure.name} ${round}/${rounds * (figure.places ?? 1)}: ${text}`);
+    });
+    for (const result of measured) console.log(describeResult(result));
+    results.push(...measured);
+  } catch (error) {
+    console.error(`FAILED   ${figure.name}:`, error);
+    failed.push(figure.name);
+  }
+  if (failed.includes(figure.name) || asked[index + 1]?.shared !== figure.shared) {
+    await figure.shared?.close().catch((error: unknown) => {
+      console.error(`FAILED   closing the cluster of ${figure.name}:`, error);
+      failed.push(figure.name);
+    });
+  }
+  console.log(`  ${figure.name} took ${((performance.now() - start) / 1_000).toFixed(0)} s`);
 }
 
 console.log(`
 all figures, measured on this machine as it is (other load counts too):`);
 for (const result of results) console.log(describeResult(result));
+for (const name of failed) console.log(`FAILED   ${name}`);
 console.log(`
 for comparison: the original needs 16.9 s for a failover (4.8 s where its leader survives), leaves two
 masters for 10.2 s when one is cut off, and takes 3.0 s with a gap of 2.0 s for a switchover.
 Pacemaker's defaults take 8.1 s, keepalived's 3.1 s without any protection against two masters.`);
-process.exitCode = results.every(keeps) ? 0 : 1;
+process.exitCode = failed.length === 0 && results.every(keeps) ? 0 : 1;

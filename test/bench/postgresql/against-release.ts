@@ -10,7 +10,8 @@ import { type Figure, median, type Result, worst } from '../figure.ts';
 import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
 import { koiWith } from './koi-postgres.ts';
 import type { PostgresManager } from './managed-postgres.ts';
-import { PLAYS, type Play, Trial } from './postgresql.ts';
+import { Trial } from './postgres-trial.ts';
+import { PLAYS, type Play } from './postgresql.ts';
 
 /** koi's median in percent of the release's. The rest above 100 is for chance. */
 const SHARE_MAX = 110;
@@ -19,7 +20,6 @@ type Pair = readonly [present: PostgresManager, released: PostgresManager];
 
 /** Builds the release for as long as `measure` runs. */
 async function withBoth(
-  isLoaded: boolean,
   measure: (managers: Pair) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
   const missing = missingRelease(LAST_RELEASE);
@@ -33,8 +33,8 @@ async function withBoth(
     chmodSync(built, 0o755);
     const programs = await buildRelease(LAST_RELEASE, built);
     return await measure([
-      koiWith('koi', {}, isLoaded),
-      koiWith('its last release', { programs, beside: true }, isLoaded),
+      koiWith('koi', {}),
+      koiWith('its last release', { programs, beside: true }),
     ]);
   } finally {
     rmSync(built, { recursive: true });
@@ -47,19 +47,19 @@ function playFigure({ fault, isLoaded }: Play): Figure {
     rounds: 9,
     places: 2,
     measure: (rounds, note) =>
-      withBoth(isLoaded, async (managers) => {
+      withBoth(async (managers) => {
         const sides: { name: string; trial: Trial; gaps: Duration[] }[] = [];
         try {
           for (const manager of managers) {
-            sides.push({
-              name: manager.name,
-              trial: await Trial.open(manager, isLoaded),
-              gaps: [],
-            });
+            const trial = await Trial.open(manager);
+            sides.push({ name: manager.name, trial, gaps: [] });
+            if (isLoaded) await trial.fill();
           }
           for (let round = 0; round < rounds; round += 1) {
             for (const { name, trial, gaps } of sides) {
-              gaps.push(await trial.play(fault, (text) => note(`${name}: ${text}`)));
+              const outage = await trial.play(fault, 0, (text) => note(`${name}: ${text}`));
+              // The application's timeouts would hide a small difference.
+              gaps.push(outage.servers);
               // Its repair must not slow the other cluster down.
               await trial.untilCalm();
             }
@@ -92,7 +92,8 @@ function compare(
 async function lostIn(fault: Fault, trial: Trial | undefined): Promise<Result> {
   if (trial === undefined) throw new Error('koi was not measured');
   const what = `${fault.what}, confirmed rows that koi has lost`;
-  return { what, value: await trial.lost(), unit: '', bound: 0, remark: 'over all rounds' };
+  const { lost } = await trial.countRows();
+  return { what, value: lost, unit: '', bound: 0, remark: 'over all rounds' };
 }
 
 const idleFigure: Figure = {
@@ -100,7 +101,7 @@ const idleFigure: Figure = {
   rounds: 3,
   minutes: true,
   measure: (rounds) =>
-    withBoth(false, async (managers) => {
+    withBoth(async (managers) => {
       const found = await measureIdle(
         managers.map((one) => idleSubjectOf(one)),
         rounds,

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
+import { VERSION } from '@koi/lib/base/version';
+import { PRESETS } from '@koi/lib/config/timing-rules';
 import { writeAgentFolder } from '../../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../../cluster/cluster-options.ts';
 import { signalProcess } from '../../cluster/host-processes.ts';
@@ -12,32 +14,33 @@ import type { TestNetwork } from '../../cluster/test-network.ts';
 import { PostgresFiles } from '../../postgresql/postgres-files.ts';
 import { runSql } from '../../postgresql/run-sql.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { PARAMETERS } from './server-hosts.ts';
 
 /** Long enough to copy a large database. */
-const patience: Duration = 600_000;
+const patience: Duration = 240_000;
 
 /** As with the other managers, each confirmed row is on disk. */
-const configurationWith = (buffers: string) =>
-  `shared_buffers = ${buffers}\nlog_line_prefix = '%m [%p] '\n`;
+const CONFIGURATION = `shared_buffers = ${PARAMETERS.shared_buffers}\nlog_line_prefix = '%m [%p] '\n`;
 
 const IN_STEP = `select count(*) from pg_stat_replication
   where state = 'streaming' and sync_state in ('sync', 'quorum')`;
 
-export const koiPostgres = koiWith('koi', {}, false);
+export const koiPostgres = koiWith('koi', {});
 /** With `timing: fast`. */
-export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } }, false);
+export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } });
 
-/** `isLoaded`: the servers get PostgreSQL's default of shared buffers, so that a checkpoint has something to write. */
-export function koiWith(name: string, options: ClusterOptions, isLoaded: boolean): PostgresManager {
-  const configuration = configurationWith(isLoaded ? '128MB' : '16MB');
-  return { name, missing: undefined, open: (network) => openKoi(network, options, configuration) };
+export function koiWith(name: string, options: ClusterOptions): PostgresManager {
+  const preset = options.times?.preset ?? 'default';
+  return {
+    name,
+    missing: undefined,
+    cycle: PRESETS[preset].heartbeat,
+    describe: () => `koi ${VERSION}, timing ${preset} ${JSON.stringify(PRESETS[preset])}`,
+    open: (network) => openKoi(network, options),
+  };
 }
 
-async function openKoi(
-  network: TestNetwork,
-  options: ClusterOptions,
-  configuration: string,
-): Promise<ManagedPostgres> {
+async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<ManagedPostgres> {
   const files = new PostgresFiles(SERVER_HOSTS);
   const cluster = await TestCluster.start({
     ...options,
@@ -47,7 +50,7 @@ async function openKoi(
     addServices: (host, services) => {
       // PostgreSQL must be the only service, since only it is measured.
       rmSync(join(services, '10-store'), { recursive: true });
-      files.write(join(files.folder, host, 'configuration/postgresql.conf'), configuration);
+      files.write(join(files.folder, host, 'configuration/postgresql.conf'), CONFIGURATION);
       writeAgentFolder(services, 'postgresql', files.settingsOf(host));
     },
   });
@@ -62,11 +65,21 @@ async function openKoi(
         );
       });
     });
-  const { master } = await untilSettled();
-  sql(master, 'create role app login');
-  const addresses = SERVER_HOSTS.map((host) => network.addressOf(host)).join();
+  const close = async (): Promise<void> => {
+    try {
+      await cluster.close();
+    } finally {
+      files.remove();
+      emptyRun(`koi-${cluster.name}-`);
+    }
+  };
+  try {
+    sql((await untilSettled()).master, 'create role app login');
+  } catch (error) {
+    await close();
+    throw error;
+  }
   return {
-    connection: `host=${addresses} user=app dbname=postgres target_session_attrs=read-write`,
     sql,
     async untilReady() {
       const deadline = performance.now() + patience;
@@ -95,11 +108,7 @@ async function openKoi(
       cluster.host(host).signal('runner', 'SIGSTOP');
       return () => void cluster.host(host).signal('runner', 'SIGCONT');
     },
-    async close() {
-      await cluster.close();
-      files.remove();
-      emptyRun(`koi-${cluster.name}-`);
-    },
+    close,
   };
 }
 

@@ -1,5 +1,6 @@
 // The interface through which PostgreSQL is measured under different managers: koi, and others installed from
 // Debian's packages.
+import type { Duration } from '@koi/lib/base/time';
 import type { TestNetwork } from '../../cluster/test-network.ts';
 import type { FaultyServers } from '../faulty-servers.ts';
 
@@ -8,8 +9,6 @@ export const SERVER_HOSTS = ['a', 'b', 'c'] as const;
 
 /** Three servers under one manager, of which one accepts writes. */
 export interface ManagedPostgres extends FaultyServers {
-  /** The connection string with which a client finds the present primary, for the user `app` without a password. */
-  readonly connection: string;
   /** Waits until there is a primary and both standbys are up to date. Returns the primary's host. */
   untilReady(): Promise<string>;
   /** Runs a statement as superuser on a host's server. */
@@ -26,6 +25,10 @@ export interface PostgresManager {
   readonly name: string;
   /** Why the manager cannot be measured on this machine; undefined if it can. */
   readonly missing: string | undefined;
-  /** Creates and starts three new servers with the manager's default times. */
+  /** How often the manager renews its lock or checks the primary. */
+  readonly cycle: Duration;
+  /** Its version and settings. */
+  describe(): string;
+  /** Creates and starts three new servers, whose commits wait for one standby. */
   open(network: TestNetwork): Promise<ManagedPostgres>;
 }

@@ -5,11 +5,19 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { TestNetwork } from '../../cluster/test-network.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { programVersion } from './program-version.ts';
 import { BIN, type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';
 
 const CLUSTER = 'bench';
 const PROGRAMS = ['/usr/bin/patroni', '/usr/bin/patronictl', '/usr/bin/etcd', `${BIN}/postgres`];
 const PACKAGES = 'postgresql-15 patroni etcd-server python3-etcd python3-psycopg2';
+
+/** Like koi's default: a commit waits for one standby, and a primary without any standby continues alone. */
+const GUARANTEES = {
+  synchronous_mode: true,
+  synchronous_node_count: 1,
+  synchronous_mode_strict: false,
+} as const;
 
 /** In seconds, with Patroni's names. */
 interface PatroniTimes {
@@ -19,10 +27,10 @@ interface PatroniTimes {
 }
 
 /** Patroni at its default times. */
-export const patroni = patroniWith('Patroni', { ttl: 30, loop_wait: 10, retry_timeout: 10 });
+export const patroni = patroniWith('patroni', { ttl: 30, loop_wait: 10, retry_timeout: 10 });
 
-/** Patroni at the shortest times that its manual allows. */
-export const patroniQuick = patroniWith('Patroni at its shortest times', {
+/** Patroni at the shortest times that its manual allows, in "Dynamic Configuration Settings". */
+export const patroniFast = patroniWith('patroni-fast', {
   ttl: 20,
   loop_wait: 1,
   retry_timeout: 3,
@@ -35,6 +43,14 @@ function patroniWith(name: string, times: PatroniTimes): PostgresManager {
     missing: isInstalled
       ? undefined
       : `Patroni is not installed: apt-get install --no-install-recommends ${PACKAGES}`,
+    cycle: times.loop_wait * 1_000,
+    describe: () =>
+      [
+        `Patroni ${programVersion('/usr/bin/patroni')}`,
+        `etcd ${programVersion('/usr/bin/etcd')}`,
+        'no watchdog',
+        JSON.stringify({ ...times, ...GUARANTEES }),
+      ].join(', '),
     open: (network) => ServerHosts.open(network, (folder) => manage(network, folder, times)),
   };
 }
@@ -54,7 +70,7 @@ function manage(network: TestNetwork, folder: string, times: PatroniTimes): Host
       ...words,
     ];
     const env = { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8', HOME: folder };
-    return (await promisify(execFile)(command, parameters, { env })).stdout;
+    return (await promisify(execFile)(command, parameters, { env, timeout: 120_000 })).stdout;
   };
   return {
     moreHosts: [],
@@ -68,13 +84,16 @@ function manage(network: TestNetwork, folder: string, times: PatroniTimes): Host
     /** patronictl returns when the switchover is complete. */
     async switchOver(from, to) {
       const hosts = ['--leader', from, '--candidate', to];
-      await order(to, 'switchover', CLUSTER, ...hosts, '--force');
+      const printed = await order(to, 'switchover', CLUSTER, ...hosts, '--force');
+      // patronictl exits with 0 after a refusal.
+      if (/failed, details: 4/.test(printed)) throw new Error(printed);
     },
   };
 }
 
 function isWhole(members: unknown, primary: string): boolean {
   if (!Array.isArray(members) || members.length !== SERVER_HOSTS.length) return false;
+  if (!members.some(({ Role }) => Role === 'Sync Standby')) return false;
   return members.every(({ Member, Role, State }) => {
     const isLeader = Role === 'Leader';
     return isLeader === (Member === primary) && ['running', 'streaming'].includes(State);
@@ -117,10 +136,20 @@ function configurationOf(
     scope: CLUSTER,
     name: host,
     restapi: { listen: `${address}:8008`, connect_address: `${address}:8008` },
+    // All hosts share one machine, which a watchdog device would reset.
+    watchdog: { mode: 'off' },
     etcd3: { hosts: SERVER_HOSTS.map((name) => `${network.addressOf(name)}:2379`) },
     bootstrap: {
-      // An old primary must be able to follow again, whatever it wrote last.
-      dcs: { ...times, postgresql: { use_pg_rewind: true } },
+      dcs: {
+        ...times,
+        ...GUARANTEES,
+        postgresql: {
+          // An old primary must be able to follow again, whatever it wrote last.
+          use_pg_rewind: true,
+          remove_data_directory_on_rewind_failure: true,
+          parameters: PARAMETERS,
+        },
+      },
       initdb: [{ encoding: 'UTF8' }, 'data-checksums'],
     },
     postgresql: {
@@ -141,7 +170,6 @@ function configurationOf(
       },
       // Without this the start of the cluster would wait for a slow checkpoint.
       basebackup: [{ checkpoint: 'fast' }],
-      parameters: PARAMETERS,
     },
   };
 }

@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import type { TestNetwork } from '../../cluster/test-network.ts';
 import { BIN } from './server-hosts.ts';
 
-/** Each unit has 15 MB. */
-const SCALE = 70;
+/** Each unit has 15 MB. A small scale is for trying the bench itself. */
+const SCALE = process.env['KOI_BENCH_SCALE'] ?? '70';
 const CLIENTS = 4;
 
 /** The seconds with transactions before a fault. */
@@ -35,6 +35,7 @@ function pgbench(network: TestNetwork, primary: string, ...words: readonly strin
 export async function fillDatabase(network: TestNetwork, primary: string): Promise<void> {
   await promisify(execFile)(
     ...pgbench(network, primary, '--initialize', '--quiet', `--scale=${SCALE}`),
+    { timeout: SECONDS_MAX * 1_000 },
   );
 }
 

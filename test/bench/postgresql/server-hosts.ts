@@ -17,14 +17,17 @@ export const BIN = '/usr/lib/postgresql/15/bin';
  * Settings for every server in addition to those of its manager. Shared memory of this type disappears with its host.
  */
 export const PARAMETERS = {
-  shared_buffers: '16MB',
+  shared_buffers: '128MB',
+  // As under koi. With less, an old primary may lack the WAL for a rewind.
+  wal_keep_size: '1GB',
   dynamic_shared_memory_type: 'sysv',
 } as const;
 
 /** Long enough for three copies of a database at the start, or for one after a failover. */
 const patience: Duration = 240_000;
 const lookEvery: Duration = 500;
-const statementMax: Duration = 10_000;
+/** Long enough for a checkpoint. */
+const statementMax: Duration = 60_000;
 const logLines = 15;
 
 /** The parts that differ between managers. */
@@ -41,7 +44,6 @@ export interface HostManager {
 }
 
 export class ServerHosts implements ManagedPostgres {
-  readonly connection: string;
   readonly #folder: string;
   readonly #manager: HostManager;
   readonly #hosts = new Map<string, OwnHost>();
@@ -49,8 +51,6 @@ export class ServerHosts implements ManagedPostgres {
   private constructor(network: TestNetwork, folder: string, manager: HostManager) {
     this.#folder = folder;
     this.#manager = manager;
-    const addresses = SERVER_HOSTS.map((host) => network.addressOf(host)).join(',');
-    this.connection = `host=${addresses} user=app dbname=postgres target_session_attrs=read-write`;
     for (const host of [...SERVER_HOSTS, ...manager.moreHosts]) {
       const own = join(folder, host);
       const places = { sockets: join(own, 'sockets'), log: join(own, 'log') };

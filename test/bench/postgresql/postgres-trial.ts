@@ -1,0 +1,222 @@
+// Causes faults in a PostgreSQL cluster under any manager, and observes them at the application and at the servers.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { TestNetwork } from '../../cluster/test-network.ts';
+import { type Fault, playFault, type Scene } from '../database-faults.ts';
+import {
+  type Confirmation,
+  HostWriter,
+  untilConfirmed,
+  type WritingClient,
+} from '../host-writer.ts';
+import { Application, longestPause } from './application.ts';
+import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { fillDatabase, type Load, startLoad } from './pgbench-load.ts';
+import { BIN } from './server-hosts.ts';
+
+/** The longest time to wait until a server accepts writes. */
+const patience: Duration = 180_000;
+/** How long a host stays cut off after another one has taken over. */
+const watchedFor: Duration = 10_000;
+const lookEvery: Duration = 200;
+/** A statement is one argument of psql, and Linux limits its length. */
+const ROWS_PER_STATEMENT = 5_000;
+
+const SETTINGS = `select string_agg(name || '=' || current_setting(name), ', ' order by name) from pg_settings
+  where name in ('server_version', 'fsync', 'synchronous_commit', 'synchronous_standby_names', 'shared_buffers',
+    'wal_keep_size', 'max_wal_size', 'data_checksums', 'wal_log_hints')`;
+
+const PSQL: WritingClient = {
+  // Debian's own `psql` is a script that looks for this program, and takes several times as much CPU.
+  commandFor: (address) => [
+    `${BIN}/psql`,
+    '-XAtqd',
+    `host=${address} user=app dbname=postgres connect_timeout=2`,
+  ],
+  insert: (row) => `insert into row values ('${row}') returning text`,
+};
+
+/** How long two servers confirmed rows at the same time after `since`. */
+function bothSince(confirmed: readonly Confirmation[], since: Instant, primary: string): Duration {
+  const next = confirmed.find(({ at, host }) => at > since && host !== primary)?.at;
+  const last = confirmed.findLast(({ host }) => host === primary)?.at;
+  return next === undefined || last === undefined ? 0 : Math.max(0, last - next);
+}
+
+/** The time without a confirmed row in one round. */
+export interface Outage {
+  readonly application: Duration;
+  /** Without the time that a client needs to notice the fault and to find the primary. */
+  readonly servers: Duration;
+}
+
+export class Trial {
+  readonly #network: TestNetwork;
+  readonly #servers: ManagedPostgres;
+  readonly #confirmed: Confirmation[] = [];
+  readonly #writers: readonly HostWriter[];
+  readonly #applications: Application[] = [];
+  #round = 0;
+  /** The size of the database once it is filled. */
+  #size: string | undefined;
+
+  private constructor(network: TestNetwork, servers: ManagedPostgres) {
+    this.#network = network;
+    this.#servers = servers;
+    this.#writers = SERVER_HOSTS.map(
+      (host) => new HostWriter(PSQL, network, host, this.#confirmed),
+    );
+  }
+
+  static async open(manager: PostgresManager): Promise<Trial> {
+    const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
+    let servers: ManagedPostgres | undefined;
+    try {
+      servers = await manager.open(network);
+      servers.sql(
+        await servers.untilReady(),
+        'create table row (text text); grant all on row to app; grant create on schema public to app',
+      );
+      return new Trial(network, servers);
+    } catch (error) {
+      await servers?.close();
+      network.close();
+      throw error;
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const writer of this.#writers) writer.end();
+    try {
+      await this.#servers.close();
+    } finally {
+      this.#network.close();
+    }
+  }
+
+  /** The version and the settings, as the primary reports them. */
+  async describe(): Promise<string> {
+    return this.#servers.sql(await this.#writingHost(), SETTINGS);
+  }
+
+  /** Fills the database unless it is filled. All later faults happen under pgbench. */
+  async fill(): Promise<void> {
+    if (this.#size !== undefined) return;
+    await fillDatabase(this.#network, (await this.untilCalm()).primary);
+    // Otherwise the first round would pay for writing the new data to the disks.
+    this.#servers.sql(await this.#writingHost(), 'checkpoint');
+    const { primary } = await this.untilCalm();
+    for (const host of SERVER_HOSTS) this.#servers.sql(host, 'checkpoint');
+    this.#size = this.#servers.sql(primary, "select pg_size_pretty(pg_database_size('postgres'))");
+  }
+
+  /** Causes a fault, `delay` after the cluster and its clients are ready. */
+  async play(fault: Fault, delay: Duration, note: (text: string) => void): Promise<Outage> {
+    const scene = await this.untilCalm();
+    this.#round += 1;
+    const application = new Application(this.#network, scene.primary, `r${this.#round}`);
+    this.#applications.push(application);
+    let load: Load | undefined;
+    try {
+      await sleep(delay);
+      if (this.#size !== undefined) load = await startLoad(this.#network, scene.primary);
+      const outage = await observe(fault, scene, application);
+      const times = `${outage.application.toFixed(0)} ms at the application, ${outage.servers.toFixed(0)} ms`;
+      const rate =
+        load === undefined ? '' : `; ${this.#size}, ${load.rate.toFixed(0)} transactions a second`;
+      note(`${times} at the servers${rate}`);
+      return outage;
+    } finally {
+      load?.end();
+      application.end();
+    }
+  }
+
+  /** Cuts the primary off, and pauses its manager meanwhile if `stops` is set. */
+  async cut(stops: boolean): Promise<Duration> {
+    const { confirmed, primary } = await this.untilCalm();
+    const at = performance.now();
+    this.#network.unplug(primary);
+    const goOn = stops ? this.#servers.stopManager(primary) : () => {};
+    await untilConfirmed(confirmed, at, patience, ({ host }) => host !== primary);
+    await sleep(watchedFor);
+    const both = bothSince(confirmed, at, primary);
+    this.#network.plug(primary);
+    goOn();
+    return both;
+  }
+
+  /** Counts the rows that were confirmed since the last count, and those of them that no longer exist. */
+  async countRows(): Promise<{ readonly confirmed: number; readonly lost: number }> {
+    // An old primary may confirm rows until it follows the new one.
+    const { primary } = await this.untilCalm();
+    const rows = [
+      ...this.#confirmed.splice(0),
+      ...this.#applications.splice(0).flatMap(({ confirmed }) => confirmed),
+    ].map(({ row }) => row);
+    let lost = 0;
+    for (let start = 0; start < rows.length; start += ROWS_PER_STATEMENT) {
+      const some = rows.slice(start, start + ROWS_PER_STATEMENT).join();
+      const missing = `select unnest('{${some}}'::text[]) except select text from row`;
+      lost += Number(this.#servers.sql(primary, `select count(*) from (${missing}) as missing`));
+    }
+    return { confirmed: rows.length, lost };
+  }
+
+  async untilCalm(): Promise<Scene> {
+    const primary = await this.#servers.untilReady();
+    await this.#untilReplayed(primary);
+    await untilConfirmed(
+      this.#confirmed,
+      performance.now(),
+      patience,
+      ({ host }) => host === primary,
+    );
+    // Patroni switches over only to its synchronous standby. With a quorum, each standby will do.
+    const synchronous = this.#servers
+      .sql(
+        primary,
+        "select client_addr from pg_stat_replication where sync_state in ('sync', 'quorum')",
+      )
+      .split('\n');
+    const standby = SERVER_HOSTS.find((host) =>
+      synchronous.includes(this.#network.addressOf(host)),
+    );
+    if (standby === undefined) throw new Error(`commits on ${primary} wait for no standby`);
+    return {
+      network: this.#network,
+      servers: this.#servers,
+      confirmed: this.#confirmed,
+      primary,
+      standby,
+    };
+  }
+
+  async #writingHost(): Promise<string> {
+    return (await untilConfirmed(this.#confirmed, performance.now(), patience)).host;
+  }
+
+  /** A promotion waits for the replay, so no round may inherit WAL from the previous one. */
+  async #untilReplayed(primary: string): Promise<void> {
+    const position = this.#servers.sql(primary, 'select pg_current_wal_flush_lsn()');
+    const replayed = `select count(*) from pg_stat_replication where replay_lsn >= '${position}'`;
+    const deadline = performance.now() + patience;
+    while (Number(this.#servers.sql(primary, replayed)) < SERVER_HOSTS.length - 1) {
+      if (performance.now() > deadline) throw new Error('the standbys do not replay');
+      await sleep(lookEvery);
+    }
+  }
+}
+
+async function observe(fault: Fault, scene: Scene, { confirmed }: Application): Promise<Outage> {
+  const before = await untilConfirmed(confirmed, performance.now(), patience);
+  if (before.host !== scene.primary) throw new Error('the primary has changed without a fault');
+  const isNew = ({ connection }: Confirmation) => connection !== before.connection;
+  // A host that boots resets old connections, so it stays down until the application has helped itself.
+  const servers = await playFault(fault, scene, () =>
+    untilConfirmed(confirmed, performance.now(), patience, isNew),
+  );
+  // Killing a host blocks this process, so the host's last row may be recorded late and shorten the pause.
+  const rows = fault.name.endsWith('host-killed') ? confirmed.filter(isNew) : confirmed;
+  return { application: longestPause(rows, before.at), servers };
+}
