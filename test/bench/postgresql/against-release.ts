@@ -10,7 +10,7 @@ import { type Figure, median, type Result, worst } from '../figure.ts';
 import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
 import { koiWith } from './koi-postgres.ts';
 import type { PostgresManager } from './managed-postgres.ts';
-import { Trial } from './postgres-trial.ts';
+import { Trial } from './outage-trial.ts';
 import { PLAYS, type Play } from './postgresql.ts';
 
 /** koi's median in percent of the release's. The rest above 100 is for chance. */

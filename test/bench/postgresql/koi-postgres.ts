@@ -106,7 +106,6 @@ async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<M
     },
     stopManager(host) {
       cluster.host(host).signal('runner', 'SIGSTOP');
-      return () => void cluster.host(host).signal('runner', 'SIGCONT');
     },
     close,
   };

@@ -13,10 +13,8 @@ export interface ManagedPostgres extends FaultyServers {
   untilReady(): Promise<string>;
   /** Runs a statement as superuser on a host's server. */
   sql(host: string, statement: string): string;
-  /**
-   * Pauses the manager's daemons on a host with SIGSTOP, but not the server. Returns a function that continues them.
-   */
-  stopManager(host: string): () => void;
+  /** Pauses the manager's daemons on a host with SIGSTOP, but not the server. */
+  stopManager(host: string): void;
   close(): Promise<void>;
 }
 

@@ -5,8 +5,8 @@ import { FAULTS, type Fault, resultsOf } from '../database-faults.ts';
 import { type Figure, type Result, worst } from '../figure.ts';
 import { koiPostgres } from './koi-postgres.ts';
 import type { PostgresManager } from './managed-postgres.ts';
-import type { Outage, Trial } from './postgres-trial.ts';
-import { SharedTrial } from './shared-trial.ts';
+import type { Outage, Trial } from './outage-trial.ts';
+import { ReusedTrial } from './reused-trial.ts';
 
 /** koi's bound for an application with a list of hosts. */
 const APPLICATION_MAX: Duration = 10_000;
@@ -69,7 +69,7 @@ async function cutOffCase(trial: Trial, rounds: number, note: (text: string) => 
 
 /** One measurement for each fault. Only koi with its default times has bounds. */
 export function postgresFigures(manager: PostgresManager): readonly Figure[] {
-  const shared = new SharedTrial(manager);
+  const shared = new ReusedTrial(manager);
   const figure = (name: string, play: Case): Figure => ({
     name: `postgresql-${manager.name}-${name}`,
     shared,

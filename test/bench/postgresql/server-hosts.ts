@@ -120,13 +120,10 @@ export class ServerHosts implements ManagedPostgres {
     signalProcess(this.#host(host).processOf(file), 'SIGKILL');
   }
 
-  stopManager(host: string): () => void {
+  stopManager(host: string): void {
     const ids = this.#host(host).processesLike(this.#manager.daemons);
     if (ids.length === 0) throw new Error(`no manager runs on ${host}`);
     for (const id of ids) signalProcess(id, 'SIGSTOP');
-    return () => {
-      for (const id of ids) signalProcess(id, 'SIGCONT');
-    };
   }
 
   async close(): Promise<void> {

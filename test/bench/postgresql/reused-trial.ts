@@ -1,9 +1,9 @@
 // Lets the cases of one manager use the same cluster, since starting and filling it takes longer than many a case.
 import { CONNECTION_SETTINGS } from './application.ts';
 import type { PostgresManager } from './managed-postgres.ts';
-import { Trial } from './postgres-trial.ts';
+import { Trial } from './outage-trial.ts';
 
-export class SharedTrial {
+export class ReusedTrial {
   readonly #manager: PostgresManager;
   #trial: Trial | undefined;
 

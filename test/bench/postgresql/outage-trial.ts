@@ -9,7 +9,7 @@ import {
   untilConfirmed,
   type WritingClient,
 } from '../host-writer.ts';
-import { Application, longestPause } from './application.ts';
+import { Application, longestPause, TIMEOUTS } from './application.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { fillDatabase, type Load, startLoad } from './pgbench-load.ts';
 import { BIN } from './server-hosts.ts';
@@ -31,7 +31,8 @@ const PSQL: WritingClient = {
   commandFor: (address) => [
     `${BIN}/psql`,
     '-XAtqd',
-    `host=${address} user=app dbname=postgres connect_timeout=2`,
+    // This client survives its host's power cut. Without timeouts it would still hang in the next round.
+    `host=${address} user=app dbname=postgres ${TIMEOUTS}`,
   ],
   insert: (row) => `insert into row values ('${row}') returning text`,
 };
@@ -132,17 +133,20 @@ export class Trial {
     }
   }
 
-  /** Cuts the primary off, and pauses its manager meanwhile if `stops` is set. */
+  /** Cuts the primary off, and lets its manager hang if `stops` is set. */
   async cut(stops: boolean): Promise<Duration> {
     const { confirmed, primary } = await this.untilCalm();
     const at = performance.now();
     this.#network.unplug(primary);
-    const goOn = stops ? this.#servers.stopManager(primary) : () => {};
+    if (stops) this.#servers.stopManager(primary);
     await untilConfirmed(confirmed, at, patience, ({ host }) => host !== primary);
     await sleep(watchedFor);
     const both = bothSince(confirmed, at, primary);
+    // The host is reset, because Patroni 3.0.2 may take the lock back from the new primary when it continues.
+    // Later versions do not (https://github.com/patroni/patroni/pull/2689), so that loss would be an unfair figure.
+    if (stops) this.#servers.killHost(primary);
     this.#network.plug(primary);
-    goOn();
+    if (stops) this.#servers.startHost(primary);
     return both;
   }
 
