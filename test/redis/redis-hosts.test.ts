@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
-import { ROOT } from '../agents/trial-service.ts';
+import { recommendedProxy } from '../applications/applications-page.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
@@ -41,10 +41,9 @@ anyTest.after.always('remove', async () => {
   if (cluster !== undefined) forget(`koi-${cluster.name}-`);
 });
 
-/** Starts HAProxy on the client's host with the configuration in docs/REDIS.md. */
+/** Starts HAProxy on the client's host with the configuration in docs/APPLICATIONS.md. */
 function startProxy(): void {
-  const page = readFileSync(join(ROOT, 'docs/REDIS.md'), 'utf8');
-  const [, text = ''] = /^```haproxy\n(.*?)^```/ms.exec(page) ?? [];
+  const text = recommendedProxy('redis');
   const file = join(files.folder, 'haproxy.cfg');
   const addressed = text.replaceAll(
     /\b([abc]):6379/g,

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
+import { recommendedProxy } from '../applications/applications-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
@@ -73,7 +74,7 @@ here('clients that know one host only come to the primary as well', async (t) =>
   await cluster.addService(name, settings);
   const client = cluster.guest('c');
   await client.type('apt install -y haproxy');
-  const proxy = find(/^# \/etc\/haproxy\/haproxy\.cfg\n([\s\S]*?)^```$/m);
+  const proxy = recommendedProxy('sql');
   await client.type(`cat >>/etc/haproxy/haproxy.cfg <<'END'\n${proxy}END`);
   await client.type('systemctl restart haproxy');
   for (const guest of cluster.others()) {
