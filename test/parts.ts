@@ -87,6 +87,13 @@ export const PARTS: readonly Part[] = [
     needs: 'root, PostgreSQL, Barman, pgBackRest and the git history',
   },
   {
+    name: 'applications',
+    lane: WAITING,
+    paths: ['test/applications'],
+    tests: 'real database clients through a power cut',
+    needs: 'root, HAProxy, PostgreSQL, MariaDB, Redis, and their clients for Java and Python',
+  },
+  {
     name: 'postgresql-newest',
     lane: WAITING_ON_NEWEST,
     paths: ['test/postgresql'],

@@ -1,0 +1,38 @@
+// Tests the settings of docs/APPLICATIONS.md with real clients. `npm run bench -- clients` checks the exact times.
+import { readFileSync } from 'node:fs';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import type { Duration } from '@koi/lib/base/time';
+import test from 'ava';
+import { assertWithin } from '../deadline.ts';
+import { ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
+import { recommendedUrl } from './applications-page.ts';
+import { playPowerCut } from './power-cut.ts';
+import { missingFor, SERVED_DATABASES } from './served-databases.ts';
+
+const delayMax: Duration = 45_000;
+
+for (const database of SERVED_DATABASES) {
+  const here = skipIfMissing(test.serial, missingFor(database));
+  here(
+    `${database.agent}: clients write again after a power cut, but one without the settings hangs`,
+    async (t) => {
+      const site = await ApplicationSite.open(database);
+      t.teardown(() => site.close());
+      const { delays, unwritten, controlHangs } = await playPowerCut(site);
+      t.log(
+        delays
+          .map(({ application, delay }) => `${application.name} ${Math.round(delay)} ms`)
+          .join(', '),
+      );
+      t.deepEqual(unwritten, []);
+      t.deepEqual(site.network.conflicts(VIRTUAL_ADDRESS), []);
+      t.true(controlHangs);
+      for (const { application, delay } of delays) assertWithin(application.name, delay, delayMax);
+    },
+  );
+}
+
+test('the guide to PostgreSQL has the tested connection string', (t) => {
+  const guide = readFileSync(new URL('../../docs/POSTGRESQL.md', import.meta.url), 'utf8');
+  t.true(guide.split('\n').includes(recommendedUrl('postgresql')));
+});
