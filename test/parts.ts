@@ -82,9 +82,9 @@ export const PARTS: readonly Part[] = [
   {
     name: 'postgresql',
     lane: WAITING,
-    paths: ['test/postgresql'],
+    paths: ['test/pgbouncer', 'test/postgresql'],
     tests: 'failures of real PostgreSQL servers',
-    needs: 'root, PostgreSQL, Barman, pgBackRest and the git history',
+    needs: 'root, PostgreSQL, PgBouncer, Barman, pgBackRest and the git history',
   },
   {
     name: 'applications',
