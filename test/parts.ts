@@ -82,9 +82,16 @@ export const PARTS: readonly Part[] = [
   {
     name: 'postgresql',
     lane: WAITING,
-    paths: ['test/postgresql'],
+    paths: ['test/pgbouncer', 'test/postgresql'],
     tests: 'failures of real PostgreSQL servers',
-    needs: 'root, PostgreSQL, Barman, pgBackRest and the git history',
+    needs: 'root, PostgreSQL, PgBouncer, Barman, pgBackRest and the git history',
+  },
+  {
+    name: 'applications',
+    lane: WAITING,
+    paths: ['test/applications'],
+    tests: 'real database clients through a power cut',
+    needs: 'root, HAProxy, PostgreSQL, MariaDB, Redis, and their clients for Java and Python',
   },
   {
     name: 'postgresql-newest',
