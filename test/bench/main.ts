@@ -6,6 +6,7 @@ import { missingForGuests } from '../systemd/guest-base.ts';
 import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';
 import { busyCalmFigure } from './busy-calm.ts';
+import { clientFigures } from './client-delays.ts';
 import { costsFigure } from './costs.ts';
 import { electorRestartFigure } from './elector-restart.ts';
 import { failoverFigure } from './failover.ts';
@@ -21,6 +22,7 @@ import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
 import { mysqlAccidentFigures } from './mysql-accidents.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
+import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
 import { patroni, patroniFast } from './postgresql/patroni.ts';
@@ -68,6 +70,8 @@ const figures: readonly Figure[] = [
     pgAutoFailoverFast,
   ].flatMap(postgresFigures),
   ...againstReleaseFigures,
+  pooledFigure,
+  ...clientFigures,
   ...mysqlFamilyFigures,
   ...mysqlAccidentFigures,
   ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),

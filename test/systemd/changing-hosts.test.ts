@@ -225,6 +225,7 @@ here("PgBouncer's page gives a host without a database a pooler", async (t) => {
     ),
     'pgbouncer\ndisabled\n',
   );
+  t.regex((await attempt('b', 'koi-setup reboot --dry-run')).err, /b does not vote.*\n.*--via d/);
   pooled = `PGPASSWORD='change me' exec pgbench ${/^postgresql:\S+$/m.exec(page)?.[0]}`;
   await type('b', `${pooled} --initialize`);
 });

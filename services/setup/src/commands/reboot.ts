@@ -12,7 +12,7 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { REBOOT_DUE } from '../hosts/host-facts.ts';
+import { REBOOT_DUE, runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { ask, words } from '../hosts/shell-host.ts';
@@ -107,13 +107,15 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
     (rolesOf(host).every(successorIn) ? 0 : 4) +
     (host.destination === '' ? 2 : 0) +
     Math.min(1, rolesOf(host).length);
+  // On other hosts koi-admin needs an administrator's certificate.
+  const voters = seen.members.filter(({ facts }) => runs(facts, 'elector'));
   const steps: Step[] = [];
   for (let host = next(); host !== undefined; host = next()) {
     const viewer =
-      host.destination === ''
+      host.destination === '' && voters.includes(host)
         ? host
-        : (seen.members.find((one) => one.destination === '') ??
-          seen.members.find((one) => one !== host) ??
+        : (voters.find((one) => one.destination === '') ??
+          voters.find((one) => one !== host) ??
           host);
     steps.push(allReady(seen, viewer));
     for (const group of rolesOf(host)) {

@@ -154,8 +154,14 @@ function requirePresentList({ via, members }: Survey): void {
 /** Throws unless somebody leads, and this host has the list of the others. */
 export function ledCluster(seen: Survey): Cluster {
   requirePresentList(seen);
-  const { cluster } = seen;
+  const { cluster, via } = seen;
   if (cluster !== undefined && cluster.leader !== '') return cluster;
+  const voters = via.config.electors.map(({ name }) => name);
+  if (cluster === undefined && !voters.includes(via.name))
+    throw refused(
+      `${via.name} does not vote, and so cannot ask the cluster`,
+      `name a host that does: --via ${voters[0]}`,
+    );
   throw refused(
     'nobody leads',
     'start electors, or repair the network, until a majority is connected',
