@@ -1,9 +1,11 @@
 // Tests the agent pgbouncer with real servers, poolers and clients. All tests share one cluster.
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import anyTest from 'ava';
 import { test } from '../postgresql/namespaced-test.ts';
+import { BIN } from '../postgresql/postgres-files.ts';
 import type { PooledClient } from './pooled-client.ts';
 import { PooledCluster, poolerIn, SERVERS, serverAfter } from './pooled-cluster.ts';
 
@@ -45,15 +47,30 @@ async function untilCheck(host: string, name: string, result: CheckResult): Prom
   );
 }
 
+/** Changes files of a pooler, and waits until they are in force. */
+async function load(host: string, change: () => unknown): Promise<void> {
+  const loads = () =>
+    cluster.koi
+      .host(host)
+      .lines('runner')
+      .filter((line) => line.includes('ini is in force')).length;
+  const before = loads();
+  change();
+  await cluster.koi.until(`${host} has loaded its files`, () => loads() > before);
+}
+
+/** How often the log of `app`'s PgBouncer has a word. */
+function timesLogged(word: string): number {
+  const log = readFileSync(join(cluster.files.folder, 'app/sockets/pgbouncer.log'), 'utf8');
+  return log.split(word).length - 1;
+}
+
 /** Orders a switchover, and waits until `app` holds its clients. */
 async function announce(): Promise<string> {
-  const pauses = () =>
-    readFileSync(join(cluster.files.folder, 'app/sockets/pgbouncer.log'), 'utf8').split('SIGUSR1')
-      .length;
   const { master } = await cluster.untilReady();
-  const before = pauses();
+  const before = timesLogged('SIGUSR1');
   await cluster.koi.admin.of('app').promoteRunner({ runner: serverAfter(master), force: true });
-  await cluster.koi.until('app holds its clients', () => pauses() > before);
+  await cluster.koi.until('app holds its clients', () => timesLogged('SIGUSR1') > before);
   return master;
 }
 
@@ -81,16 +98,32 @@ async function underLoad(work: () => Promise<unknown>) {
   };
 }
 
-test('no client gets an error in a switchover, even if the pooler logs in all the time', async (t) => {
-  cluster.configure('app', (text) => `${text}server_lifetime = 0.1\n`);
+test('no client gets an error in a switchover', async (t) => {
   const result = await underLoad(async () => {
     for (const _ of SERVERS) await cluster.switchOver();
   });
   t.deepEqual(result, { errors: [], lost: 0 });
 });
 
+test('a pause breaks off no login, after which PgBouncer would refuse new transactions', async (t) => {
+  const slow = "* =\nslow = dbname=postgres connect_query='select pg_sleep(0.4)'";
+  await load('app', () => cluster.configure('app', (text) => text.replace('* =', slow)));
+  const { master } = await cluster.untilReady();
+  const idle = psql('app', 'slow').type('select 6 * 7;');
+  await untilPrints(idle, /42/);
+  // For these clients, the pooler opens one connection after the other.
+  const busy = cluster.client('app', 'pgbench', '-n', '-c20', '-T900', '-f-', 'slow');
+  busy.type('select pg_sleep(0.1);').endInput();
+  const count = "select count(*) > 0 from pg_stat_activity where query = 'select pg_sleep(0.1);'";
+  await cluster.koi.until('they work', () => cluster.sql(master, count) === 't');
+  const resumes = timesLogged('RESUME');
+  await cluster.switchOver();
+  await cluster.koi.until('the pause is over', () => timesLogged('RESUME') > resumes);
+  t.is(await idle.type('select 1;').endInput().ended, 0, idle.output);
+  t.deepEqual((await busy.finish()).errors, []);
+});
+
 test('a rolling restart leaves the poolers running, except one that waits for a restart', async (t) => {
-  cluster.configure('app', (text) => text);
   cluster.configure('b', (text) => `${text}listen_backlog = 200\n`);
   await cluster.koi.until(
     'b waits for a restart',
@@ -209,14 +242,8 @@ test('clients that wait for a pause by hand are reported', async (t) => {
 test('a pooler that has met the primary as a standby no longer calls it read-only', async (t) => {
   const { master } = await cluster.untilReady();
   await cluster.admin('demote', '--wait');
-  await cluster.koi.until('it stands by', ({ runners }) =>
-    runners.some(
-      ({ name, rejected, services }) =>
-        name === master &&
-        rejected === '' &&
-        services.some(({ replication }) => replication?.sealed),
-    ),
-  );
+  const probe = ['-h', join(cluster.files.folder, master, 'sockets')];
+  await cluster.koi.until('it stands by', () => spawnSync(`${BIN}/pg_isready`, probe).status === 0);
   // A new process holds nobody, and still knows the last primary.
   await cluster.admin('stop', 'app', '--wait');
   await cluster.admin('start', 'app', '--wait');
@@ -229,27 +256,20 @@ test('a pooler that has met the primary as a standby no longer calls it read-onl
 
 test('a new password in the user list applies without a reload by hand', async (t) => {
   await cluster.untilReady();
-  const loads = () =>
-    cluster.koi
-      .host('c')
-      .lines('runner')
-      .filter((line) => line.includes('ini is in force')).length;
-  const before = loads();
-  cluster.files.write(join(cluster.files.folder, 'c/userlist.txt'), '"app" "another"\n');
-  await cluster.koi.until('c has loaded it', () => loads() > before);
+  await load('c', () =>
+    cluster.files.write(join(cluster.files.folder, 'c/userlist.txt'), '"app" "another"\n'),
+  );
   const client = psql('c', '-c', 'select 1');
   await client.ended;
   t.regex(client.output, /password authentication failed/);
 });
 
-test('a pause ends by itself if koi-runner and the agent die', async (t) => {
+test('a pause ends automatically if koi-runner and the agent die', async (t) => {
   await cluster.set('app', 'pause-limit: 8s');
-  cluster.configure('app', (text) =>
-    text.replace('* =', `* =\nfixed = dbname=postgres host=${cluster.network.addressOf('a')}`),
-  );
+  const fixed = `* =\nfixed = dbname=postgres host=${cluster.network.addressOf('a')}`;
+  await load('app', () => cluster.configure('app', (text) => text.replace('* =', fixed)));
   if ((await cluster.untilReady()).master === 'a') await cluster.switchOver();
   await cluster.untilReady();
-  await untilCheck('app', 'holds-clients', CheckResult.PASSED);
   await openTransaction();
   await announce();
   const view = await cluster.koi.until('its script is known', (now) => {

@@ -10,7 +10,7 @@ import { LeaderChecker } from '../checkers/leader-checker.ts';
 import { LeaseEndChecker } from '../checkers/lease-end-checker.ts';
 import { judge, patience, watch } from '../checkers/liveness.ts';
 import { MasterChecker } from '../checkers/master-checker.ts';
-import { ProxyChecker } from '../checkers/proxy-checker.ts';
+import { ProxyRecovery } from '../checkers/proxy-recovery.ts';
 import { PublicRoleChecker } from '../checkers/public-role-checker.ts';
 import { ScriptChecker } from '../checkers/script-checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
@@ -96,7 +96,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
   const lone = new LoneFailovers(sim);
   const calm = new CalmChecker(sim);
   const adoptions = new AdoptionChecker(sim, leases);
-  const proxies = new ProxyChecker(sim);
+  const proxies = new ProxyRecovery(sim);
   const observers: Observer[] = [
     leaders,
     new CharterChecker(sim),

@@ -222,7 +222,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     const astray = following.find(({ host }) => host !== address);
     if (astray !== undefined)
       throw new Error(`after a reload, ${astray.name} still leads to ${astray.host}`);
-    // The same host may have been a standby meanwhile, and PgBouncer would go on telling new clients so.
+    // The same host may have been a standby meanwhile, and PgBouncer would still tell new clients so.
     if (address === this.#run.read('target'))
       for (const { name } of following) await this.#console.send('RECONNECT', name);
     await this.#pause.end(stuck);

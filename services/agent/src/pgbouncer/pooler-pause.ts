@@ -14,7 +14,7 @@ grep -qaF "$3" "/proc/$2/cmdline" && kill -s HUP "$2" && kill -s USR2 "$2"
 rm -f "$0"
 echo 'the pause has reached pause-limit: clients continue without a new primary'`;
 
-const loginMax: Duration = 1_000;
+const loginMax: Duration = 2_000;
 
 export class PoolerPause {
   readonly #run: PoolerRun;

@@ -69,7 +69,7 @@ export class PoolerProcess {
     const answers = () => this.#console.pools().then(Boolean, hasEnded);
     await becomesTrue(answers, { limit: startMax, signal, every: 10 });
     if (!hasEnded()) return;
-    // Its own log may be the cause, so it fails once more where koi can read why.
+    // Its own log may be the cause, so koi reads the reason from the output of a second start.
     const { errors } = await runProgram(program, [file], { directory, limit: 1_000 });
     throw new Error(complaintsIn(errors).join('; ') || 'it ends at once, and its log says why');
   }

@@ -3,7 +3,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Check } from '../facts/snapshot.ts';
 import type { PoolerSnapshot } from './pooler-snapshot.ts';
 
-/** A primary that has just died is no fault of the pooler, and koi notices that within this time. */
+/** A primary that has just died is not the pooler's fault, and koi notices that within this time. */
 const unreachableMax: Duration = 1_500;
 
 /** Longer than a failover at default times. */

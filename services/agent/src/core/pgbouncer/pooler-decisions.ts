@@ -1,4 +1,4 @@
-// The decisions for PgBouncer. Whatever is wrong with it only fails a check: a failed script would take the database of
+// The decisions for PgBouncer. A fault of the pooler only fails a check: a failed script would take the database of
 // its host down, too, and the same wrong file on all hosts would leave none.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Decisions } from '../decisions.ts';

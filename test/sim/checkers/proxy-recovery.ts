@@ -8,7 +8,7 @@ import { PROXY } from '../plan/plan.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { judge, patience } from './liveness.ts';
 
-export class ProxyChecker implements Observer {
+export class ProxyRecovery implements Observer {
   readonly #sim: Simulation;
   readonly #told = new Set<string>();
   #epoch = 0;
