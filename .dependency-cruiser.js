@@ -59,6 +59,7 @@ const DIRECTORY_ORDER = {
     'mysql',
     'postgresql/server',
     'postgresql/steps',
+    'postgresql/upgrade',
     'postgresql',
     'redis',
     'pgbouncer',
@@ -71,7 +72,7 @@ const DIRECTORY_ORDER = {
     'commands',
     'command-line',
   ],
-  'services/setup/src': ['pki', 'own-host', 'hosts', 'commands'],
+  'services/setup/src': ['pki', 'own-host', 'hosts', 'upgrade', 'commands'],
   'test/sim': [
     'simulation',
     'network',

@@ -21,7 +21,7 @@ const COMPUTING: Command = ['ava', '--concurrency=3'];
 const WAITING: Command = ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'];
 
 /** .ci/run installs the newest PostgreSQL of conda-forge here. */
-const NEWEST_POSTGRESQL = '/var/cache/koi-test/postgresql/bin';
+export const NEWEST_POSTGRESQL = '/var/cache/koi-test/postgresql/bin';
 
 const WAITING_ON_NEWEST: Command = ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING];
 

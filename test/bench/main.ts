@@ -3,6 +3,7 @@
 // Exits with 1 if a result exceeds its bound, or if a measurement fails.
 import { parseArgs } from 'node:util';
 import { missingForGuests } from '../systemd/guest-base.ts';
+import { missingForUpgrades } from '../systemd/upgrade-cluster.ts';
 import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';
 import { busyCalmFigure } from './busy-calm.ts';
@@ -25,6 +26,7 @@ import { mysqlFamilyFigures } from './mysql-family.ts';
 import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
+import { majorUpgradeFigure } from './postgresql/major-upgrade-pause.ts';
 import { patroni, patroniFast } from './postgresql/patroni.ts';
 import { pgAutoFailover, pgAutoFailoverFast } from './postgresql/pg-auto-failover.ts';
 import { postgresFigures } from './postgresql/postgresql.ts';
@@ -75,6 +77,7 @@ const figures: readonly Figure[] = [
   ...mysqlFamilyFigures,
   ...mysqlAccidentFigures,
   ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),
+  ...(missingForUpgrades() === undefined ? [majorUpgradeFigure] : []),
 ];
 
 /** Enough to find a rare worst case. */

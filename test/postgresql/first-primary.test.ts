@@ -149,7 +149,7 @@ test('wrong settings are refused with an explanation', async (t) => {
   writeFileSync(join(trial.files.folder, 'a/data/PG_VERSION'), '14\n');
   t.regex(
     trial.run('a', 'start').said,
-    new RegExp(`is of PostgreSQL 14, not ${VERSION}: pg_upgrade it first$`),
+    new RegExp(`is of PostgreSQL 14, not ${VERSION}: name 14 in the service`),
   );
 });
 

@@ -138,18 +138,18 @@ export class Guest {
   }
 
   /** Types a line as root, in root's home directory. Throws if it fails. */
-  async type(line: string): Promise<string> {
-    const { code, out, err } = await this.attempt(line);
+  async type(line: string, limit = runMax): Promise<string> {
+    const { code, out, err } = await this.attempt(line, limit);
     if (code !== 0) throw new Error(`${this.name}# ${line}\nended with ${code}:\n${out}${err}`);
     return out;
   }
 
   /** Types a line that may fail. */
-  async attempt(line: string): Promise<Spoken> {
+  async attempt(line: string, limit = runMax): Promise<Spoken> {
     const [command = '', ...parameters] = this.#enter(line);
     const child = spawn(command, parameters, {
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: runMax,
+      timeout: limit,
       killSignal: 'SIGKILL',
     });
     const text = { out: '', err: '' };

@@ -90,6 +90,13 @@ export function processTerminal(program: string): Terminal {
   };
 }
 
+/** From now on this process continues without its terminal, as after a lost ssh connection. Its output is lost then. */
+export function outlastTerminal(): void {
+  process.on('SIGHUP', () => {});
+  for (const stream of [process.stdout, process.stderr])
+    stream.removeAllListeners('error').on('error', () => {});
+}
+
 /** A closed pipe, as in `koi-admin events | head`, is not an error. Any other write error is reported. */
 function reportWriteError(error: NodeJS.ErrnoException, program: string): void {
   if (error.code === 'EPIPE') process.exit();

@@ -1,4 +1,4 @@
-// koi-agent DATABASE: the resident agent of one database service. Only the stub in agents/resident starts it.
+// koi-agent DATABASE: the resident agent of one database service. The stub in agents/resident starts it.
 import { statSync, writeSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { type Decisions, SQL_DECISIONS } from './core/decisions.ts';
@@ -19,6 +19,12 @@ const [, program = '', name = '', directory = ''] = process.argv;
 const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   postgresql: async () =>
     serve('postgres', SQL_DECISIONS, (await import('./postgresql/postgres.ts')).Postgres),
+  // One step of a major upgrade. koi-setup starts this process, and waits for its end.
+  'postgresql-upgrade': async () => {
+    const { answerRequest } = await import('./postgresql/upgrade/upgrade-request.ts');
+    becomeUser('postgres');
+    await answerRequest(directory);
+  },
   mariadb: async () =>
     serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mariadb),
   mysql: async () => serve('mysql', SQL_DECISIONS, (await import('./mysql/sql-database.ts')).Mysql),

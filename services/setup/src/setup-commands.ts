@@ -21,6 +21,7 @@ export function describeSetup(terminal: Terminal): KoiCommand {
   addInit(program);
   addHostChanges(program);
   addChores(program);
+  addUpgrade(program);
   addPki(program);
   addOwnHost(program);
   const printScript: Run = async (_session, [shell = '']) =>
@@ -138,6 +139,36 @@ type the command comes last.`)
     .runs(() => import('./commands/pack-report.ts'));
 }
 
+function addUpgrade(program: KoiCommand): void {
+  const alone = ['wayBack', 'programs', 'adopt'];
+  program
+    .command('upgrade-postgresql')
+    .description('upgrade PostgreSQL to a new major version on all hosts')
+    .argument('<version>', 'the new version, such as 18')
+    .option('--programs <directory>', "its programs, if they are not the distribution's")
+    .option('--way-back <host>', 'the standby that keeps the old data, or none')
+    .addOptions([
+      new Option('--finish', 'give up the way back, and remove the old data').conflicts(alone),
+      new Option('--go-back', 'return to the old data, and lose newer writes').conflicts([
+        ...alone,
+        'finish',
+      ]),
+      new Option('--adopt <host>', 'use data that you have converted there').conflicts('wayBack'),
+    ])
+    .option('--yes', 'do not ask for confirmation')
+    .addOptions(STEPS)
+    .details(`
+Install the new version on all hosts first. The command checks while clients
+work, shows its plan and asks. Then writes stop for some seconds. One standby
+keeps the old data until you type the command with --finish or --go-back.`)
+    .examples(
+      'upgrade-postgresql 18 --dry-run',
+      'upgrade-postgresql 18',
+      'upgrade-postgresql 18 --finish',
+    )
+    .runs(() => import('./commands/upgrade-postgresql.ts'));
+}
+
 /** The steps that the other commands let a host take on its own files. */
 function addOwnHost(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
@@ -151,6 +182,8 @@ function addOwnHost(program: KoiCommand): void {
   hidden('take-services [skipped...]')
     .option('--delete')
     .runs(() => import('./own-host/take-services.ts'));
+  hidden('upgrade-step <request>').runs(() => import('./own-host/upgrade-step.ts'));
+  hidden('describe-postgresql').runs(() => import('./own-host/postgresql-service.ts'));
   hidden('collect')
     .option('--since <time>')
     .runs(() => import('./own-host/collect.ts'));

@@ -34,7 +34,9 @@ export const SQL_DECISIONS: Decisions<
   noMemory: NO_MEMORY,
   decide,
   withOutcome,
-  hasServer: ({ server, data }) => server.kind !== 'stopped' && data.mark.state !== 'none',
+  // Clients wait for the end of a hold.
+  hasServer: ({ server, data }) =>
+    (server.kind !== 'stopped' && data.mark.state !== 'none') || data.hold !== undefined,
   hasJob: ({ repair }) => repair !== undefined,
   isReported: ({ kind }) => kind === 'chore' || kind === 'set-confirmers',
 };

@@ -3,10 +3,12 @@ import { existsSync } from 'node:fs';
 import type { Data } from '../core/facts/snapshot.ts';
 import { forksIn, historyName, newestTimeline } from '../core/postgresql/wal-names.ts';
 import { whyUnmounted } from '../io/data-directory.ts';
+import { readHold } from '../io/hold-file.ts';
 import { readMark } from '../io/mark-file.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
+import { identityOf } from './server/origin-file.ts';
 import { hasData, hasDatabases } from './server/server-places.ts';
 
 /** With one of these files a server starts with a recovery, whatever it was before. */
@@ -29,11 +31,12 @@ export async function dataOf(instance: Instance, isDown: boolean): Promise<Data>
     (mark.role === 'by-hand' || (wereWritable && history !== mark.history));
   const mayBeAbsent = !isThere && instance.repair.state === undefined;
   return {
+    hold: readHold(data),
     directory: data,
     mark,
     isThere,
     absence: mayBeAbsent ? (places.doubt ?? (await whyUnmounted(data))) : undefined,
-    identity: look?.identity ?? control?.identity,
+    identity: identityOf(data, look?.identity ?? control?.identity),
     hasDatabases: mark.state === 'none' && hasDatabases(data),
     wereWritable,
     history,

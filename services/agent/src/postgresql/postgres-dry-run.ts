@@ -11,6 +11,7 @@ import { namesIn } from '../io/owned-files.ts';
 import { outputOf, runProgram } from '../io/programs.ts';
 import { type Control, readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
+import { identityOf } from './server/origin-file.ts';
 import { conninfoOf } from './server/peer-connection.ts';
 import { hasData, hasDatabases } from './server/server-places.ts';
 import { LOOK } from './server/server-questions.ts';
@@ -171,7 +172,9 @@ async function verdictOf(instance: Instance): Promise<string> {
   if (state !== 'none' && state !== 'broken' && source === assignment.host)
     return `kept: the data in ${data} are the cluster's`;
   if (objection !== undefined) {
-    const isOwn = control !== undefined && control.identity === keptIn(assignment.value)?.identity;
+    const isOwn =
+      control !== undefined &&
+      identityOf(data, control.identity) === keptIn(assignment.value)?.identity;
     if (hasDatabases(data) || isOwn || (await formerSetting(instance, 'primary_conninfo')) !== '')
       throw new Error(objection);
     return copied(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);

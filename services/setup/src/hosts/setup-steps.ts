@@ -29,6 +29,8 @@ type Work =
       readonly awaited: () => Promise<string | undefined>;
       readonly limit?: Duration;
     }
+  /** `work` depends on what earlier steps have found. It resolves with sentences for people. */
+  | { readonly title: string; readonly work: () => Promise<readonly string[]> }
   /** Only a remark. */
   | { readonly title: string };
 
@@ -52,6 +54,7 @@ export async function takeSteps(
     const hints = step.leaves === undefined ? [AGAIN] : [step.leaves, AGAIN];
     if ('awaited' in step)
       await wait(session, step.awaited, options.timeout ?? step.limit ?? WAIT_MAX, hints);
+    if ('work' in step) printNotes(session, await step.work());
     if (line === undefined) continue;
     const { succeeded, out, errors } = await runPatiently(line);
     const said = (errors || out).split('\n').filter(Boolean).slice(-20);
@@ -74,8 +77,12 @@ export async function takeSteps(
   }
 }
 
+export function printNotes(session: CommandRun, notes: readonly string[]): void {
+  for (const note of notes) printAnswer(session, { note }, [`  ${note}`], 0);
+}
+
 /** Repeats a line while koi-admin says that nobody leads. It has changed nothing then. */
-async function runPatiently(line: string): Promise<Said> {
+export async function runPatiently(line: string): Promise<Said> {
   const deadline = performance.now() + ELECTION_MAX;
   let said = await runLine(line);
   while (said.code === EXIT.UNREACHABLE && performance.now() < deadline) {

@@ -42,8 +42,13 @@ export function requireUser(user = 'root'): string {
   throw misused(`--user ${user}: must be a user name`);
 }
 
-export function overSsh(name: string, destination: string, user: string): Host {
-  const ssh = words('ssh', `${user}@${destination}`);
+export function overSsh(
+  name: string,
+  destination: string,
+  user: string,
+  options: readonly string[] = [],
+): Host {
+  const ssh = words('ssh', ...options, `${user}@${destination}`);
   return {
     name,
     destination,

@@ -1,5 +1,5 @@
 // What the agent has just seen of its server and of the data, in words that fit every database.
-import type { Instant } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Position } from './position.ts';
 import type { Traits } from './traits.ts';
 
@@ -22,7 +22,16 @@ export interface Mark {
   readonly history?: number;
 }
 
+/** koi-setup works on the data, or keeps them as they are. The agent neither starts nor promotes their server. */
+export interface Hold {
+  /** Why, and what ends it. */
+  readonly text: string;
+  /** Since how long other data replace these; undefined if none do. */
+  readonly replacedFor: Duration | undefined;
+}
+
 export interface Data {
+  readonly hold?: Hold | undefined;
   readonly directory: string;
   readonly mark: Mark;
   readonly isThere: boolean;

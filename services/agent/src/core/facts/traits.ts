@@ -12,6 +12,8 @@ export interface Traits {
   /** For messages: what users call a part of the log, and the setting that keeps it longer. */
   readonly logName: string;
   readonly keepingSetting: string;
+  /** For the message about foreign databases: the remedy if they are the cluster's, converted to another version. */
+  readonly adoption?: string;
 }
 
 export const POSTGRES_TRAITS: Traits = {
@@ -21,6 +23,7 @@ export const POSTGRES_TRAITS: Traits = {
   stepsAwaitReplay: false,
   logName: 'WAL',
   keepingSetting: 'wal_keep_size',
+  adoption: 'If pg_upgrade has made them, type: koi-setup upgrade-postgresql VERSION --adopt',
 };
 
 /** MariaDB and MySQL. */

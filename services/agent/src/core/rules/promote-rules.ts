@@ -12,6 +12,7 @@ import type { Primary, Standby } from '../facts/snapshot.ts';
 import { end, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
 import { unblockFirst } from './follow-rules.ts';
+import { HELD_AT_PROMOTE } from './hold-rules.ts';
 
 /** Whether koi has chosen exactly the data of this host, as it does after an accepted loss. */
 function countsAlone({ assignment, inSync, needed }: Situation): boolean {
@@ -138,6 +139,7 @@ export const PROMOTE_RULES: readonly Rule[] = [
       return isDue ? { kind: 'step', step: { kind: 'unblock-replay' } } : wait;
     },
   },
+  HELD_AT_PROMOTE,
   {
     name: 'under-repair',
     move: ({ repair }) => repair && end('declined', 'its data are being repaired'),

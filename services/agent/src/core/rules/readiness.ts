@@ -191,6 +191,8 @@ function failedChores({ memory, chores, now }: Situation): readonly Check[] {
 
 export function checksOf(situation: Situation): readonly Check[] {
   const { repair, data, now } = situation;
+  // The server that runs then is pg_upgrade's.
+  if (data.hold !== undefined && !situation.assignment.isPromoted) return [];
   if (repair?.trouble !== undefined)
     return [{ name: 'repair', result: 'failed', triedAt: now, text: repair.trouble }];
   if (repair !== undefined || data.mark.state === 'none' || situation.kept === undefined) return [];

@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { isChangedByHand, lastOutcome, type Situation } from '../facts/agent-situation.ts';
 import type { Move } from '../facts/move.ts';
 import { end, MARK_BY_HAND, once, type Rule, STEP_FAILED } from './agent-rule.ts';
+import { HELD_AT_START } from './hold-rules.ts';
 
 /** Clients wait for the next primary, not for the start of the last one. */
 const courtesy: Duration = 500;
@@ -40,6 +41,7 @@ export const START_RULES: readonly Rule[] = [
     },
   },
   { name: 'inspect-the-host', move: (situation) => once(situation, { kind: 'inspect-host' }) },
+  HELD_AT_START,
   {
     name: 'started',
     move: (situation) => (situation.repair ?? lastOutcome(situation, 'start-server')) && end('ok'),
@@ -96,9 +98,9 @@ export const START_RULES: readonly Rule[] = [
   },
   {
     name: 'keep-foreign-databases',
-    move: ({ data }) => {
+    move: ({ data, traits, assignment }) => {
       if (data.mark.state !== 'none' || !data.hasDatabases) return undefined;
-      const remedy = 'move them away, or name this host first-host';
+      const remedy = `move them away${traits.adoption ? `. ${traits.adoption} ${assignment.host}` : ''}`;
       return end(
         'failed',
         `${data.directory} has databases of its own, which a copy would replace: ${remedy}`,

@@ -12,6 +12,7 @@ import {
   STOP_CONDEMNED,
   undecidedMaster,
 } from './follow-rules.ts';
+import { HELD_AT_STATUS } from './hold-rules.ts';
 import { PRIMARY_RULES } from './primary-rules.ts';
 import { STANDBY_RULES } from './standby-rules.ts';
 
@@ -75,6 +76,7 @@ const NOTICE_CHANGES_BY_HAND: Rule = {
 };
 
 export const STATUS_RULES: readonly Rule[] = [
+  HELD_AT_STATUS,
   STOP_CONDEMNED,
   { name: 'under-repair', move: (situation) => situation.repair && idle(situation) },
   {

@@ -11,6 +11,8 @@ export interface Control {
   /** Whether the server last ran as a primary, and whether it has shut down in order as one. */
   readonly wasPrimary: boolean;
   readonly isShutDown: boolean;
+  /** Whether it has shut down in order as a standby. */
+  readonly isStandbyShutDown: boolean;
   readonly checkpoint: Position;
   readonly redo: bigint;
   /** How far a standby has to replay before its data are consistent. */
@@ -18,6 +20,10 @@ export interface Control {
   /** The mirrored settings of the primary that these data have last followed. */
   readonly least: ServerSettings;
   readonly canBeRewound: boolean;
+  readonly hasChecksums: boolean;
+  readonly segmentBytes: number;
+  /** It is part of the names of the directories in tablespaces. */
+  readonly catalog: number;
 }
 
 export function controlIn(text: string): Control | undefined {
@@ -35,21 +41,24 @@ export function controlIn(text: string): Control | undefined {
   const least = MIRRORED.map(
     (name) => [name, fields.get(`${name.replace('transaction', 'xact')} setting`)] as const,
   );
+  const hasChecksums = fields.get('Data page checksum version') !== '0';
   return {
     identity,
     wasPrimary: ['in production', 'shutting down', 'shut down', 'in crash recovery'].includes(
       state,
     ),
     isShutDown: state === 'shut down',
+    isStandbyShutDown: state === 'shut down in recovery',
     checkpoint,
     redo: offsetOf(fields.get("Latest checkpoint's REDO location")) ?? checkpoint.offset,
     minimum: position("Min recovery ending loc's timeline", 'Minimum recovery ending location'),
     least: new Map(
       least.flatMap(([name, value = '']) => (/^\d+$/.test(value) ? [[name, value]] : [])),
     ),
-    canBeRewound:
-      fields.get('Data page checksum version') !== '0' ||
-      fields.get('wal_log_hints setting') === 'on',
+    canBeRewound: hasChecksums || fields.get('wal_log_hints setting') === 'on',
+    hasChecksums,
+    segmentBytes: Number(fields.get('Bytes per WAL segment')),
+    catalog: Number(fields.get('Catalog version number')),
   };
 }
 

@@ -21,14 +21,15 @@ export interface LocalAddress {
   readonly sockets: string;
   readonly port: number;
   readonly version: number;
+  readonly database?: string;
 }
 
 export function openLocal(
-  { sockets, port, version }: LocalAddress,
+  { sockets, port, version, database = 'postgres' }: LocalAddress,
   onEnd?: () => void,
 ): Promise<Session> {
   // Without a password, the driver would fail before the server has said what it wants.
-  const config = { host: sockets, port, user: 'postgres', password: 'none', ssl: false };
+  const config = { host: sockets, port, database, user: 'postgres', password: 'none', ssl: false };
   return Session.open({ ...config, options: sessionOptions(version, UNLOGGED) }, onEnd);
 }
 

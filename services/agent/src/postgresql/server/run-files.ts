@@ -26,7 +26,9 @@ type RunFile =
   | 'former-slot'
   /** The first segment that the primary may not have archived; and, after a failover, the segments that this leaves. */
   | 'unarchived'
-  | 'inherited';
+  | 'inherited'
+  /** A directory for the servers that run during a major upgrade. */
+  | 'upgrade';
 
 export class RunFiles extends BootFiles<RunFile> {
   /** The lines NAME=value of a file. */

@@ -9,8 +9,8 @@ import { postmasterOf } from './postmaster.ts';
 
 const OLDEST_VERSION = 15;
 
-/** The object identifier of the first database that a user creates. */
-const FIRST_USER_OBJECT = 16_384;
+/** The object identifier of the first database or table that a user creates. */
+export const FIRST_USER_OBJECT = 16_384;
 
 export interface Places {
   readonly data: string;

@@ -56,6 +56,14 @@ export async function compare(
 ): Promise<MasterAnswer> {
   const { log, ...answer } = await askMaster(instance, patience, task);
   if (log === undefined) return answer;
+  const { version } = instance.places;
+  if (log.version !== version) {
+    const remedy = `koi-setup upgrade-postgresql ${Math.max(log.version, version)}`;
+    const detail =
+      `it has PostgreSQL ${log.version}, and this host ${version}. If this host has missed a step, type again: ` +
+      `${remedy}`;
+    return { finding: 'refused', detail };
+  }
   const end = masterEndOf(position.history, log);
   if (end === undefined || position.offset > end) return { finding: 'diverged' };
   const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { ruleAgainstPostgres } from '../../core/postgresql/access-rules.ts';
 import type { Task } from '../../io/database.ts';
+import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, replaceDurably, textOf } from '../../io/owned-files.ts';
 import { processesNamed, processText, worksIn } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
@@ -42,10 +43,10 @@ export async function checkHost(instance: Instance): Promise<void> {
   if (/[^\w.-]/.test(settings.tlsDomain))
     throw new Error(`tls-domain is no name of a domain: ${settings.tlsDomain}`);
   const version = textOf(instance.inData('PG_VERSION'))?.split('\n')[0];
-  if (version !== undefined && version !== `${places.version}`) {
-    throw new Error(
-      `${places.data} is of PostgreSQL ${version}, not ${places.version}: pg_upgrade it first`,
-    );
+  const isReplaced = readMark(places.data, false).state === 'broken';
+  if (version !== undefined && version !== `${places.version}` && !isReplaced) {
+    const remedy = `name ${version} in the service. koi-setup upgrade-postgresql changes the version`;
+    throw new Error(`${places.data} is of PostgreSQL ${version}, not ${places.version}: ${remedy}`);
   }
   const { fault } = readPassfile(settings.passfile);
   if (fault !== undefined) throw new Error(fault);

@@ -1,0 +1,160 @@
+// A major upgrade of PostgreSQL, as koi-setup and the agent tell it to each other. koi-setup runs as root and the agent
+// as postgres, so each side validates what it gets. docs/development/MAJOR-UPGRADE.md explains why the steps are safe.
+import * as v from 'valibot';
+
+/** The same letters as the agent allows. They need no quotes in the options that pg_upgrade passes to a shell. */
+const Path = v.pipe(v.string(), v.regex(/^\/[\w/.+-]*$/));
+const Version = v.pipe(v.number(), v.integer());
+const Notes = v.array(v.string());
+
+const Layout = v.object({
+  data: Path,
+  configuration: Path,
+  rules: Path,
+  bin: Path,
+  version: Version,
+});
+
+/** Where the server of one version is. */
+export type Layout = v.InferOutput<typeof Layout>;
+
+/** The settings in koi-service.yaml that name a layout. A missing one has its default. */
+const LayoutSettings = v.object({
+  cluster: v.optional(v.pipe(v.string(), v.regex(/^\d+(\/[\w.-]+)?$/))),
+  programs: v.optional(Path),
+  data: v.optional(Path),
+  configuration: v.optional(Path),
+});
+
+export type LayoutSettings = v.InferOutput<typeof LayoutSettings>;
+
+export const LAYOUT_SETTINGS = ['cluster', 'programs', 'data', 'configuration'] as const;
+
+const Move = v.object({
+  old: Layout,
+  next: Layout,
+  oldSettings: LayoutSettings,
+  nextSettings: LayoutSettings,
+});
+
+/** One host's way from the old version to the new one. */
+export type Move = v.InferOutput<typeof Move>;
+
+/** In their order. After `upgraded`, an upgrade takes either the next three or the last two. */
+export const STAGES = [
+  'begun',
+  'open',
+  'upgraded',
+  'going-back',
+  'returning',
+  'gone-back',
+  'finishing',
+  'finished',
+] as const;
+
+export type Stage = (typeof STAGES)[number];
+
+export const Upgrade = v.object({
+  /** It rises with each attempt. */
+  number: v.number(),
+  stage: v.picklist(STAGES),
+  version: Version,
+  service: v.string(),
+  primary: v.string(),
+  /** The standby that keeps the old data; empty if none does. */
+  wayBack: v.string(),
+  /** The hosts that were in sync. Clients wait only for these. */
+  inSync: v.array(v.string()),
+  moves: v.record(v.string(), Move),
+  /** What pg_control of the old primary says after its shutdown. A standby with the same text is identical. */
+  end: v.optional(v.string()),
+  /** From this moment on the new version may have taken writes. */
+  openedAt: v.optional(v.string()),
+});
+
+/** What every host stores of an upgrade, so that the command can continue on any of them. */
+export type Upgrade = v.InferOutput<typeof Upgrade>;
+
+/** The steps that a host takes in an upgrade that has begun. */
+export const UPGRADE_STEPS = [
+  'note',
+  'prepare',
+  'hold',
+  'stop',
+  'convert',
+  'pack',
+  'link',
+  'open',
+  'keep',
+  'tend',
+  'undo',
+  'clean',
+] as const;
+
+export type UpgradeStep = (typeof UPGRADE_STEPS)[number];
+
+export const UpgradeRequest = v.variant('step', [
+  v.object({
+    step: v.picklist(['check', 'check-converted']),
+    version: Version,
+    programs: v.optional(Path),
+    isPrimary: v.boolean(),
+  }),
+  v.object({
+    step: v.literal('adopt'),
+    move: Move,
+    /** Only for the host whose data were converted: what the cluster calls its database. */
+    identity: v.optional(v.pipe(v.string(), v.regex(/^\d+$/))),
+  }),
+  v.object({
+    step: v.picklist(UPGRADE_STEPS),
+    upgrade: Upgrade,
+    /** The text of `standingOf` that the sender expects on this host. With another, a second command is at work. */
+    expected: v.string(),
+  }),
+]);
+
+export type UpgradeRequest = v.InferOutput<typeof UpgradeRequest>;
+
+export const UpgradeAnswer = v.object({
+  /** Sentences for the administrator. */
+  notes: v.optional(Notes, []),
+  move: v.optional(Move),
+  /** How many milliseconds the trial conversion of the schema has taken. */
+  rehearsal: v.optional(v.number()),
+  /** After `stop`: as `end` above. Absent if the server has not shut down in order. */
+  end: v.optional(v.string()),
+});
+
+export type UpgradeAnswer = v.InferOutput<typeof UpgradeAnswer>;
+
+/** What a host tells of itself before a command decides anything. */
+export const UpgradeFacts = v.object({
+  /** The name of its service with the agent `postgresql`. */
+  service: v.optional(v.string()),
+  /** For how many milliseconds its pooler holds clients; absent without a pooler. */
+  pauseLimit: v.optional(v.number()),
+  upgrade: v.optional(Upgrade),
+});
+
+export type UpgradeFacts = v.InferOutput<typeof UpgradeFacts>;
+
+/** On every host. It stays after the end, since a host that was away has to learn how the upgrade has ended. */
+export const UPGRADE_FILE = '/etc/koi/postgresql-upgrade.json';
+
+export function standingOf(upgrade: Upgrade | undefined): string {
+  return upgrade === undefined ? '' : `${upgrade.number} ${upgrade.stage}`;
+}
+
+/** Throws with the first field that is wrong. `what` begins the message. */
+export function parseUpgradeJson<Schema extends v.GenericSchema>(
+  schema: Schema,
+  text: string,
+  what: string,
+): v.InferOutput<Schema> {
+  const { success, output, issues } = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), text);
+  if (success) return output;
+  throw new Error(
+    `${what} is not valid: ${v.getDotPath(issues[0]) ?? 'JSON'}: ${issues[0].message}`,
+  );
+}

@@ -1,0 +1,48 @@
+// While koi-setup holds the data for a major upgrade, their server stays down, and the host cannot be master. A hold
+// outlasts a boot. It does not concern a primary until koi has demoted that.
+import type { Duration } from '@koi/lib/base/time';
+import { end, once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
+
+/** koi-runner has read the settings that name the other data by then. */
+const replacedMax: Duration = 30_000;
+
+/** Until it has, a start and a status follow each other. */
+const startEvery: Duration = 200;
+
+export const HELD_AT_START: Rule = {
+  name: 'held',
+  move: (situation) => {
+    const { hold } = situation.data;
+    if (hold === undefined) return undefined;
+    if (hold.replacedFor === undefined) return end('ok', hold.text);
+    return hold.replacedFor > replacedMax
+      ? end('failed', hold.text)
+      : (waitUpTo(situation, startEvery) ?? end('ok'));
+  },
+};
+
+export const HELD_AT_STATUS: Rule = {
+  name: 'held',
+  move: (situation) => {
+    const { data, server, assignment, isStartedByKoi, now } = situation;
+    if (data.hold === undefined || assignment.isPromoted) return undefined;
+    // A start may have been under way when the hold came.
+    const isRunning = isStartedByKoi && server.kind !== 'stopped';
+    const stop = isRunning ? once(situation, stopStep(situation)) : undefined;
+    if (stop !== undefined) return stop;
+    // Only a service that has stopped gets the settings that need a restart.
+    if (data.hold.replacedFor !== undefined) return end('stopped');
+    const check = {
+      name: 'upgrade',
+      result: 'warning',
+      triedAt: now,
+      text: data.hold.text,
+    } as const;
+    return end(assignment.state === 'stopped' ? 'stopped' : 'live', undefined, { checks: [check] });
+  },
+};
+
+export const HELD_AT_PROMOTE: Rule = {
+  name: 'held',
+  move: ({ data }) => data.hold && end('declined', data.hold.text),
+};

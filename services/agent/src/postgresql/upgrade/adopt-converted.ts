@@ -1,0 +1,48 @@
+// Takes over data that an administrator has converted with pg_upgrade. koi cannot prove what the other hosts have then,
+// so they copy these data.
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { removeHold } from '../../io/hold-file.ts';
+import { writeMark } from '../../io/mark-file.ts';
+import { namesIn, writeSynced } from '../../io/owned-files.ts';
+import { writeOrigin } from '../server/origin-file.ts';
+import { FIRST_USER_OBJECT, hasData, hasDatabases } from '../server/server-places.ts';
+import { copyConfiguration, dropUnknownSettings } from './next-configuration.ts';
+import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+
+/** Rejects unless the new data have something of a user. A package may have created an empty database there. */
+export async function checkConverted({ next }: UpgradedHost): Promise<void> {
+  const remedy =
+    'Convert the old primary to that directory, or name yours with data: in the service';
+  if (!hasData(next.data)) throw new Error(`there are no data in ${next.data}. ${remedy}`);
+  await controlOf(next);
+  const base = join(next.data, 'base');
+  const files = namesIn(base).flatMap((database) => namesIn(join(base, database)));
+  if (!hasDatabases(next.data) && !files.some((name) => Number(name) >= FIRST_USER_OBJECT))
+    throw new Error(`${next.data} has no database and no table. ${remedy}`);
+}
+
+/** `identity`: only on the host with the converted data. koi has stopped the service. */
+export async function adoptConverted(
+  host: UpgradedHost,
+  identity: string | undefined,
+): Promise<UpgradeAnswer> {
+  const { next, run } = host;
+  await shutDown(next);
+  await mkdir(next.data, { recursive: true, mode: 0o700 });
+  const lacksConfiguration = !existsSync(join(next.configuration, 'postgresql.conf'));
+  const copies = lacksConfiguration && next.configuration !== next.data;
+  if (copies) await copyConfiguration(host);
+  const notes = copies ? await dropUnknownSettings(host) : [];
+  if (identity !== undefined) {
+    await writeSynced(join(next.data, 'standby.signal'), '');
+    await writeOrigin(next.data, (await controlOf(next)).identity, identity);
+  }
+  // The agent takes unmarked data of the cluster's database from the distribution, and then marks them.
+  await writeMark(next.data, { state: identity === undefined ? 'broken' : 'none' }, ALONE);
+  await removeHold(next.data);
+  run.remove('places', 'copies', 'vain', 'unarchived', 'inherited');
+  return { notes: [...notes] };
+}

@@ -1,0 +1,148 @@
+// Tries on this host everything that can be tried while clients work. pg_upgrade --check sees only one host, and misses
+// what fails later, such as a view of a column that the new version no longer has. So each host restores the schema
+// into a server of the new version.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Duration } from '@koi/lib/base/time';
+import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { freeBytesIn } from '../../io/data-directory.ts';
+import { outputOf } from '../../io/programs.ts';
+import { now } from '../../io/waiting.ts';
+import { type LocalAddress, openLocal } from '../server/local-session.ts';
+import { textsFrom, whether } from '../server/server-questions.ts';
+import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
+import { runPgUpgrade } from './pg-upgrade.ts';
+import { UNLIMITED, withPrivateServer } from './private-server.ts';
+import type { UpgradedHost } from './upgraded-host.ts';
+
+const answerMax: Duration = 30_000;
+const MEGABYTE = 2 ** 20;
+
+/** For an empty database with its WAL. */
+const ROOM_LEAST = 200 * MEGABYTE;
+
+const SLOTS = textsFrom(
+  `select slot_name from pg_replication_slots where slot_type = $1 and slot_name !~ '^koi_' and not temporary`,
+);
+const SUBSCRIPTIONS = textsFrom('select subname from pg_subscription');
+const EXTENSIONS = textsFrom('select extname from pg_extension');
+const AVAILABLE = textsFrom('select name from pg_available_extensions');
+const HAS_UNLOGGED = whether(
+  `exists (select from pg_class where relpersistence = 'u' and relkind = 'r')`,
+);
+
+function requireRoom({ next }: UpgradedHost, bytes: number): void {
+  const free = freeBytesIn(next.data);
+  if (free >= bytes) return;
+  const [has, needs] = [free, bytes].map((one) => Math.ceil(one / MEGABYTE));
+  throw new Error(`the disk of ${next.data} has ${has} MB free, and needs ${needs} MB: make room`);
+}
+
+async function bytesIn(...paths: readonly string[]): Promise<number> {
+  return Number(/(\d+)\s+total\s*$/.exec(await outputOf('du', ['-scb', ...paths]))?.[1]);
+}
+
+/** The restore below would not notice an extension without a library. */
+async function requireExtensions(host: UpgradedHost, address: LocalAddress): Promise<void> {
+  const session = await openLocal(address);
+  const available = await session.use(answerMax, () => session.ask(AVAILABLE));
+  for (const [database, names] of await host.askDatabases(host.old, EXTENSIONS)) {
+    const missing = names.filter((name) => !available.includes(name)).join(', ');
+    if (missing === '') continue;
+    throw new Error(
+      `PostgreSQL ${host.next.version} lacks ${missing}, which the database ${database} uses: ` +
+        'install it for that version, or drop the extension',
+    );
+  }
+}
+
+async function restoreSchema(host: UpgradedHost, { sockets, port }: LocalAddress): Promise<void> {
+  const { bin, version } = host.next;
+  const env = { ...process.env, ...UNLIMITED, LC_MESSAGES: 'C' };
+  // A migration that holds a lock must not make the command hang without a word.
+  const schema = [
+    '--binary-upgrade',
+    '--schema-only',
+    '--no-tablespaces',
+    '--lock-wait-timeout=30s',
+  ];
+  const dump = spawn(join(bin, 'pg_dumpall'), [...host.connection, ...schema], { env });
+  const target = ['--host', sockets, '--port', `${port}`, '--username=postgres', '--no-password'];
+  const quiet = ['-Xq', '--output=/dev/null', '--set=ON_ERROR_STOP=1', '--dbname=postgres'];
+  const restore = spawn(join(bin, 'psql'), [...target, ...quiet], { env });
+  // After an error psql reads no more.
+  dump.stdout.pipe(restore.stdin).on('error', () => {});
+  restore.once('exit', () => dump.kill());
+  const [dumpErrors, restoreErrors, [dumpCode], [restoreCode]] = await Promise.all([
+    text(dump.stderr),
+    text(restore.stderr),
+    once(dump, 'exit'),
+    once(restore, 'exit'),
+  ]);
+  if (restoreCode !== 0) {
+    const remedy = 'Change or drop that object, or install what it needs';
+    const why = restoreErrors.trim().split('\n').slice(-8).join('\n');
+    throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
+  }
+  if (dumpCode !== 0) throw new Error(`the schema cannot be read: ${dumpErrors.trim()}`);
+}
+
+/** What the conversion loses besides, as sentences. */
+async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
+  const { old } = host;
+  const [physical, logical, subscriptions] = await host.withServer(old, answerMax, async (one) => [
+    await one.ask(SLOTS, ['physical']),
+    await one.ask(SLOTS, ['logical']),
+    await one.ask(SUBSCRIPTIONS),
+  ]);
+  const unlogged = [...(await host.askDatabases(old, HAS_UNLOGGED))].filter(([, has]) => has);
+  const keepsLogical = old.version >= 17;
+  const sentences: readonly (readonly [readonly string[] | undefined, string])[] = [
+    [physical, 'these replication slots are lost, and their clients need new ones'],
+    [
+      logical,
+      keepsLogical
+        ? 'these logical slots are kept, but koi goes back unless their clients have confirmed everything'
+        : 'these logical slots are lost with what their clients have not read, so stop the writers first',
+    ],
+    [
+      keepsLogical ? [] : subscriptions,
+      'these subscriptions are disabled and forget their tables, so create them again afterwards',
+    ],
+    [
+      unlogged.map(([database]) => database),
+      'as in every switchover, unlogged tables are emptied in these databases',
+    ],
+  ];
+  return sentences.flatMap(([names = [], what]) =>
+    names.length === 0 ? [] : `${what}: ${names.join(', ')}`,
+  );
+}
+
+/** Rejects with the cause and its remedy. Nothing of the trial is left. */
+export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Promise<UpgradeAnswer> {
+  const { old, next } = host;
+  await claimNext(host);
+  try {
+    requireRoom(host, ROOM_LEAST);
+    const notes = await createNext(host);
+    await withPrivateServer(host, (address) => requireExtensions(host, address));
+    if (isPrimary) await runPgUpgrade(host, 'check');
+    const began = now();
+    await withPrivateServer(host, (address) => restoreSchema(host, address));
+    const rehearsal = Math.round(now() - began);
+    // pg_upgrade copies these two. The primary has everything twice, with the patch for the standbys.
+    const bytes = await bytesIn(
+      next.data,
+      join(old.data, 'pg_xact'),
+      join(old.data, 'pg_multixact'),
+    );
+    await emptyNext(host);
+    requireRoom(host, ROOM_LEAST + 2 * bytes);
+    return { notes: [...notes, ...(isPrimary ? await lossesOf(host) : [])], rehearsal };
+  } finally {
+    await removeNext(host);
+  }
+}

@@ -1,0 +1,115 @@
+// Upgrades a standby without copying its tables. The patch has all files that pg_upgrade has made, and the names of the
+// relations that it has linked. The standby links its own files of these. A comparison of sizes, as by rsync, would
+// copy unlogged tables, and would hide a standby that was behind.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, linkSync, readdirSync, statSync } from 'node:fs';
+import { rm, rmdir, symlink, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { isSameFile, namesIn, syncPath, textOf, writeSynced } from '../../io/owned-files.ts';
+import { outputOf } from '../../io/programs.ts';
+import { endOf } from './freeze-data.ts';
+import { copyHostFiles, dropUnknownSettings, hostFilesIn } from './next-configuration.ts';
+import { emptyNext, moveWal, syncNext, tablespacesOf } from './next-data.ts';
+import type { UpgradedHost } from './upgraded-host.ts';
+
+const LINKS = 'koi.links';
+
+/** A relation's file: its number, its fork and its segment. */
+const RELATION_FILE = /^(\d+)(_fsm|_vm)?(\.\d+)?$/;
+
+/** The old data's name for a path in the new data. pg_upgrade keeps all numbers, so only tablespaces differ. */
+function oldPathOf(path: string, { old }: UpgradedHost): string {
+  return join(
+    old.data,
+    path.replace(/^(pg_tblspc\/\d+)\/[^/]+/, (_, space) => {
+      const own = namesIn(join(old.data, space)).find((one) =>
+        one.startsWith(`PG_${old.version}_`),
+      );
+      return `${space}/${own}`;
+    }),
+  );
+}
+
+/** All entries below a directory of the new data, each directory before its own. */
+function entriesIn(host: UpgradedHost, directory: string): readonly string[] {
+  const { data, version } = host.next;
+  const isTablespace = /^pg_tblspc\/\d+$/.test(directory);
+  const skipped = directory === '' ? [...hostFilesIn(data), 'postmaster.opts'] : [];
+  return readdirSync(join(data, directory)).flatMap((name) => {
+    if (skipped.includes(name) || (isTablespace && !name.startsWith(`PG_${version}_`))) return [];
+    const path = join(directory, name);
+    const descends = path !== 'pg_replslot' && statSync(join(data, path)).isDirectory();
+    return [path, ...(descends ? entriesIn(host, path) : [])];
+  });
+}
+
+export async function writePatch(host: UpgradedHost): Promise<void> {
+  const { data } = host.next;
+  const packed: string[] = [];
+  const relations = new Set<string>();
+  for (const path of entriesIn(host, '')) {
+    const [, number] = RELATION_FILE.exec(basename(path)) ?? [];
+    const relation = join(dirname(path), number ?? '');
+    if (number === undefined || !isSameFile(join(data, path), oldPathOf(path, host)))
+      packed.push(path);
+    // A standby has nothing of an unlogged relation but that fork, which is new.
+    else if (!existsSync(join(data, `${relation}_init`))) relations.add(relation);
+  }
+  await writeFile(join(data, LINKS), [...relations].join('\n'));
+  // It comes last: tar takes an archive that ends between two files for complete.
+  await writeFile(host.inWork('patch.list'), [...packed, LINKS].join('\0'));
+  await outputOf('tar', [
+    ...['--create', '--file', host.inWork('patch.tar'), '--directory', data],
+    ...['--dereference', '--no-recursion', '--null', '--files-from', host.inWork('patch.list')],
+  ]);
+  await rm(join(data, LINKS));
+}
+
+/** Unpacks the standard input. */
+async function unpack(data: string): Promise<void> {
+  const tar = spawn('tar', ['--extract', '--touch', '--directory', data], { stdio: 'inherit' });
+  const [code] = await once(tar, 'exit');
+  if (code !== 0 || !existsSync(join(data, LINKS)))
+    throw new Error('the new files of the primary have not arrived');
+}
+
+async function placeTablespaces({ old, next }: UpgradedHost): Promise<void> {
+  for (const [name, space] of tablespacesOf(old)) {
+    const link = join(next.data, 'pg_tblspc', name);
+    for (const part of namesIn(link)) await outputOf('mv', ['-t', space, join(link, part)]);
+    await rmdir(link);
+    await symlink(space, link);
+  }
+}
+
+/** A standby's files of a relation may have other sizes than the primary's, and it may lack the maps. */
+function linkRelations(host: UpgradedHost, relations: readonly string[]): void {
+  for (const [directory, own] of Map.groupBy(relations, dirname)) {
+    const [from, to] = [oldPathOf(directory, host), join(host.next.data, directory)];
+    const numbers = new Set(own.map((path) => basename(path)));
+    const files = namesIn(from).filter((name) => numbers.has(RELATION_FILE.exec(name)?.[1] ?? ''));
+    for (const name of files) linkSync(join(from, name), join(to, name));
+    const missing = [...numbers].find((number) => !existsSync(join(to, number)));
+    if (missing !== undefined) throw new Error(`${join(from, missing)} is missing`);
+  }
+}
+
+/** Makes the new data from the old ones and the patch on the standard input. The old ones do not change. */
+export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<void> {
+  const { old, next } = host;
+  if (end === undefined || (await endOf(host)) !== end)
+    throw new Error(`${old.data} is not identical to the old primary's data`);
+  await emptyNext(host);
+  await unpack(next.data);
+  await placeTablespaces(host);
+  linkRelations(host, (textOf(join(next.data, LINKS)) ?? '').split('\n').filter(Boolean));
+  await rm(join(next.data, LINKS));
+  await copyHostFiles(host);
+  await dropUnknownSettings(host);
+  await moveWal(host);
+  await syncNext(host);
+  await writeSynced(host.inWork('complete'), '');
+  await syncPath(host.work);
+}

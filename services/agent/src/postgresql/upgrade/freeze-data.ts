@@ -1,0 +1,80 @@
+// Brings the old servers to a standstill, and proves which standbys have exactly the primary's data.
+import type { Duration } from '@koi/lib/base/time';
+import type { Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { lsnOf } from '../../core/postgresql/wal-names.ts';
+import { writeHold } from '../../io/hold-file.ts';
+import { readMark } from '../../io/mark-file.ts';
+import { namesIn } from '../../io/owned-files.ts';
+import { killAllIn } from '../../io/server-processes.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { readControl } from '../server/control-data.ts';
+import { PROCESS_NAMES, postmasterOf } from '../server/postmaster.ts';
+import { whether } from '../server/server-questions.ts';
+import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+
+/** Clients wait meanwhile. */
+const archiveMax: Duration = 3_000;
+const replayMax: Duration = 5_000;
+
+/** The server stops next anyway, and a query could hold up its replay. */
+const END_QUERIES = `select pg_terminate_backend(pid) from pg_stat_activity
+  where backend_type = 'client backend' and application_name <> 'koi-agent'`;
+
+export async function holdOld({ old }: UpgradedHost, { version }: Upgrade): Promise<void> {
+  const remedy = `If the command has ended, type it again: koi-setup upgrade-postgresql ${version}`;
+  await writeHold(old.data, 'held', `the server stays down for a major upgrade. ${remedy}`);
+}
+
+/**
+ * Two servers with the same text have the same tables: the last record of each is the same shutdown of the same
+ * primary. Undefined if the server has not shut down in order, or its data are not koi's.
+ */
+export async function endOf({ old }: UpgradedHost): Promise<string | undefined> {
+  const control = await readControl(old);
+  const { state, role } = readMark(old.data, false);
+  const isDown = control?.isShutDown || control?.isStandbyShutDown;
+  if (!isDown || state !== 'good' || role === 'by-hand' || postmasterOf(old.data)) return undefined;
+  const { identity, checkpoint, minimum, hasChecksums } = control;
+  // A standby names only its last checkpoint here, and may have replayed more. The record itself is shorter than this.
+  if (minimum !== undefined && minimum.offset > checkpoint.offset + 256n) return undefined;
+  const checksums = hasChecksums ? 'with' : 'without';
+  return `${lsnOf(checkpoint.offset)} in timeline ${checkpoint.history} of ${identity}, ${checksums} checksums`;
+}
+
+/** koi has demoted it, so at most its archiver still runs. */
+export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> {
+  const { old } = host;
+  if (!(await controlOf(old)).isShutDown)
+    throw new Error(`the primary has not shut down in order: koi-runner's log says why`);
+  const isGone = () => postmasterOf(old.data) === undefined;
+  await becomesTrue(isGone, { limit: archiveMax, signal: ALONE.signal });
+  await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
+  const left = namesIn(`${old.data}/pg_wal/archive_status`).filter((one) => one.endsWith('.ready'));
+  const gap =
+    `the archive lacks the last ${left.length} WAL files of PostgreSQL ${old.version}. ` +
+    `They stay in ${old.data}/pg_wal until --finish`;
+  return { end: await endOf(host), notes: left.length === 0 ? [] : [gap] };
+}
+
+export async function freezeStandby(host: UpgradedHost, upgrade: Upgrade): Promise<UpgradeAnswer> {
+  const { old, run } = host;
+  if (host.isOpen) return { notes: [] };
+  if (postmasterOf(old.data)?.status === 'ready') {
+    await host.withServer(old, 2 * replayMax, async (session) => {
+      if (!(await session.ask(whether('pg_is_in_recovery()'))))
+        throw new Error('its server has become a primary meanwhile');
+      await session.run(END_QUERIES);
+      const hasReplayed = whether('pg_last_wal_replay_lsn() > $1::pg_lsn');
+      const last = upgrade.end?.split(' ')[0] ?? '0/0';
+      // If it is too slow, its end differs.
+      await becomesTrue(() => session.ask(hasReplayed, [last]), {
+        limit: replayMax,
+        signal: ALONE.signal,
+      });
+    });
+  }
+  await holdOld(host, upgrade);
+  run.remove('up');
+  await shutDown(old);
+  return { end: await endOf(host), notes: [] };
+}

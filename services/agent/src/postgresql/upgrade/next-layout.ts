@@ -1,0 +1,127 @@
+// Decides where the new version's programs, data and configuration are on this host, and which settings name them.
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Layout, LayoutSettings, Move } from '@koi/lib/services/major-upgrade';
+import { realPathOf } from '../../io/data-directory.ts';
+import { mayAccess } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import type { Settings } from '../server/postgres-settings.ts';
+import { findPlaces, type Places } from '../server/server-places.ts';
+
+const PROGRAMS = [
+  'postgres',
+  'initdb',
+  'pg_upgrade',
+  'pg_dumpall',
+  'pg_resetwal',
+  'pg_rewind',
+  'pg_basebackup',
+  'psql',
+  'vacuumdb',
+];
+
+/** The path with the new version instead of the old one's last mention. Unchanged if there is none. */
+function renumbered(path: string, from: number, to: number): string {
+  return path.replace(new RegExp(`^(.*\\D)${from}(?!\\d)`), (_, start) => `${start}${to}`);
+}
+
+function nearestExisting(path: string): string {
+  return existsSync(path) ? path : nearestExisting(dirname(path));
+}
+
+/** The first of these paths for which the version has to change, or else the old path with the version at its end. */
+function candidatesFor(old: string, from: number, to: number): readonly string[] {
+  const paths = [old, realPathOf(old)];
+  const changed = paths.map((path) => renumbered(path, from, to));
+  return [...changed.filter((path) => !paths.includes(path)), `${realPathOf(old)}-${to}`];
+}
+
+/** Links need one file system, and koi's marks a directory that postgres may write. */
+function nextData(old: Layout, version: number): string {
+  const { dev } = statSync(old.data);
+  const found = candidatesFor(old.data, old.version, version).find((path) => {
+    const isNear = statSync(nearestExisting(path)).dev === dev;
+    return isNear && mayAccess(nearestExisting(dirname(path)), 'write');
+  });
+  if (found !== undefined && mayAccess(dirname(old.data), 'write')) return found;
+  const remedy =
+    `While this host is a stopped standby, move them one level down, as to ${old.data}/${old.version}, ` +
+    'and set data: in its service';
+  throw new Error(
+    `the new data go next to ${old.data}, so its parent directory must be on the same file system, ` +
+      `and postgres must be able to write there. ${remedy}`,
+  );
+}
+
+function nextConfiguration(old: Layout, version: number, data: string): string {
+  if (old.configuration === old.data) return data;
+  const paths = candidatesFor(old.configuration, old.version, version);
+  const found = paths.find((path) => mayAccess(nearestExisting(path), 'write'));
+  if (found !== undefined) return found;
+  throw new Error(`postgres cannot create ${paths[0]}. Type: install -d -o postgres ${paths[0]}`);
+}
+
+/** The same file in the new layout. One outside of the old directories serves both versions. */
+export function movedPath(path: string, old: Layout, next: Omit<Layout, 'rules'>): string {
+  const key = (['configuration', 'data'] as const).find((one) => path.startsWith(`${old[one]}/`));
+  return key === undefined ? path : `${next[key]}${path.slice(old[key].length)}`;
+}
+
+async function requirePrograms({ bin, doubt }: Places, version: number): Promise<void> {
+  const remedy = 'or name their directory with --programs';
+  if (!mayAccess(`${bin}/postgres`, 'run'))
+    throw new Error(`${doubt?.split(', or add')[0]}, ${remedy}`);
+  const missing = PROGRAMS.find((name) => !mayAccess(`${bin}/${name}`, 'run'));
+  if (missing !== undefined)
+    throw new Error(`${bin} has no ${missing}: install all programs of PostgreSQL ${version}`);
+  const { out, errors } = await runProgram(`${bin}/postgres`, ['--version']);
+  if (Number(/\d+/.exec(out)?.[0]) !== version)
+    throw new Error(
+      `${bin} has ${(out || errors).trim()}: install the programs of ${version}, ${remedy}`,
+    );
+}
+
+function layoutOf({ data, configuration, rules, bin, version }: Places): Layout {
+  const odd = [data, configuration, rules, bin].find((path) => /[^\w/.+-]/.test(path));
+  if (odd === undefined) return { data, configuration, rules, bin, version };
+  throw new Error(`a path may have letters, digits and /._+- here, not: ${odd}`);
+}
+
+function given(settings: Pick<Settings, keyof LayoutSettings>): LayoutSettings {
+  const { cluster, programs, data, configuration } = settings;
+  const entries = Object.entries({ cluster, programs, data, configuration });
+  return Object.fromEntries(entries.filter(([, value]) => value !== ''));
+}
+
+/** `programs`: as the administrator has named them. If the settings have that version already, nothing moves. */
+export async function planMove(
+  settings: Settings,
+  version: number,
+  programs: string | undefined,
+): Promise<Move> {
+  const places = await findPlaces(settings);
+  if (places.doubt !== undefined) throw new Error(places.doubt);
+  const [old, oldSettings] = [layoutOf(places), given(settings)];
+  if (old.version === version) return { old, next: old, oldSettings, nextSettings: oldSettings };
+  if (old.version > version)
+    throw new Error(`it has PostgreSQL ${old.version}, and no upgrade leads to ${version}`);
+  const named = {
+    ...settings,
+    cluster: `${version}/${settings.cluster.split('/')[1] ?? 'main'}`,
+    programs: programs ?? renumbered(settings.programs, old.version, version),
+  };
+  const usual = await findPlaces({ ...named, data: '', configuration: '' });
+  await requirePrograms(usual, version);
+  const data = nextData(old, version);
+  const configuration = nextConfiguration(old, version, data);
+  const next = { data, configuration, bin: usual.bin, version };
+  const withData = { ...named, data: settings.data === '' && data === usual.data ? '' : data };
+  const implied = await findPlaces({ ...withData, configuration: '' });
+  const isImplied = settings.configuration === '' && implied.configuration === configuration;
+  return {
+    old,
+    next: { ...next, rules: movedPath(old.rules, old, next) },
+    oldSettings,
+    nextSettings: given({ ...withData, configuration: isImplied ? '' : configuration }),
+  };
+}

@@ -1,0 +1,100 @@
+// The servers that run during a conversion. They have this host's configuration, since extensions may need it, but no
+// client can reach them, and they neither archive nor wait for a standby.
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { Layout } from '@koi/lib/services/major-upgrade';
+import { FIXED, type ServerSettings } from '../../core/postgresql/server-settings.ts';
+import { replaceText } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import type { LocalAddress } from '../server/local-session.ts';
+import { postmasterOf } from '../server/postmaster.ts';
+import { argumentsOf } from '../steps/start-server.ts';
+import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+
+/** It only names the socket, in a directory of postgres alone. */
+export const PRIVATE_PORT = 50_432;
+
+const startMax: Duration = 120_000;
+
+/** For PostgreSQL's programs: no default of a role or a database may end or refuse their statements. */
+export const UNLIMITED = {
+  PGOPTIONS:
+    '-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off',
+};
+
+export function privateSockets({ run }: UpgradedHost): string {
+  const directory = run.pathOf('upgrade');
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  return directory;
+}
+
+/** Standbys may replay what these servers write, so the settings that concern the WAL stay as they were. */
+export async function privateSettings(host: UpgradedHost, layout: Layout): Promise<ServerSettings> {
+  const rules = join(privateSockets(host), 'pg_hba.conf');
+  replaceText(rules, 'local all postgres peer\n');
+  const running = host.run.values('settings');
+  const level = running.get('wal_level');
+  return new Map([
+    ['config_file', join(layout.configuration, 'postgresql.conf')],
+    ['data_directory', layout.data],
+    ['hba_file', rules],
+    ['external_pid_file', join(privateSockets(host), 'pid')],
+    ...FIXED,
+    ...host.run.values('fitted'),
+    ...(level === undefined ? [] : [['wal_level', level] as const]),
+    // The old data keep the WAL that the archive or a standby still lacks.
+    ...(layout === host.old
+      ? ([
+          ...(await controlOf(host.old)).least,
+          ['archive_command', ''],
+          ['archive_library', ''],
+          ['wal_keep_size', '1TB'],
+        ] as const)
+      : ([['archive_mode', 'off']] as const)),
+    ['synchronous_standby_names', ''],
+    ['logging_collector', 'off'],
+    ['log_destination', 'stderr'],
+    ['log_statement', 'none'],
+    ['lc_messages', 'C'],
+    // A trial runs next to the real server.
+    ['shared_buffers', '128MB'],
+    ['huge_pages', 'off'],
+  ]);
+}
+
+/** Runs a server with the new data during `work`, in the mode in which pg_upgrade does: without background work. */
+export async function withPrivateServer<Value>(
+  host: UpgradedHost,
+  work: (address: LocalAddress) => Promise<Value>,
+): Promise<Value> {
+  const { next } = host;
+  const address = { sockets: privateSockets(host), port: PRIVATE_PORT, version: next.version };
+  const settings = new Map([
+    ...(await privateSettings(host, next)),
+    ['listen_addresses', ''],
+    ['unix_socket_directories', address.sockets],
+    ['port', `${PRIVATE_PORT}`],
+    // koi syncs the whole file system afterwards.
+    ['fsync', 'off'],
+  ]);
+  let hasEnded = false;
+  const words = ['-b', ...argumentsOf(next.data, settings)];
+  const running = runProgram(join(next.bin, 'postgres'), words).finally(() => {
+    hasEnded = true;
+  });
+  const isReady = () => postmasterOf(next.data)?.status === 'ready';
+  await becomesTrue(() => hasEnded || isReady(), { limit: startMax, signal: ALONE.signal });
+  if (!isReady()) {
+    await shutDown(next);
+    const lines = (await running).errors.split('\n').slice(-6).join('\n');
+    const remedy = `Install what it lacks for ${next.version}, or correct the present configuration`;
+    throw new Error(`PostgreSQL ${next.version} does not start: ${lines}\n${remedy}`);
+  }
+  try {
+    return await work(address);
+  } finally {
+    await shutDown(next);
+  }
+}

@@ -1,0 +1,122 @@
+// Gives the agent the new data, or the old ones again, and removes the old ones in the end. Each step can be repeated.
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { Layout, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { removeTree } from '../../io/data-directory.ts';
+import { readHold, removeHold, writeHold } from '../../io/hold-file.ts';
+import { writeMark } from '../../io/mark-file.ts';
+import { syncPath, writeSynced } from '../../io/owned-files.ts';
+import { killAllIn } from '../../io/server-processes.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { PROCESS_NAMES } from '../server/postmaster.ts';
+import { placesIn } from '../server/server-places.ts';
+import {
+  emptyNext,
+  moveWal,
+  removeFromTablespaces,
+  removeNext,
+  removeOld,
+  tablespacesOf,
+} from './next-data.ts';
+import { privateSockets } from './private-server.ts';
+import { ALONE, shutDown, type UpgradedHost } from './upgraded-host.ts';
+
+/** koi-runner reads its services every ten seconds. */
+const switchMax: Duration = 30_000;
+
+/** pg_upgrade gives this name to the file of data that share their tables with newer ones. No server starts then. */
+const DISABLED = 'global/pg_control.old';
+const CONTROL = 'global/pg_control';
+
+async function renameControl({ data }: Layout, from: string, to: string): Promise<void> {
+  if (!existsSync(join(data, from))) return;
+  await rename(join(data, from), join(data, to));
+  await syncPath(join(data, 'global'));
+}
+
+async function replace({ run }: UpgradedHost, from: Layout, to: Layout): Promise<void> {
+  const text =
+    `${to.data} replaces ${from.data}, but the service still names PostgreSQL ${from.version}: ` +
+    `give it the settings for ${to.version}, or type koi-setup upgrade-postgresql again`;
+  await writeHold(from.data, 'replaced', text);
+  if (placesIn(run.read('places'))?.data === from.data)
+    run.remove('up', 'copies', 'vain', 'unarchived', 'inherited');
+}
+
+/** Without complete new data, the agent copies the next primary. */
+export async function openNext(host: UpgradedHost): Promise<void> {
+  const { old, next } = host;
+  if (!host.isOpen && host.has('complete')) {
+    await renameControl(old, CONTROL, DISABLED);
+    await writeMark(next.data, { state: 'good', role: 'standby' }, ALONE);
+  } else if (!host.isOpen) {
+    await emptyNext(host);
+    await moveWal(host);
+    // A copy needs empty tablespaces. These data are neither the primary's nor the way back.
+    if (tablespacesOf(old).size > 0) {
+      await writeMark(old.data, { state: 'broken' }, ALONE);
+      await removeFromTablespaces(old);
+    }
+    await writeMark(next.data, { state: 'broken' }, ALONE);
+  }
+  await replace(host, old, next);
+}
+
+export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
+  const text =
+    `this host keeps the data of PostgreSQL ${old.version} from ${upgrade.openedAt} as the way back, ` +
+    `and cannot take over. When all is well: koi-setup upgrade-postgresql ${upgrade.version} --finish`;
+  await writeHold(old.data, 'held', text);
+}
+
+/** No server of koi has run with the new data, so the tables are as they were. */
+async function restoreOld(host: UpgradedHost): Promise<void> {
+  const { old } = host;
+  if (!existsSync(host.work)) return;
+  if (host.has('converting')) {
+    // Only pg_upgrade's servers have run here since, and it may have outlived its command.
+    await killAllIn(privateSockets(host), ['pg_upgrade', 'pg_ctl'], ALONE.signal);
+    await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
+    // They have written WAL after the record with which the standbys end.
+    await writeMark(old.data, { state: 'astray' }, ALONE);
+  }
+  await renameControl(old, DISABLED, CONTROL);
+  await removeNext(host);
+}
+
+/** The new data stay, since they may have writes that somebody wants to save. */
+async function abandonNext(host: UpgradedHost): Promise<void> {
+  const { old, next } = host;
+  await replace(host, next, old);
+  await shutDown(next);
+  if (existsSync(next.data)) await writeSynced(join(next.data, 'standby.signal'), '');
+  if (existsSync(join(old.data, DISABLED))) await writeMark(old.data, { state: 'broken' }, ALONE);
+  await removeTree(host.work);
+}
+
+export async function undoUpgrade(host: UpgradedHost, upgrade: Upgrade): Promise<UpgradeAnswer> {
+  const { old, next } = host;
+  // Without the directory, this host has not begun, or has already gone back.
+  const isOpen = host.isOpen && (existsSync(host.work) || readHold(old.data) !== undefined);
+  if (isOpen && upgrade.openedAt === undefined)
+    throw new Error(`${next.data} may have taken writes, so koi keeps it`);
+  await (isOpen ? abandonNext(host) : restoreOld(host));
+  await removeHold(old.data);
+  const kept =
+    `${next.data} keeps the data of PostgreSQL ${next.version}. ` +
+    `Remove it and ${next.configuration} before the next attempt`;
+  const spaces = [...tablespacesOf(old).values()].join(' and ');
+  const blocked = `koi copies only into empty tablespaces: when you have saved what you need, empty ${spaces}`;
+  return { notes: isOpen ? [kept, ...(spaces === '' ? [] : [blocked])] : [] };
+}
+
+export async function cleanOld(host: UpgradedHost): Promise<void> {
+  const { next, run } = host;
+  const hasSwitched = () => placesIn(run.read('places'))?.data === next.data;
+  if (!host.isOpen || !(await becomesTrue(hasSwitched, { limit: switchMax, signal: ALONE.signal })))
+    throw new Error(`koi does not use ${next.data} yet, so the old data stay`);
+  await removeOld(host);
+  await rm(run.pathOf('upgrade'), { recursive: true, force: true });
+}

@@ -1,0 +1,64 @@
+// What a new primary needs after a major upgrade: statistics, and a look at its extensions and its archive.
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { outputOf } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { textsFrom, whether } from '../server/server-questions.ts';
+import type { Session } from '../server/session.ts';
+import { UNLIMITED } from './private-server.ts';
+import { ALONE, type UpgradedHost } from './upgraded-host.ts';
+
+const archiveMax: Duration = 15_000;
+
+const OUTDATED = textsFrom(`select format('alter extension %I update;', name)
+  from pg_available_extensions where installed_version <> default_version`);
+const ARCHIVING = textsFrom(`select current_setting('archive_command')
+  where current_setting('archive_mode') <> 'off'`);
+const SWITCH = textsFrom('select pg_walfile_name(pg_switch_wal() - 1)');
+const IS_ARCHIVED =
+  whether(`not exists (select from pg_ls_archive_statusdir() where name = $1 || '.ready')
+  and (select last_archived_time > pg_postmaster_start_time() from pg_stat_archiver)`);
+
+async function makeStatistics(host: UpgradedHost): Promise<void> {
+  const { bin, version } = host.next;
+  // PostgreSQL 18 keeps most of the planner's statistics, but not the counters by which autovacuum works.
+  const runs =
+    version >= 18
+      ? [['--analyze-in-stages', '--missing-stats-only'], ['--analyze-only']]
+      : [['--analyze-in-stages']];
+  for (const words of runs) {
+    await outputOf(join(bin, 'vacuumdb'), [...host.connection, '--all', '--jobs=2', ...words], {
+      environment: UNLIMITED,
+    });
+  }
+}
+
+async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
+  const backup = `take a new base backup: the earlier ones restore only PostgreSQL ${old.version}`;
+  const [command] = await session.ask(ARCHIVING);
+  if (command === undefined) return [backup];
+  const [segment = ''] = await session.ask(SWITCH);
+  const works = await becomesTrue(() => session.ask(IS_ARCHIVED, [segment]), {
+    limit: archiveMax,
+    signal: ALONE.signal,
+    every: 200,
+  });
+  const remedy = command.includes('pgbackrest')
+    ? `in pgbackrest.conf on all hosts, replace ${old.data} by ${next.data}, and run pgbackrest stanza-upgrade`
+    : "the server's log says why";
+  const fails = `the archive has not taken ${segment}, and WAL piles up until it does: ${remedy}`;
+  return [...(works ? [] : [fails]), backup];
+}
+
+/** Resolves with what is left to do. */
+export async function tendUpgraded(host: UpgradedHost): Promise<UpgradeAnswer> {
+  const { next } = host;
+  await makeStatistics(host);
+  // An update may change what applications see, so the administrator chooses the moment.
+  const updates = [...(await host.askDatabases(next, OUTDATED))].flatMap(([database, lines]) =>
+    lines.length === 0 ? [] : `in the database ${database}, type: ${lines.join(' ')}`,
+  );
+  const archive = await host.withServer(next, 2 * archiveMax, (one) => archiveNotes(host, one));
+  return { notes: [...updates, ...archive] };
+}

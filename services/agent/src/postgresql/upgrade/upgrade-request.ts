@@ -1,0 +1,90 @@
+// Takes one step of a major upgrade for koi-setup, as postgres. The request and the service's settings are in the
+// environment. The answer is JSON on the standard output, except for `pack`, which writes the patch there.
+import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
+import {
+  parseUpgradeJson,
+  type Upgrade,
+  type UpgradeAnswer,
+  UpgradeRequest,
+  type UpgradeStep,
+} from '@koi/lib/services/major-upgrade';
+import { settingsIn } from '../server/postgres-settings.ts';
+import { RunFiles } from '../server/run-files.ts';
+import { adoptConverted, checkConverted } from './adopt-converted.ts';
+import { checkUpgrade } from './check-upgrade.ts';
+import { convertData } from './convert-data.ts';
+import { applyPatch } from './data-patch.ts';
+import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
+import { claimNext, createNext, emptyNext, syncNext } from './next-data.ts';
+import { planMove } from './next-layout.ts';
+import { cleanOld, keepOld, openNext, undoUpgrade } from './switch-data.ts';
+import { tendUpgraded } from './tend-upgraded.ts';
+import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
+
+type Work = (
+  host: UpgradedHost,
+  upgrade: Upgrade,
+  isPrimary: boolean,
+) => Promise<UpgradeAnswer> | Promise<void>;
+
+/** Everything that takes time, and need not make clients wait. */
+async function prepare(host: UpgradedHost, _: Upgrade, isPrimary: boolean): Promise<void> {
+  await claimNext(host);
+  await createNext(host);
+  if (!isPrimary) await emptyNext(host);
+  await host.withServer(host.old, CHECKPOINT_MAX, (session) => session.run('checkpoint'));
+  await syncNext(host);
+}
+
+const STEPS: Readonly<Record<UpgradeStep, Work>> = {
+  note: async () => {},
+  prepare,
+  hold: holdOld,
+  stop: (host, upgrade, isPrimary) =>
+    isPrimary ? freezePrimary(host) : freezeStandby(host, upgrade),
+  convert: convertData,
+  pack: (host) => pipeline(createReadStream(host.inWork('patch.tar')), process.stdout),
+  link: applyPatch,
+  open: openNext,
+  keep: keepOld,
+  tend: tendUpgraded,
+  undo: undoUpgrade,
+  clean: cleanOld,
+};
+
+async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial<UpgradeAnswer>> {
+  const settings = settingsIn(process.env);
+  if ('upgrade' in request) {
+    const { step, upgrade } = request;
+    const name = process.env['KOI_NODE'] ?? '';
+    const move = upgrade.moves[name];
+    if (move === undefined) throw new Error(`${name} is no part of this upgrade`);
+    const host = new UpgradedHost(move, settings, run);
+    return (await STEPS[step](host, upgrade, name === upgrade.primary)) ?? {};
+  }
+  if (request.step === 'adopt')
+    return await adoptConverted(new UpgradedHost(request.move, settings, run), request.identity);
+  const move = await planMove(settings, request.version, request.programs);
+  const host = new UpgradedHost(move, settings, run);
+  if (request.step === 'check-converted') {
+    if (request.isPrimary) await checkConverted(host);
+    return { move };
+  }
+  if (move.old === move.next) return { move };
+  return { ...(await checkUpgrade(host, request.isPrimary)), move };
+}
+
+/** `directory`: the resident agent's own. */
+export async function answerRequest(directory: string): Promise<void> {
+  try {
+    const text = process.env['AGENT_REQUEST'] ?? '';
+    const request = parseUpgradeJson(UpgradeRequest, text, 'the request');
+    const answer = await answerOf(request, new RunFiles(directory));
+    if (request.step !== 'pack') process.stdout.write(`${JSON.stringify(answer)}\n`);
+  } catch (error) {
+    process.stderr.write(`${messageOf(error)}\n`);
+    process.exitCode = 1;
+  }
+}

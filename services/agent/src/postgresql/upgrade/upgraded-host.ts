@@ -1,0 +1,118 @@
+// This host during a major upgrade: its two layouts, and the files by which a step knows what earlier ones have done.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { Layout, Move } from '@koi/lib/services/major-upgrade';
+import type { Task } from '../../io/database.ts';
+import { readMark } from '../../io/mark-file.ts';
+import { signalQuietly, worksIn } from '../../io/server-processes.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { type Control, readControl } from '../server/control-data.ts';
+import { openLocal } from '../server/local-session.ts';
+import type { Settings } from '../server/postgres-settings.ts';
+import { postmasterOf } from '../server/postmaster.ts';
+import type { RunFiles } from '../server/run-files.ts';
+import { textsFrom } from '../server/server-questions.ts';
+import type { Question, Session } from '../server/session.ts';
+
+/** A checkpoint of a large server takes minutes. */
+export const CHECKPOINT_MAX: Duration = 1_800_000;
+
+const answerMax: Duration = 30_000;
+
+/** A database that was dropped only in part has this limit. */
+const DATABASES = textsFrom(
+  'select datname from pg_database where datallowconn and datconnlimit <> -2 order by 1',
+);
+
+/** Nothing interrupts a step but the end of its process, and no step of root is at hand. */
+export const ALONE: Task = {
+  signal: new AbortController().signal,
+  say: () => {},
+  asRoot: async () => false,
+};
+
+type WorkFile =
+  /** pg_upgrade has been started. It writes WAL to the old data. */
+  | 'converting'
+  /** The new data are complete, and on disk. */
+  | 'complete'
+  /** What a standby needs besides its own tables, and the names of its files. */
+  | 'patch.tar'
+  | 'patch.list';
+
+export class UpgradedHost {
+  readonly old: Layout;
+  readonly next: Layout;
+  readonly settings: Settings;
+  readonly run: RunFiles;
+
+  constructor({ old, next }: Move, settings: Settings, run: RunFiles) {
+    this.old = old;
+    this.next = next;
+    this.settings = settings;
+    this.run = run;
+  }
+
+  /** While this directory exists, the directories of the new version are koi's own work. */
+  get work(): string {
+    return `${this.old.data}.koi-upgrade`;
+  }
+
+  /** Whether the agent may have started a server with the new data. That changes the old data's tables, too. */
+  get isOpen(): boolean {
+    return readMark(this.next.data, false).state !== 'none';
+  }
+
+  inWork(name: WorkFile): string {
+    return join(this.work, name);
+  }
+
+  has(name: WorkFile): boolean {
+    return existsSync(this.inWork(name));
+  }
+
+  /** Uses a connection to the server that koi runs. */
+  async withServer<Value>(
+    { version }: Layout,
+    limit: Duration,
+    work: (session: Session) => Promise<Value>,
+    database = 'postgres',
+  ): Promise<Value> {
+    const { sockets, port } = this.settings;
+    return await (await openLocal({ sockets, port, version, database })).use(limit, work);
+  }
+
+  /** The answer of each database. */
+  async askDatabases<Answer>(
+    layout: Layout,
+    question: Question<Answer>,
+  ): Promise<ReadonlyMap<string, Answer>> {
+    const answers = new Map<string, Answer>();
+    for (const name of await this.withServer(layout, answerMax, (one) => one.ask(DATABASES)))
+      answers.set(name, await this.withServer(layout, answerMax, (one) => one.ask(question), name));
+    return answers;
+  }
+
+  /** The words by which one of PostgreSQL's programs reaches that server. */
+  get connection(): readonly string[] {
+    const { sockets, port } = this.settings;
+    return ['--host', sockets, '--port', `${port}`, '--username', 'postgres', '--no-password'];
+  }
+}
+
+export async function controlOf(layout: Layout): Promise<Control> {
+  const control = await readControl(layout);
+  if (control !== undefined) return control;
+  throw new Error(`PostgreSQL ${layout.version} cannot read ${layout.data}/global/pg_control`);
+}
+
+/** A fast shutdown of the server with these data, if one runs. */
+export async function shutDown({ data }: Layout): Promise<void> {
+  const postmaster = postmasterOf(data);
+  if (postmaster === undefined) return;
+  signalQuietly(postmaster.id, 'SIGINT');
+  const isGone = () => !worksIn(postmaster.id, data);
+  if (!(await becomesTrue(isGone, { limit: CHECKPOINT_MAX, signal: ALONE.signal })))
+    throw new Error(`the server in ${data} does not stop`);
+}

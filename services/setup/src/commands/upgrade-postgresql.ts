@@ -1,0 +1,239 @@
+// `koi-setup upgrade-postgresql`: a major upgrade of all servers. docs/development/MAJOR-UPGRADE.md has the design.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
+import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import { printNotes, type Step, takeSteps } from '../hosts/setup-steps.ts';
+import { adoptionSteps, askIdentity } from '../upgrade/adoption-steps.ts';
+import {
+  backSteps,
+  convertSteps,
+  finishSteps,
+  openSteps,
+  tendSteps,
+} from '../upgrade/conversion-steps.ts';
+import { askGroup } from '../upgrade/database-group.ts';
+import { commandOf, courseOf } from '../upgrade/upgrade-course.ts';
+import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
+import {
+  chooseWayBack,
+  databaseIn,
+  describeMoves,
+  describePlan,
+  isStrict,
+  movesIn,
+  requireCalm,
+} from '../upgrade/upgrade-plan.ts';
+
+interface UpgradeOptions extends SurveyOptions {
+  readonly programs?: string;
+  readonly wayBack?: string;
+  readonly finish?: boolean;
+  readonly goBack?: boolean;
+  readonly adopt?: string;
+  readonly yes?: boolean;
+}
+
+/** One run of the command. */
+interface Job {
+  readonly session: CommandRun;
+  readonly options: UpgradeOptions;
+  readonly seen: Survey;
+  readonly hosts: UpgradeHosts;
+  readonly version: number;
+}
+
+export const run: Run<UpgradeOptions> = async (session, [written = ''], options) => {
+  if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
+  if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
+    throw misused('--programs needs an absolute path with letters, digits and /._+-');
+  const seen = await survey(session, options);
+  ledCluster(seen);
+  const job = { session, options, seen, hosts: new UpgradeHosts(seen), version: Number(written) };
+  const { hosts, version } = job;
+  await hosts.look();
+  const wish = options.finish ? 'finish' : options.goBack ? 'go-back' : 'upgrade';
+  const course = courseOf(wish, version, hosts.stored);
+  if (course.kind === 'refuse') throw refused(course.text, course.remedy);
+  if (course.kind === 'nothing') return await take(job, [{ title: course.text }]);
+  if (course.kind === 'begin')
+    return await (options.adopt === undefined
+      ? begin(job, course.number)
+      : adopt(job, options.adopt));
+  const { upgrade } = course;
+  if (options.adopt !== undefined)
+    throw refused(
+      `koi's own upgrade to ${version} has not ended`,
+      `type \`${commandOf(upgrade)}\``,
+    );
+  if (course.kind === 'finish') return await finish(job, upgrade);
+  if (course.kind === 'open')
+    return await take(job, [...openSteps(hosts, upgrade), ...tendSteps(hosts, upgrade)]);
+  await goBack(job, upgrade);
+  if (wish === 'go-back' || options.dryRun) return undefined;
+  throw refused('the interrupted upgrade has gone back', `\`${commandOf(upgrade)}\` begins anew`);
+};
+
+function take({ session, options }: Job, steps: readonly Step[]): Promise<undefined> {
+  return takeSteps(session, steps, options);
+}
+
+/** Prints sentences, also in a dry run, and then asks. */
+async function confirm(
+  job: Job,
+  word: string,
+  title: string,
+  notes: readonly string[],
+): Promise<void> {
+  const { session, options } = job;
+  await takeSteps(session, [{ title }], {});
+  printNotes(session, notes);
+  if (options.yes || options.dryRun) return;
+  await confirmByTyping(session, { word, needs: 'upgrade-postgresql', risks: [] });
+}
+
+async function checkHosts(
+  job: Job,
+  step: 'check' | 'check-converted',
+  names: readonly string[],
+  primary: string,
+) {
+  const { session, hosts, version, options } = job;
+  await takeSteps(session, [{ title: `checks PostgreSQL ${version} on ${names.join(', ')}` }], {});
+  const programs = options.programs?.replace(/(.)\/+$/, '$1');
+  return await onAll(names, (name) =>
+    hosts.request(name, { step, version, programs, isPrimary: name === primary }),
+  );
+}
+
+async function begin(job: Job, number: number): Promise<undefined> {
+  const { session, options, hosts, version } = job;
+  const cluster = ledCluster(job.seen);
+  const database = databaseIn(cluster, hosts);
+  requireCalm(cluster, database);
+  const { service, names, group } = database;
+  const { master: primary, inSync } = group;
+  const wayBack = chooseWayBack(database, options.wayBack);
+  const answers = await checkHosts(job, 'check', names, primary);
+  const moves = movesIn(answers);
+  if (Object.values(moves).every(({ old }) => old.version === version))
+    return await take(job, [{ title: `all hosts have PostgreSQL ${version} already` }]);
+  const odd = names.find((name) => moves[name]?.old.version !== moves[primary]?.old.version);
+  if (odd !== undefined)
+    throw refused(
+      `the services of ${primary} and ${odd} name different versions`,
+      'give both the one that runs',
+    );
+  const upgrade: Upgrade = {
+    number,
+    stage: 'begun',
+    version,
+    service,
+    primary,
+    wayBack,
+    inSync,
+    moves,
+  };
+  await confirm(
+    job,
+    'upgrade',
+    'all checks have passed. The plan:',
+    describePlan(upgrade, answers, hosts),
+  );
+  if (options.dryRun) return undefined;
+  const now = await askGroup(hosts, service);
+  if (
+    now.epoch !== group.epoch ||
+    now.manual ||
+    `${now.inSync.toSorted()}` !== `${inSync.toSorted()}`
+  )
+    throw refused(
+      'the primary or its standbys have changed since the checks',
+      'type the command again',
+    );
+
+  // From here on, the end of this process would leave the database down.
+  const conversion = { upgrade, isCancelled: false };
+  outlastTerminal();
+  session.terminal.onInterrupt(() => {
+    if (conversion.isCancelled) process.exit(130);
+    conversion.isCancelled = true;
+  });
+  try {
+    await take(job, convertSteps(hosts, conversion, group, isStrict(group, service)));
+    await take(job, openSteps(hosts, conversion.upgrade));
+  } catch (error) {
+    await recover(job, error);
+  }
+  return await take(job, tendSteps(hosts, conversion.upgrade));
+}
+
+/** Does at once what the command would do if it were typed again. Throws unless that is to continue. */
+async function recover(job: Job, error: unknown): Promise<void> {
+  const { session, hosts, version } = job;
+  session.terminal.err(
+    describeFailure(error instanceof Failure ? error : refused(messageOf(error)), 'koi-setup'),
+  );
+  await hosts.look();
+  const course = courseOf('upgrade', version, hosts.stored);
+  if (course.kind === 'open') return await take(job, openSteps(hosts, course.upgrade));
+  if (course.kind === 'go-back') await take(job, backSteps(hosts, course.upgrade));
+  throw refused(
+    `the upgrade to ${version} has not taken place`,
+    'correct the cause above, and type the command again',
+  );
+}
+
+async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
+  const { stage, wayBack, openedAt } = upgrade;
+  const steps = backSteps(job.hosts, upgrade);
+  if (stage === 'open' || stage === 'upgraded') {
+    await confirm(job, 'go-back', `${wayBack} becomes the primary, with the old data`, [
+      `risk: all writes since ${openedAt} are lost. Dump what you need first`,
+      `risk: ${wayBack} has no standby until the other hosts have copied it`,
+    ]);
+  }
+  outlastTerminal();
+  await take(job, steps);
+}
+
+async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
+  const steps = finishSteps(job.hosts, upgrade);
+  const removed = Object.entries(upgrade.moves).map(
+    ([name, { old }]) =>
+      `${name}: removes ${[...new Set([old.data, old.configuration])].join(' and ')}`,
+  );
+  if (upgrade.stage === 'upgraded')
+    await confirm(job, 'finish', 'afterwards only a backup leads back to the old version', removed);
+  return await take(job, steps);
+}
+
+async function adopt(job: Job, primary: string): Promise<undefined> {
+  const { hosts, version } = job;
+  const cluster = ledCluster(job.seen);
+  const database = databaseIn(cluster, hosts);
+  const { service, names, group } = database;
+  if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);
+  if (group.isServed && !cluster.maintenance) {
+    throw refused(
+      `${group.master} is the primary, and may have taken writes since the conversion`,
+      'if you want to lose them, type `koi-admin demote --wait` first',
+    );
+  }
+  const identity = await askIdentity(hosts, primary, service);
+  const moves = movesIn(await checkHosts(job, 'check-converted', names, primary));
+  const others = names.filter((name) => name !== primary).join(', ');
+  await confirm(
+    job,
+    'adopt',
+    `${primary} becomes the primary, with the data that you have converted`,
+    [
+      ...describeMoves(moves),
+      `risk: commits that these data lack are lost, and a copy replaces what is in that directory on ${others}`,
+      'all services of these hosts stop for a moment, and maintenance ends',
+    ],
+  );
+  return await take(job, adoptionSteps(hosts, database, { primary, moves, version }, identity));
+}

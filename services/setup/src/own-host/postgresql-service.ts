@@ -1,0 +1,62 @@
+// `koi-setup describe-postgresql`: prints this host's PostgreSQL service and its last major upgrade, as JSON.
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Config } from '@koi/lib/config/config';
+import {
+  parseUpgradeJson,
+  UPGRADE_FILE,
+  Upgrade,
+  type UpgradeFacts,
+} from '@koi/lib/services/major-upgrade';
+import { findAgentsFolder } from '@koi/lib/settings/agent-file';
+import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { serviceEntries } from './service-entries.ts';
+
+export interface AgentService {
+  readonly name: string;
+  readonly file: string;
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+/** The first service with this agent. */
+export async function serviceWith(
+  agent: string,
+  { runner: { servicesDirectory } }: Config,
+): Promise<AgentService | undefined> {
+  for (const { name, path } of existsSync(servicesDirectory)
+    ? serviceEntries(servicesDirectory)
+    : []) {
+    const file = join(servicesDirectory, path, SERVICE_FILE);
+    // A mistake in another service's file must not keep the database down.
+    if (!existsSync(file) || !readFileSync(file, 'utf8').includes(agent)) continue;
+    const settings = await readServiceFile(file, findAgentsFolder()).catch((error) => {
+      throw configFailure(file, error);
+    });
+    if (basename(settings.agent) === agent) return { name, file, variables: settings.variables };
+  }
+  return undefined;
+}
+
+export function storedUpgrade(): Upgrade | undefined {
+  if (!existsSync(UPGRADE_FILE)) return undefined;
+  try {
+    return parseUpgradeJson(Upgrade, readFileSync(UPGRADE_FILE, 'utf8'), UPGRADE_FILE);
+  } catch (error) {
+    throw refused(messageOf(error), 'copy that file from another host');
+  }
+}
+
+export const run: Run = async (session) => {
+  const config = await readConfig(session);
+  const limit = (await serviceWith('pgbouncer', config))?.variables['KOI_SET_PAUSE_LIMIT'];
+  const facts: UpgradeFacts = {
+    service: (await serviceWith('postgresql', config))?.name,
+    pauseLimit: limit === undefined ? undefined : Number(limit),
+    upgrade: storedUpgrade(),
+  };
+  session.terminal.out(`${JSON.stringify(facts)}\n`);
+};

@@ -1,0 +1,105 @@
+// `koi-setup upgrade-step REQUEST`: one step of a major upgrade on this host. Root only stores the upgrade and changes
+// the service's settings. The agent's program does all work on the data, as postgres.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Config } from '@koi/lib/config/config';
+import {
+  LAYOUT_SETTINGS,
+  type LayoutSettings,
+  parseUpgradeJson,
+  standingOf,
+  UPGRADE_FILE,
+  type Upgrade,
+  UpgradeRequest,
+} from '@koi/lib/services/major-upgrade';
+import { variableOf } from '@koi/lib/settings/setting';
+import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { readConfig } from '@koi/lib/terminal/config-choice';
+import type { Run } from '@koi/lib/terminal/terminal';
+import { parseDocument } from 'yaml';
+import { replaceFile } from '../pki/pki-directory.ts';
+import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
+
+/** From this program's directory: in a package, and in a checkout. */
+const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
+
+/** The next step relies on the new text, also after a power cut. */
+async function replaceForGood(file: string, text: string, mode: number): Promise<void> {
+  replaceFile(file, text, mode);
+  const directory = await open(dirname(file));
+  await directory.sync().finally(() => directory.close());
+}
+
+async function store(upgrade: Upgrade, expected: string): Promise<void> {
+  const stored = storedUpgrade();
+  if (standingOf(stored) !== expected)
+    throw refused('another koi-setup has continued or ended this upgrade meanwhile');
+  if (!deepEqual(stored, upgrade))
+    await replaceForGood(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, 0o644);
+}
+
+async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
+  const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
+  const bundle = places.find((place) => existsSync(place));
+  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
+  const directory = `/run/koi-${config.cluster}-${config.name}-${service.name}`;
+  const agent = spawn(process.execPath, [bundle, 'postgresql-upgrade', directory], {
+    // Not the administrator's own: PostgreSQL's programs obey variables such as PGHOST.
+    env: {
+      PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+      ...service.variables,
+      KOI_NODE: config.name,
+      AGENT_REQUEST: request,
+    },
+    stdio: 'inherit',
+  });
+  const [code] = await once(agent, 'exit');
+  return code === 0;
+}
+
+async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
+  const changed = LAYOUT_SETTINGS.filter(
+    (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
+  );
+  if (changed.length === 0) return;
+  // postgres has chosen this path, and root creates a missing data directory for postgres.
+  if (
+    wanted.data !== undefined &&
+    (statSync(wanted.data, { throwIfNoEntry: false })?.uid ?? 0) === 0
+  )
+    throw refused(`${wanted.data} is not a directory of postgres`);
+  const file = realpathSync(service.file);
+  // This schema keeps every value as it is written.
+  const document = parseDocument(readFileSync(file, 'utf8'), { schema: 'failsafe' });
+  for (const name of changed) {
+    if (wanted[name] === undefined) document.delete(name);
+    else document.set(name, wanted[name]);
+  }
+  const { mode, uid, gid } = statSync(file);
+  await replaceForGood(file, document.toString({ lineWidth: 0 }), mode & 0o777);
+  chownSync(file, uid, gid);
+}
+
+/** The settings that the service has after this step; undefined if it does not change them. */
+function settingsAfter(request: UpgradeRequest, host: string): LayoutSettings | undefined {
+  if (request.step === 'adopt') return request.move.nextSettings;
+  if (request.step === 'open') return request.upgrade.moves[host]?.nextSettings;
+  return request.step === 'undo' ? request.upgrade.moves[host]?.oldSettings : undefined;
+}
+
+export const run: Run = async (session, [text = '']) => {
+  const request = parseUpgradeJson(UpgradeRequest, text, 'the request');
+  if ('upgrade' in request) await store(request.upgrade, request.expected);
+  if (request.step === 'note') return void session.terminal.out('{}\n');
+  const config = await readConfig(session);
+  const service = await serviceWith('postgresql', config);
+  if (service === undefined) throw refused('this host has no service with the agent postgresql');
+  if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
+  const settings = settingsAfter(request, config.name);
+  if (settings !== undefined) await writeSettings(service, settings);
+  return undefined;
+};

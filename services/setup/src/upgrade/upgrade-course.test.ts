@@ -1,0 +1,58 @@
+// What the command does, by what the hosts have stored.
+import type { Move, Stage, Upgrade } from '@koi/lib/services/major-upgrade';
+import test from 'ava';
+import { courseOf, type Wish } from './upgrade-course.ts';
+
+const LAYOUT = { data: '/d', configuration: '/c', rules: '/r', bin: '/b', version: 15 };
+const MOVE: Move = { old: LAYOUT, next: LAYOUT, oldSettings: {}, nextSettings: {} };
+
+function upgradeAt(stage: Stage, number = 2): Upgrade {
+  const moves = { a: MOVE, b: MOVE, c: MOVE };
+  return {
+    number,
+    stage,
+    version: 18,
+    service: 'db',
+    primary: 'a',
+    wayBack: 'c',
+    inSync: [],
+    moves,
+  };
+}
+
+/** A host without an entry does not answer. */
+const ROWS: readonly (readonly [Wish, readonly (Stage | Upgrade | undefined)[], string])[] = [
+  ['upgrade', [undefined, undefined, undefined], 'begin'],
+  ['finish', [undefined, undefined, undefined], 'refuse'],
+  ['upgrade', ['begun', upgradeAt('finished', 1), undefined], 'go-back'],
+  ['upgrade', ['begun', 'open', 'begun'], 'open'],
+  ['upgrade', ['open', 'going-back', 'begun'], 'go-back'],
+  ['upgrade', ['upgraded', 'gone-back', 'gone-back'], 'go-back'],
+  ['upgrade', ['gone-back', 'gone-back', 'gone-back'], 'begin'],
+  ['upgrade', ['upgraded', 'finishing', 'upgraded'], 'finish'],
+  ['finish', ['begun', 'begun', 'begun'], 'refuse'],
+  ['finish', ['upgraded', 'open', 'upgraded'], 'refuse'],
+  ['finish', ['upgraded', 'upgraded', 'upgraded'], 'finish'],
+  ['finish', ['finished', 'finished', 'finishing'], 'finish'],
+  ['finish', ['finished', 'finished'], 'nothing'],
+  ['go-back', ['upgraded', 'upgraded'], 'go-back'],
+  ['go-back', [{ ...upgradeAt('upgraded'), wayBack: '' }], 'refuse'],
+  ['go-back', ['upgraded', 'upgraded', 'finishing'], 'refuse'],
+  ['go-back', ['finished', 'finished', 'finished'], 'refuse'],
+  ['go-back', ['gone-back', 'gone-back', 'gone-back'], 'nothing'],
+];
+
+for (const [wish, stages, kind] of ROWS) {
+  const all = stages.map((one) => (typeof one === 'string' ? upgradeAt(one) : one));
+  const stored = new Map(all.map((one, place) => ['abc'.charAt(place), one]));
+  test(`${wish} with ${all.map((one) => one?.stage ?? 'nothing').join(', ')}: ${kind}`, (t) => {
+    t.is(courseOf(wish, 18, stored).kind, kind);
+  });
+}
+
+test('an upgrade to another version waits for the end of the last', (t) => {
+  t.like(courseOf('upgrade', 19, new Map([['a', upgradeAt('upgraded')]])), {
+    kind: 'refuse',
+    remedy: 'type `koi-setup upgrade-postgresql 18 --finish`',
+  });
+});

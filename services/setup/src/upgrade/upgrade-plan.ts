@@ -1,0 +1,140 @@
+// Checks the cluster and each host before an upgrade, and says what will happen.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { CommitPolicy } from '@koi/gen/koi/cluster/v1/service_pb';
+import type { Duration } from '@koi/lib/base/time';
+import { writeDuration } from '@koi/lib/config/config-duration';
+import type { Move, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { whyNotReady } from '../hosts/host-readiness.ts';
+import { type DatabaseGroup, groupWith } from './database-group.ts';
+import { commandOf } from './upgrade-course.ts';
+import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
+
+/** What the steps take besides the conversion of the schema. */
+const STEPS_TAKE: Duration = 12_000;
+
+export interface Database {
+  readonly service: string;
+  /** All hosts that have it. */
+  readonly names: readonly string[];
+  readonly group: DatabaseGroup;
+}
+
+/** Throws unless every host with the database answers. */
+export function databaseIn(cluster: Cluster, hosts: UpgradeHosts): Database {
+  const own = [...hosts.facts].flatMap(([name, { service }]) => (service ? { name, service } : []));
+  const service = own[0]?.service;
+  const [[, first] = []] = hosts.absent;
+  if (service === undefined)
+    throw refused(first ?? 'no host has a service with the agent postgresql');
+  const group = groupWith(service, cluster);
+  for (const { name, services } of group.runners) {
+    const why = hosts.absent.get(name);
+    if (
+      why !== undefined &&
+      (services.length === 0 || services.some((one) => one.name === service))
+    )
+      throw refused(why, `each host with the database takes part: repair ${name}, or remove it`);
+  }
+  const isRunner = ({ name }: { name: string }) => group.runners.some((one) => one.name === name);
+  return { service, names: own.filter(isRunner).map(({ name }) => name), group };
+}
+
+export function requireCalm(cluster: Cluster, { service, names, group }: Database): void {
+  if (cluster.maintenance)
+    throw refused('maintenance is on', '`koi-admin maintenance off` ends it');
+  if ((cluster.restart?.step ?? RestartStep.OVER) !== RestartStep.OVER)
+    throw refused('a rolling restart is under way', 'wait for its end');
+  if (group.manual || !group.isServed)
+    throw refused(`${service} has no primary`, '`koi-admin why` shows the cause');
+  for (const name of names) {
+    const isStopped = group.runners.find((one) => one.name === name)?.stopped;
+    const why = isStopped ? `an administrator has stopped ${name}` : whyNotReady(cluster, name);
+    if (why !== undefined) throw refused(why, 'all hosts with the database must be ready');
+  }
+}
+
+/** By default the standby in sync that koi would promote last. */
+export function chooseWayBack({ service, group }: Database, named: string | undefined): string {
+  if (named === 'none') return '';
+  const { master, inSync, runners } = group;
+  const standbys = runners
+    .filter(({ name }) => name !== master && inSync.includes(name))
+    .toSorted((one, other) => other.priority - one.priority)
+    .map(({ name }) => name);
+  const wayBack = named ?? standbys.at(-1);
+  const without = '`--way-back none` upgrades without one: take a backup first';
+  if (wayBack === undefined)
+    throw refused('no standby is in sync, so there would be no way back', without);
+  if (!standbys.includes(wayBack))
+    throw refused(`${wayBack} is not a standby in sync`, `name ${standbys.join(' or ') || 'none'}`);
+  if (standbys.length === 1 && isStrict(group, service))
+    throw refused(
+      `with synchronous: strict, commits need ${wayBack}, so it cannot be the way back`,
+      without,
+    );
+  return wayBack;
+}
+
+export function isStrict({ runners, master }: DatabaseGroup, service: string): boolean {
+  const own = runners.find(({ name }) => name === master)?.services;
+  return own?.find(({ name }) => name === service)?.replication?.commits === CommitPolicy.STRICT;
+}
+
+export function movesIn(answers: ReadonlyMap<string, UpgradeAnswer>): Record<string, Move> {
+  return Object.fromEntries(
+    [...answers].flatMap(([name, { move }]) => (move ? [[name, move]] : [])),
+  );
+}
+
+export function describeMoves(moves: Upgrade['moves']): readonly string[] {
+  const sentence = ({ next }: Move) =>
+    `PostgreSQL ${next.version} runs from ${next.bin}, ` +
+    `with its data in ${next.data} and its configuration in ${next.configuration}`;
+  return notesOf(
+    new Map(Object.entries(moves).map(([name, move]) => [name, { notes: [sentence(move)] }])),
+  );
+}
+
+function describePause(hosts: UpgradeHosts, rehearsal: Duration): readonly string[] {
+  const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
+  const stop =
+    `nobody can write for about ${writeDuration(estimate)}, ` +
+    'and the other services of the master are demoted meanwhile';
+  const limits = [...hosts.facts.values()].flatMap(({ pauseLimit }) => pauseLimit ?? []);
+  if (limits.length === 0) return [`${stop}. Clients are disconnected`];
+  const limit = Math.min(...limits);
+  if (limit >= 1.5 * estimate) return [`${stop}. Clients of PgBouncer wait`];
+  const remedy = `write pause-limit: ${writeDuration(2 * estimate)} into its service`;
+  return [
+    stop,
+    `risk: clients of PgBouncer get errors after ${writeDuration(limit)}. Against that, ${remedy}`,
+  ];
+}
+
+export function describePlan(
+  upgrade: Upgrade,
+  answers: ReadonlyMap<string, UpgradeAnswer>,
+  hosts: UpgradeHosts,
+): readonly string[] {
+  const { primary, wayBack, inSync, moves } = upgrade;
+  const standbys = Object.keys(moves).filter((name) => name !== primary && name !== wayBack);
+  const replicas = standbys.filter((name) => !inSync.includes(name));
+  return [
+    ...describeMoves(moves),
+    `${primary}: converts its data by links, and is the primary again`,
+    ...standbys.map(
+      (name) => `${name}: links its own data if they are identical, and else copies ${primary}`,
+    ),
+    ...replicas.map((name) => `risk: if ${name} is delayed, it loses the past that it holds`),
+    ...(standbys.length === replicas.length
+      ? [`risk: no standby can take over from ${primary} at first`]
+      : []),
+    wayBack === ''
+      ? 'risk: no host keeps the old data, so only a backup leads back'
+      : `${wayBack}: keeps the old data as the way back, and serves nobody until \`${commandOf(upgrade, '--finish')}\``,
+    ...describePause(hosts, answers.get(primary)?.rehearsal ?? 0),
+    ...notesOf(answers),
+  ];
+}

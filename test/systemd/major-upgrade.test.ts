@@ -1,0 +1,240 @@
+// Tests docs/POSTGRESQL-UPGRADE.md by typing its commands: refusals, an upgrade under clients, the way back, a second
+// upgrade with a standby that is behind, its end, and a third one.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test from 'ava';
+import { missingForUpgrades, UpgradeCluster } from './upgrade-cluster.ts';
+
+const here = skipIfMissing(test.serial, missingForUpgrades());
+let cluster: UpgradeCluster;
+
+const OLD_DATA = '/var/lib/postgresql/15/main';
+
+/** An archive, a tablespace, WAL on another disk, and a setting that PostgreSQL 16 has dropped. */
+const LAYOUT = `install -d -o postgres -m 700 /srv/space /srv/wal /srv/archive
+  pg_ctlcluster 15 main stop || true
+  mv ${OLD_DATA}/pg_wal/* /srv/wal && rmdir ${OLD_DATA}/pg_wal && ln -s /srv/wal ${OLD_DATA}/pg_wal
+  cat >/etc/postgresql/15/main/conf.d/own.conf <<'END'
+archive_mode = on
+archive_command = 'test ! -e /srv/archive/%f && cp %p /srv/archive/%f'
+work_mem = 7MB
+force_parallel_mode = off
+wal_level = logical
+END`;
+
+const TABLES = `create extension amcheck;
+  create table large tablespace space as select number, md5(number::text) from generate_series(1, 200000) as number;
+  create index on large (md5);
+  create unlogged table scratch as select 1 as number;
+  select lo_from_bytea(7000, 'object')`;
+
+const CONTENT = `select md5(string_agg(md5, '' order by number)), convert_from(lo_get(7000), 'UTF8') from large;
+  select count(bt_index_check(indexrelid, true)) from pg_index where indrelid = 'large'::regclass`;
+
+let content = '';
+let newest = 0;
+
+test.before('install', async (t) => {
+  t.timeout(900_000);
+  cluster = await UpgradeCluster.open({ before: LAYOUT });
+  await cluster.sql(
+    'a',
+    `create database "the shop"; create tablespace space location '/srv/space'`,
+  );
+  await cluster.sql('a', TABLES, "'the shop'");
+  content = await contentOn('a');
+  // The pooler's pause must outlast a busy test machine.
+  await cluster.guests.typeEverywhere(
+    () => "echo 'pause-limit: 110s' >>/etc/koi/services/pgbouncer/koi-service.yaml",
+  );
+  // The upgrade begins in a later timeline than the first.
+  await cluster.guests.guest('a').type('koi-admin promote b --wait');
+  await cluster.untilInSync();
+});
+test.after.always('remove', async () => await cluster?.close());
+
+function newData(): string {
+  return `/var/lib/postgresql/${cluster.version}/main`;
+}
+
+function contentOn(host: string): Promise<string> {
+  return cluster.sql(host, CONTENT, "'the shop'");
+}
+
+function on(host: string, line: string): Promise<string> {
+  return cluster.guests.guest(host).type(line);
+}
+
+/** The inode of a table's file: it stays if the table is linked, and not copied. */
+async function inodeOn(host: string, data: string): Promise<string> {
+  const path = await cluster.sql(host, `select pg_relation_filepath('large')`, "'the shop'");
+  return await on(host, `stat -c '%i %w' ${data}/${path}`);
+}
+
+function traces(host: string): Promise<string> {
+  return on(
+    host,
+    'find /var/lib/postgresql /etc/postgresql -maxdepth 2; ls -d /srv/space/* /srv/wal/koi.* 2>&1; true',
+  );
+}
+
+here('it names what would fail on any host, and a dry run leaves nothing', async (t) => {
+  t.timeout(900_000);
+  const before = await traces('b');
+  const link = `/usr/lib/postgresql/${cluster.version}`;
+  await on('c', `mv ${link} ${link}.away`);
+  await on('a', `install -d -o postgres ${newData()} && touch ${newData()}/theirs`);
+  // pg_upgrade --check accepts this view, and the conversion would fail on it.
+  await cluster.sql('b', 'create view old as select checkpoints_timed from pg_stat_bgwriter');
+  const { code, err } = await cluster.attempt('Checking');
+  t.is(code, 1);
+  t.regex(err, /on a: the new version needs \S+main: move away .* pg_dropcluster/);
+  t.regex(err, /on b: PostgreSQL \d+ refuses a part of the schema: .*checkpoints_timed/);
+  t.regex(err, /on c: there is no PostgreSQL in .* apt install postgresql-\d+, or .*--programs/);
+  await on('c', `mv ${link}.away ${link}`);
+  await on('a', `rm ${newData()}/theirs`);
+  await cluster.sql('b', "drop view old; select pg_create_physical_replication_slot('barman')");
+  const plan = await cluster.type('Checking');
+  t.regex(plan, /c: keeps the old data as the way back/);
+  t.regex(
+    plan,
+    /a, b, c: PostgreSQL \d+ has no force_parallel_mode: \S+own.conf:4 becomes a comment/,
+  );
+  t.regex(plan, /b: these replication slots are lost.*: barman/);
+  t.regex(plan, /b: .*unlogged tables are emptied.*: the shop/);
+  t.is(await traces('b'), before);
+  t.is(await cluster.versionOn('b'), 15);
+});
+
+here('clients of a pooler only wait, and an identical standby copies no table', async (t) => {
+  t.timeout(900_000);
+  const inodes = [await inodeOn('a', OLD_DATA), await inodeOn('b', OLD_DATA)];
+  const since = performance.now();
+  await cluster.writer.untilWrites(since, 30_000);
+  const pooled = cluster.pooledClients('c');
+  t.teardown(() => pooled.kill());
+  const said = await cluster.type('Upgrading');
+  const { committed, errors } = await pooled.finish();
+  t.deepEqual(errors, [], said);
+  t.true(committed > 0);
+  t.is(await cluster.untilInSync(['a', 'b']), 'b');
+  t.deepEqual([await inodeOn('a', newData()), await inodeOn('b', newData())], inodes);
+  for (const host of ['a', 'b']) {
+    t.is(await cluster.versionOn(host), cluster.version);
+    t.is(await contentOn(host), content);
+    t.is(await cluster.sql(host, 'show work_mem'), '7MB');
+    t.regex(await on(host, `readlink ${newData()}/pg_wal`), /^\/srv\/wal\//);
+  }
+  t.is(
+    await cluster.sql('b', "select count(*) from pg_stats where tablename = 'large'", "'the shop'"),
+    '2',
+  );
+  t.regex(said, /in the database the shop, type: alter extension amcheck update;/);
+  t.notRegex(said, /the archive has not/);
+  t.regex(await on('a', 'koi-admin get-cluster'), /check upgrade warns .* as the way back/);
+});
+
+here('the upgraded standby takes over with every commit', async (t) => {
+  t.timeout(600_000);
+  await cluster.guests.cutPower('b');
+  await cluster.writer.untilWrites(performance.now() + 1_000, 90_000);
+  t.deepEqual(await cluster.missingRows('a', [...cluster.writer.confirmed]), []);
+  await cluster.guests.switchOn('b');
+  t.is(await cluster.untilInSync(['a', 'b']), 'a');
+});
+
+here('the way back has everything from before the upgrade, and says what it loses', async (t) => {
+  t.timeout(900_000);
+  await cluster.sql('a', 'create table later ()');
+  const unasked = await cluster.guests
+    .guest('a')
+    .attempt(cluster.command('Going back').replace(' --yes', ''));
+  t.is(unasked.code, 2);
+  t.regex(unasked.out, /risk: all writes since \d{4}-.* UTC are lost/);
+  t.regex(await cluster.type('Going back', 'b'), /a, b: koi copies only .* empty \/srv\/space/);
+  for (const host of ['a', 'b']) await on(host, 'rm -r /srv/space/*');
+  t.is(await cluster.untilInSync(), 'c');
+  for (const host of ['a', 'b', 'c']) {
+    t.is(await cluster.versionOn(host), 15);
+    t.is(await contentOn(host), content);
+    t.is(await cluster.sql(host, "select to_regclass('later') is null"), 't');
+  }
+});
+
+here('a standby that is behind is not linked', async (t) => {
+  t.timeout(900_000);
+  const since = performance.now();
+  const inode = await inodeOn('a', OLD_DATA);
+  await cluster.guests.typeEverywhere(() => `rm -rf /{var/lib,etc}/postgresql/${cluster.version}`);
+  [newest, cluster.version] = [cluster.version, 17];
+  // It confirms all commits, and its files keep their sizes. Only its last checkpoint shows that it is behind.
+  const command = cluster.attempt('Upgrading', 'c', '--way-back b >upgrade.log');
+  await on('c', "timeout 300 sh -c 'until grep -qs prepares upgrade.log; do sleep 0.1; done'");
+  await cluster.sql('a', 'select pg_wal_replay_pause()');
+  await cluster.sql('c', "update large set md5 = 'changed' where number = 1", "'the shop'");
+  content = await contentOn('c');
+  const { code, err } = await command;
+  t.is(code, 0, err);
+  t.regex(await on('c', 'cat upgrade.log'), /a ends at .*: it gets a copy/);
+  t.is(await cluster.untilInSync(['a', 'c']), 'c');
+  t.not(await inodeOn('a', newData()), inode);
+  t.is(await contentOn('a'), content);
+  const rows = cluster.writer.confirmed.filter(({ at }) => at > since);
+  t.deepEqual(await cluster.missingRows('c', rows), []);
+});
+
+here('the end links the last standby, and removes the old version', async (t) => {
+  t.timeout(900_000);
+  // The command loses its host in the middle.
+  const command = cluster.attempt('Finishing', 'c', '>finish.log');
+  await on(
+    'c',
+    "timeout 300 sh -c 'until grep -qs removes.the.data finish.log; do sleep 0.05; done'",
+  );
+  await cluster.guests.cutPower('c');
+  await command;
+  await cluster.guests.switchOn('c');
+  t.regex(await on('c', 'cat finish.log'), /b has linked its data/);
+  await cluster.guests.until('there is a leader', ({ leader }) => leader !== '');
+  t.regex((await cluster.attempt('Going back')).err, /has given up the way back/);
+  await cluster.untilInSync();
+  await cluster.type('Finishing');
+  for (const host of ['a', 'b', 'c']) {
+    t.is(await contentOn(host), content);
+    t.notRegex(await traces(host), /\/15\b|PG_15/);
+    t.regex(await on(host, 'ls /srv/wal'), /^koi\.\d+\n$/);
+  }
+  t.regex(await cluster.type('Upgrading'), /all hosts have PostgreSQL \d+ already/);
+  t.regex(await on('a', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
+  t.deepEqual(cluster.guests.faults(), []);
+});
+
+here('a later upgrade keeps a logical slot, and needs no way back', async (t) => {
+  t.timeout(900_000);
+  cluster.writer.end();
+  const primary = await cluster.untilInSync();
+  cluster.version = newest;
+  const receive = `${cluster.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot changes`;
+  await on(
+    primary,
+    `cd / && runuser -u postgres -- ${receive} --create-slot --plugin test_decoding`,
+  );
+  await on(
+    primary,
+    `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
+  );
+  t.regex(
+    await cluster.type('Upgrading', 'a', '--way-back none'),
+    /logical slots are kept.*: changes/,
+  );
+  t.is(await cluster.untilInSync(), primary);
+  await cluster.sql(primary, 'insert into row values (-1)');
+  t.regex(
+    await cluster.sql(
+      primary,
+      "select data from pg_logical_slot_get_changes('changes', null, null)",
+    ),
+    /INSERT: number\[bigint\]:-1/,
+  );
+  for (const host of ['a', 'b', 'c']) t.is(await contentOn(host), content);
+  t.regex((await cluster.attempt('Going back')).err, /no host has kept the old data/);
+});
