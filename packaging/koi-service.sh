@@ -103,6 +103,11 @@ koi_accept_loss() {
   koi_tell_replication koi_accept_loss accept-loss
 }
 
+# In `status`: reports that this host is a read replica. Commits do not wait for it, and it is not chosen as master.
+koi_tell_read_replica() { # unready, serving, delayed or paused
+  koi_tell_replication koi_tell_read_replica "read-replica $1"
+}
+
 # In `status`: reports settings or a release that take effect only after a restart of the service. A status that does
 # not report them takes them back.
 koi_tell_pending() { # max_connections

@@ -33,6 +33,7 @@ const replication = fc.record({
   durable: fc.constantFrom(undefined, '3.16777000'),
   durableEpoch: fc.constantFrom(undefined, 4),
   acceptsLoss: fc.boolean(),
+  readReplica: fc.constantFrom(undefined, 'unready', 'serving', 'delayed', 'paused'),
 });
 
 const dataPoint = fc.option(fc.record({ data: fc.constant('3.16777216'), host: name }), {

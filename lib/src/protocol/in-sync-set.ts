@@ -28,6 +28,10 @@ export interface InSyncSet {
   readonly end: DataPoint | undefined;
 }
 
+/** D10: what a read replica does. Only one that is `serving` gets readers from load balancers. */
+export const READ_REPLICA_STATES = ['unready', 'serving', 'delayed', 'paused'] as const;
+export type ReadReplicaState = (typeof READ_REPLICA_STATES)[number];
+
 /** What a service that replicates its data reports. */
 export interface ReplicationReport {
   /** D3: the request to seal that `position` answers; 0: none. Without a position, the service has not sealed. */
@@ -51,6 +55,8 @@ export interface ReplicationReport {
   readonly durableEpoch?: number | undefined;
   /** D7: its settings accept that this host becomes master without commits that only others have. */
   readonly acceptsLoss: boolean;
+  /** D10: its settings make this host a read replica. Absent: they do not. */
+  readonly readReplica?: ReadReplicaState | undefined;
 }
 
 /** How many services may have a set. */

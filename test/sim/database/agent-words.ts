@@ -49,6 +49,8 @@ export function assignmentOf(
     value: environment.value ?? '',
     isKept: environment.kept === true,
     acceptedLoss: undefined,
+    readReplicas: [],
+    delay: 0,
   };
 }
 

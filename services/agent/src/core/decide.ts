@@ -11,6 +11,7 @@ import type { Snapshot } from './facts/snapshot.ts';
 import type { Rule } from './rules/agent-rule.ts';
 import { PROMOTE_RULES } from './rules/promote-rules.ts';
 import { checksOf } from './rules/readiness.ts';
+import { replicaChecks, replicaStateOf } from './rules/replica-reports.ts';
 import { remember } from './rules/replication-progress.ts';
 import { START_RULES } from './rules/start-rules.ts';
 import { MASTER_CHANGED_RULES, STATUS_RULES } from './rules/status-rules.ts';
@@ -77,6 +78,7 @@ function endOfStatus(situation: Situation, { ending, say, reports }: End): End {
   // D8: koi need not wait for a host without usable data. A directory without its file system is not empty for good.
   const isEmpty = !data.isThere && data.mark.state === 'none' && data.absence === undefined;
   const hasNothing = assignment.isSealing && (isEmpty || data.mark.state === 'broken');
+  const readReplica = replicaStateOf(situation, reports);
   const isNews = ending === 'failed' || say !== memory.said;
   return {
     kind: 'end',
@@ -86,7 +88,12 @@ function endOfStatus(situation: Situation, { ending, say, reports }: End): End {
       ...reports,
       ...(hasNothing && { position: '0' }),
       ...(repair && { progress: repair }),
-      checks: [...checksOf(situation), ...(reports?.checks ?? [])],
+      ...(readReplica && { readReplica }),
+      checks: [
+        ...checksOf(situation),
+        ...replicaChecks(assignment, situation.now),
+        ...(reports?.checks ?? []),
+      ],
     },
   };
 }

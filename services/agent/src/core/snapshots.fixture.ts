@@ -27,6 +27,8 @@ export const ON_A: Assignment = {
   commits: 'available',
   firstHost: 'a',
   acceptedLoss: undefined,
+  readReplicas: [],
+  delay: 0,
 };
 
 export const ON_B: Assignment = {

@@ -44,6 +44,7 @@ export function assignmentIn(action: Action, environment: Environment): Assignme
     address: text('KOI_MASTER_ADDRESS'),
     epoch: numberIn(text('KOI_MASTER_EPOCH')) ?? 0,
   };
+  const delayed = wordsIn(text('KOI_SET_DELAYED_REPLICAS'));
   const inSync = {
     commits: policyIn(text('KOI_IN_SYNC_COMMITS')),
     members: wordsIn(text('KOI_IN_SYNC')),
@@ -67,5 +68,7 @@ export function assignmentIn(action: Action, environment: Environment): Assignme
     commits: policyIn(text('KOI_SET_SYNCHRONOUS')),
     firstHost: text('KOI_SET_FIRST_HOST'),
     acceptedLoss: numberIn(text('KOI_SET_ACCEPT_LOSS')),
+    readReplicas: [...new Set([...wordsIn(text('KOI_SET_READ_REPLICAS')), ...delayed])],
+    delay: delayed.includes(host) ? (numberIn(text('KOI_SET_DELAY')) ?? 0) : 0,
   };
 }

@@ -11,6 +11,7 @@ export function reportLines(reports: Reports, now: Instant): readonly (readonly 
   if (replicas !== undefined) lines.push(['replicas', replicas.commits, ...replicas.hosts]);
   if (reports.isSetInForce) lines.push(['in-force']);
   if (reports.acceptsLoss) lines.push(['accept-loss']);
+  if (reports.readReplica !== undefined) lines.push(['read-replica', reports.readReplica]);
   if (keep !== undefined) lines.push(['keep', keep]);
   if (pending !== undefined && pending.length > 0) lines.push(['pending', pending.join(', ')]);
   for (const { host, unflushed, unreplayed } of reports.lags ?? []) {
@@ -48,6 +49,7 @@ export function gistOf(reports: Reports): string {
     isSetInForce,
     keep,
     pending,
+    reports.readReplica,
     progress?.activity,
     results,
   ]);

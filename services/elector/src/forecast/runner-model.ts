@@ -52,7 +52,8 @@ export class RunnerModel {
     const services = this.report.services.map((service) => {
       const { data: position } = service;
       if (request === undefined || position === undefined) return service;
-      return { ...service, replication: { ...told, sealed: request, position } };
+      const { readReplica } = service.replication ?? {};
+      return { ...service, replication: { ...told, sealed: request, position, readReplica } };
     });
     this.change({ services });
   }

@@ -1,6 +1,6 @@
 // What a decision says: do this step, look again in a moment, or end the call with this code and these reports.
 import type { Duration } from '@koi/lib/base/time';
-import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type { CommitPolicy, ReadReplicaState } from '@koi/lib/protocol/in-sync-set';
 import type { Check, Repair } from './snapshot.ts';
 import type { Step } from './step.ts';
 
@@ -32,6 +32,7 @@ export interface Reports {
   readonly replicas?: { readonly commits: CommitPolicy; readonly hosts: readonly string[] };
   readonly isSetInForce?: boolean;
   readonly acceptsLoss?: boolean;
+  readonly readReplica?: ReadReplicaState;
   readonly keep?: string;
   readonly pending?: readonly string[];
   readonly lags?: readonly Lag[];

@@ -102,6 +102,8 @@ export interface Standby extends Answering {
   /** It is sealed, and has replayed every complete record. */
   readonly hasReplayedAll: boolean;
   readonly isPaused: boolean;
+  /** Its replay waits until the next change is as old as the delay. Absent: no. */
+  readonly isDelaying?: boolean;
   /** It confirms commits before they are on its disk, and its host has booted since: this host has them all. */
   readonly mayLackFrom?: string;
   /** The setting without which it cannot continue to replay, and which only a restart gives it. */

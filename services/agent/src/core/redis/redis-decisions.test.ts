@@ -38,6 +38,8 @@ const ASSIGNMENT: Assignment = {
   commits: 'available',
   firstHost: '',
   acceptedLoss: undefined,
+  readReplicas: [],
+  delay: 0,
 };
 const MASTER = { state: 'master', isPromoted: true, master: undefined, value: '7 + a b' };
 const SEALING = { isSealing: true, master: undefined };

@@ -24,8 +24,11 @@ export function confirmersOfSet(
     members.length > proposed.length ? [proposed, members] : [members, proposed];
   if (more.length <= 1) {
     // No standby is in sync: with `strict`, commits wait until one is.
-    const everybody = assignment.members.map(({ name }) => name);
-    return assignment.commits === 'strict' ? others(1, everybody) : NOBODY;
+    if (assignment.commits !== 'strict') return NOBODY;
+    const everybody = assignment.members.map(({ name }) => name).filter((name) => name !== primary);
+    // If only read replicas are left, one of them confirms: `strict` promises a second copy.
+    const standbys = everybody.filter((name) => !assignment.readReplicas.includes(name));
+    return others(1, standbys.length > 0 ? standbys : everybody);
   }
   // So many hosts of the shorter list are enough for both. If it has fewer, all of the longer list have to confirm.
   const half = Math.floor(more.length / 2);

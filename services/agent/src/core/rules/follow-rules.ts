@@ -10,6 +10,7 @@ import {
 } from '../facts/agent-situation.ts';
 import type { Move } from '../facts/move.ts';
 import type { Position } from '../facts/position.ts';
+import { isHeldBack, isReadReplica } from '../facts/read-replica.ts';
 import type { Standby } from '../facts/snapshot.ts';
 import type { Step } from '../facts/step.ts';
 import { once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
@@ -57,8 +58,13 @@ export const STOP_CONDEMNED: Rule = {
 
 /** Waits for the replay to do something that a takeover needs. A query on this standby may hold it up for ever. */
 export function waitForReplay(situation: Situation<Standby>, limit: Duration): Move | undefined {
-  const { server, elapsed } = situation;
-  const mayBeBlocked = elapsed >= unblockAfter && server.replayed < server.position.offset;
+  const { server, elapsed, assignment } = situation;
+  if (isHeldBack(situation)) return undefined;
+  // No takeover waits for a read replica, so its reports may run on.
+  const mayBeBlocked =
+    !isReadReplica(assignment) &&
+    elapsed >= unblockAfter &&
+    server.replayed < server.position.offset;
   return (
     (mayBeBlocked ? once(situation, { kind: 'unblock-replay' }) : undefined) ??
     waitUpTo(situation, limit)

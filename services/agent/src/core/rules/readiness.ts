@@ -7,6 +7,7 @@ import {
   lastOutcome,
   type Situation,
 } from '../facts/agent-situation.ts';
+import { isReadReplica } from '../facts/read-replica.ts';
 import type { Check, Probe, Probes } from '../facts/snapshot.ts';
 import { areConfirmersInForce } from './confirmers.ts';
 
@@ -153,8 +154,9 @@ export const CHECKS: readonly CheckRule[] = [
   },
   {
     name: 'replays',
-    result: ({ server, memory, now, traits }) => {
-      if (server.kind !== 'standby') return undefined;
+    result: ({ server, memory, now, traits, assignment }) => {
+      // The state of a read replica shows a pause, and its lag a replay that stands still.
+      if (server.kind !== 'standby' || isReadReplica(assignment)) return undefined;
       if (server.isPaused)
         return { triedAt: now, failure: 'somebody has paused the replay: resume it' };
       const stillFor = now - (memory.following?.stuckSince ?? now);

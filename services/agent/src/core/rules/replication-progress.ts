@@ -17,6 +17,7 @@ export const LAG_MAX = 16n * 1024n * 1024n;
 
 /** The standbys that commits may wait for. One that is in sync stays, however far behind it is, while it works (A8). */
 export function workingStandbys({
+  assignment,
   server,
   memory,
   inSync,
@@ -24,6 +25,7 @@ export function workingStandbys({
   traits,
 }: Situation<Primary>): readonly string[] {
   const working = server.followers.filter(({ host, flushed, isStreaming, isPaused }) => {
+    if (assignment.readReplicas.includes(host)) return false;
     const owesSince = memory.followers.get(host)?.owesSince;
     // One whose replay is paused has everything on disk, but could not become the primary.
     if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
@@ -33,8 +35,8 @@ export function workingStandbys({
   const hosts = working.map(({ host }) => host);
   const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
   const room = traits.inSyncMax - Math.max(1, new Set([...inSync.members, ...inSync.next]).size);
-  const joining = hosts.filter((host) => !isListed(host)).slice(0, Math.max(0, room));
-  return hosts.filter((host) => isListed(host) || joining.includes(host));
+  // The leader adds one host at a time, and may pass over a passive one (D10). So it has to know all that could join.
+  return room > 0 ? hosts : hosts.filter(isListed);
 }
 
 /** Whether enough of the proposed hosts have everything that was confirmed before commits waited for them (D2). */
@@ -106,7 +108,11 @@ function followingOf({ server, source, memory, now }: Situation<Standby>): Follo
     before !== undefined && before.receiver === receiver ? before.receiverSince : now;
   const follows =
     receiver !== undefined && (before === undefined || now - receiverSince >= receiverMin);
-  const isStuck = follows && before?.replayed === replayed && replayed < server.position.offset;
+  const isStuck =
+    follows &&
+    !server.isDelaying &&
+    before?.replayed === replayed &&
+    replayed < server.position.offset;
   const isStill = !follows && before?.replayed === replayed && before.usesArchive === usesArchive;
   return {
     source,

@@ -9,7 +9,8 @@ import {
 } from '../facts/agent-situation.ts';
 import type { Move, Reports } from '../facts/move.ts';
 import { type Position, positionText } from '../facts/position.ts';
-import type { Standby } from '../facts/snapshot.ts';
+import { isHeldBack, isReadReplica } from '../facts/read-replica.ts';
+import type { Check, Standby } from '../facts/snapshot.ts';
 import { end, once, type Rule, stopStep } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
 import {
@@ -37,7 +38,10 @@ const archiveMax: Duration = 30_000;
 const PAUSED = 'the replay is paused, so this host cannot take over';
 
 /** The master, if this server should follow it and has not done so lately. */
-function lostMaster({ assignment, memory, now }: Situation): Master | undefined {
+function lostMaster(situation: Situation<Standby>): Master | undefined {
+  const { assignment, memory, now } = situation;
+  // A server may connect again only when it has replayed what it has.
+  if (isHeldBack(situation)) return undefined;
   const followedAt = memory.following?.followedAt;
   const hasFollowed = followedAt !== undefined && now - followedAt < reconnectMax;
   return assignment.isSealing || hasFollowed ? undefined : assignment.master;
@@ -77,7 +81,7 @@ function reportsOf(situation: Situation<Standby>): Reports {
   return {
     data: positionText(trusted ?? data.fork ?? server.position),
     pending: server.pending,
-    acceptsLoss: acceptsLoss(situation),
+    acceptsLoss: acceptsLoss(situation) && !isReadReplica(assignment),
     ...(isSealed && trusted && { position: positionText(trusted) }),
     ...(listsHosts && { replicas: { commits: inSync.commits, hosts: inSync.members } }),
     // The last record that it has received may be incomplete, and is gone after a restart.
@@ -86,9 +90,32 @@ function reportsOf(situation: Situation<Standby>): Reports {
       rest: REST,
     }),
     asksStatus:
-      (assignment.isSealing && !server.isSealed) ||
+      (assignment.isSealing && !server.isSealed && !isHeldBack(situation)) ||
       lastOutcome(situation, 'compare')?.finding === 'early',
   };
+}
+
+/** Undefined while nothing is known, as during a change of the master. */
+function followingOfReplica(situation: Situation<Standby>): Check | undefined {
+  const { server, assignment, traits, now } = situation;
+  const check = (result: Check['result'], text: string) => ({
+    name: 'follows',
+    result,
+    triedAt: now,
+    text,
+  });
+  if (isFollowing(situation)) return check('passed', '');
+  if (assignment.master === undefined || assignment.isSealing) return undefined;
+  if (isHeldBack(situation) && server.receiver === undefined) {
+    const remedy = `Until then the primary has to keep what is new: see ${traits.keepingSetting}`;
+    return check('warning', `it receives nothing until it has replayed what it has. ${remedy}`);
+  }
+  // Unlike a standby, it has no takeover to stay ready for, and its readers would get ever older data.
+  const master = lostMaster(situation);
+  const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
+  const isSilent = master !== undefined && finding === 'silent';
+  const lost = isSilent ? `${master.name} does not answer: ${detail}` : whyLost(situation);
+  return lost === undefined ? undefined : check('failed', lost);
 }
 
 function mendLost(situation: Situation<Standby>, master: Master): Move | undefined {
@@ -106,7 +133,11 @@ function mendLost(situation: Situation<Standby>, master: Master): Move | undefin
     );
   }
   const isNewSource = finding === 'follows' && memory.following?.followedAt === undefined;
-  if (isNewSource && server.replayed < server.position.offset)
+  if (
+    isNewSource &&
+    !isReadReplica(situation.assignment) &&
+    server.replayed < server.position.offset
+  )
     return once(situation, { kind: 'unblock-replay' });
   // Without a receiver, it may still replay the log that it has.
   const stillFor = now - (memory.following?.progressedAt ?? now);
@@ -225,13 +256,23 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     // A promotion needs them, and clients would wait for it.
     name: 'set-the-confirmers-in-advance',
     move: (situation) => {
-      if (areConfirmersInForce(situation)) return undefined;
+      if (isReadReplica(situation.assignment) || areConfirmersInForce(situation)) return undefined;
       const patience = situation.assignment.isSealing ? 300 : 1_000;
       return once(situation, {
         kind: 'set-confirmers',
         confirmers: wantedConfirmers(situation),
         patience,
       });
+    },
+  },
+  {
+    // D10: it is never ready to be promoted, so no leader of any release chooses it.
+    name: 'only-follow',
+    move: (situation) => {
+      if (!isReadReplica(situation.assignment)) return undefined;
+      const check = followingOfReplica(situation);
+      const say = check?.result === 'passed' ? undefined : check?.text;
+      return end('live', say, { ...reportsOf(situation), checks: check ? [check] : [] });
     },
   },
   {

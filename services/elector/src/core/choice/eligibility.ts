@@ -5,6 +5,7 @@ import { isEstablished, type Report, type RunnerState } from '@koi/lib/protocol/
 import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
+import { describeHalt, onlyFollows } from './read-replicas.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
@@ -64,6 +65,11 @@ const ELECTABLE: readonly ElectableRule[] = [
       charter.stopped.includes(entry.name) ? 'stopped by an administrator' : undefined,
   },
   {
+    name: 'read-replica',
+    against: (entry, report, { charter }) =>
+      onlyFollows(entry.name, report, charter) ? 'a read replica by configuration' : undefined,
+  },
+  {
     // D4, D6: a promoted runner must be a member of every in-sync set.
     name: 'not-in-sync',
     against: (entry, _report, { charter }) => lackOfData(entry.name, charter),
@@ -94,7 +100,7 @@ export function describeState(report: Report): string {
   if (report.state === 'live') {
     if (waiting === undefined) return 'live, not standby';
     if (waiting.failure !== '') return `live: ${waiting.name}: ${waiting.failure}`;
-    return `live: ${waiting.name} is not promotable`;
+    return `live: ${describeHalt(report) ?? `${waiting.name} is not promotable`}`;
   }
   return `${report.state}, not standby`;
 }

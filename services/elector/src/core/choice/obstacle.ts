@@ -7,6 +7,7 @@ import type { ElectorOptions } from '../facts/options.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { DataQuestion } from './data-question.ts';
 import { rejection } from './eligibility.ts';
+import { isCatchingUp } from './read-replicas.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
@@ -104,6 +105,10 @@ export function awaitedTarget(input: ObstacleInput): Waiting | undefined {
   const { roster, now } = input;
   const { target } = input.charter;
   if (target === undefined) return undefined;
+  if (isCatchingUp(target, input)) {
+    const text = `${target}, which is wanted as master, replays what it has received`;
+    return { rule: 'target-awaited', text, until: NEVER };
+  }
   const entry = roster.get(target);
   const fresh = roster.fresh(entry, now);
   if (fresh && roster.reaches(entry)) return undefined;

@@ -2,7 +2,9 @@
 import {
   awaitedServices,
   isComplete,
+  isReadReplica,
   type Report,
+  readReplicaStates,
   type ServiceState,
 } from '@koi/lib/protocol/report';
 import { commandFor } from '../facts/charter.ts';
@@ -37,11 +39,12 @@ export function restartOrder(named: readonly string[], scope: Scope): readonly s
     scope.some((input) =>
       ['live', 'standby', 'master'].includes(heardReport(host, input)?.state ?? ''),
     );
+  const isPaused = (host: string) => scope.some((input) => isPausedReplica(host, input));
   const all = [...new Set(scope.flatMap(({ charter }) => charter.runners))].sort();
   const roles = (host: string) => scope.filter(({ charter }) => charter.master === host).length;
-  return (named.length > 0 ? [...new Set(named)] : all.filter(runs)).toSorted(
-    (a, b) => roles(a) - roles(b),
-  );
+  return (
+    named.length > 0 ? [...new Set(named)] : all.filter((host) => runs(host) && !isPaused(host))
+  ).toSorted((a, b) => roles(a) - roles(b));
 }
 
 /** Why these hosts must not be restarted now. Undefined if they may be. */
@@ -58,7 +61,22 @@ export function objectionToRestart(hosts: readonly string[], scope: Scope): stri
   return undefined;
 }
 
+/** A server forgets in a restart that its replay was paused, and would replay what the administrator is holding back. */
+function isPausedReplica(host: string, input: RuleInput): boolean {
+  return readReplicaStates(heardReport(host, input)).includes('paused');
+}
+
+/** Why a restart continues without a read replica, on which nothing depends. Undefined if it does not. */
+export function reasonToSkip(host: string, scope: Scope): string | undefined {
+  const isOutside = ({ charter, roster }: RuleInput) =>
+    isReadReplica(roster.get(host)?.report) && charter.master !== host;
+  const isAway = scope.some(isOutside) && scope.every((input) => !heardReport(host, input));
+  return isAway ? `the read replica ${host} is not heard` : undefined;
+}
+
 function whyItStaysDown(host: string, input: RuleInput): string | undefined {
+  if (isPausedReplica(host, input))
+    return `a restart would resume the paused replay on ${host}: resume it first, or leave the host out`;
   for (const { name, checks = [] } of heardReport(host, input)?.services ?? []) {
     const check = checks.find((one) => one.name === STARTS_AGAIN);
     if (check !== undefined) return `${name} on ${host} would not start again: ${check.text}`;
@@ -118,7 +136,9 @@ export function isDown(host: string, input: RuleInput): boolean {
 
 export function isReady(host: string, input: RuleInput): boolean {
   const report = heardReport(host, input);
-  if (report?.state !== 'standby' && report?.state !== 'master') return false;
+  if (report === undefined) return false;
+  const isReplica = report.state === 'live' && isReadReplica(report);
+  if (report.state !== 'standby' && report.state !== 'master' && !isReplica) return false;
   return awaitedServices(report.services).every(({ state }) => UP.includes(state));
 }
 
@@ -131,6 +151,8 @@ export function failureOf(host: string, input: RuleInput): string | undefined {
 /** The replicating services whose data this host has, and whose master already relies on it. */
 export function syncedAt(host: string, scope: Scope): readonly string[] {
   return scope.flatMap((input) => {
+    // It is about to leave the set, and will not return.
+    if (isReadReplica(heardReport(host, input))) return [];
     const services = heardReport(input.charter.master, input)?.services ?? [];
     return input.charter.inSync
       .filter(({ members }) => members.includes(host))

@@ -7,7 +7,7 @@ import {
   losableIn,
   sealsNeeded,
 } from '@koi/lib/protocol/in-sync-set';
-import type { ServiceReport } from '@koi/lib/protocol/report';
+import { isReadReplica, type ServiceReport } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
@@ -207,6 +207,8 @@ export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
   if (blocked?.rule !== 'data-missing' || now < seal.patientUntil + LOSS_AFTER) return undefined;
   const accepts = (entry: RosterEntry) =>
     roster.heard(entry, now) &&
+    // D10: all hosts have the same settings, and only an administrator promotes a read replica.
+    !isReadReplica(entry.report) &&
     replicating(entry).some(({ replication }) => replication?.acceptsLoss);
   const subject = roster.all().find(accepts)?.name;
   if (subject === undefined) return undefined;

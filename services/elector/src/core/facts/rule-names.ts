@@ -68,6 +68,7 @@ export type RejectionRule =
   | 'in-maintenance'
   | 'declined'
   | 'passive'
+  | 'read-replica'
   | 'stopped'
   | 'not-in-sync'
   | 'not-standby'

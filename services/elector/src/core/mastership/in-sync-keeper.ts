@@ -5,6 +5,7 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
+import { isReadReplica } from '@koi/lib/protocol/report';
 import { emptySet, nextNumber } from '../choice/sealed-data.ts';
 import type { Charter } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
@@ -90,9 +91,15 @@ export class InSyncKeeper {
     { master = '', runners }: Charter,
     toldAt: Instant,
   ): readonly string[] {
-    const present = replicas.filter(
-      (name) => runners.includes(name) && name !== master && this.#canSeal(service, name),
+    const usable = replicas.filter(
+      (name) => runners.includes(name) && name !== master && this.#mayBeMember(service, name),
     );
+    // D10. With `strict`, a set of two cannot replace a member that has died, so it needs every host.
+    const isActive = (name: string) => name !== master && !this.#isPassive(name);
+    const isNeeded = (name: string) =>
+      commits === 'strict' ||
+      (!members.some(isActive) && (members.includes(name) || !usable.some(isActive)));
+    const present = usable.filter((name) => isActive(name) || isNeeded(name));
     const isIn = (name: string) => name === master || this.#staysIn(service, name, present, toldAt);
     const left = members.filter(isIn);
     // With `strict` no commit exists on one host alone.
@@ -102,10 +109,22 @@ export class InSyncKeeper {
     return joining === undefined ? members : [...members, joining];
   }
 
-  /** A runner of an earlier release would hold up every failover. */
-  #canSeal(service: string, runner: string): boolean {
-    const services = this.#dependencies.roster.get(runner)?.report?.services ?? [];
-    return services.some(({ name, replication }) => name === service && replication !== undefined);
+  /**
+   * A runner of an earlier release cannot seal, and would hold up every failover. D10: the master's settings may not
+   * name a read replica yet.
+   */
+  #mayBeMember(service: string, runner: string): boolean {
+    const report = this.#dependencies.roster.get(runner)?.report;
+    if (report === undefined || isReadReplica(report)) return false;
+    return report.services.some(
+      ({ name, replication }) => name === service && replication !== undefined,
+    );
+  }
+
+  /** By its configuration: a runner is also passive for a moment after a service has declined (M10). */
+  #isPassive(runner: string): boolean {
+    const report = this.#dependencies.roster.get(runner)?.report;
+    return report?.mode === 'passive' && report.declined === undefined;
   }
 
   /**

@@ -4,10 +4,11 @@ import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
+import { isCatchingUp } from '../choice/read-replicas.ts';
 import { objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
-import { type Charter, countOf, type Restart } from '../facts/charter.ts';
+import { type Charter, commandFor, countOf, type Restart } from '../facts/charter.ts';
 import type { CommandRefusal } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';
 import { CHOICE_RULES, type OrderRule } from '../facts/rule-names.ts';
@@ -99,8 +100,13 @@ function weighPromote(
   const inSync = isLossy ? setsAfterLoss(runner, input) : charter.inSync;
   const afterLoss = { ...input, charter: { ...charter, inSync } };
   const against = rejectionOf(runner, afterLoss);
-  if (against !== undefined) {
-    return refused('RUNNER_NOT_ELECTABLE', `${runner} cannot be master: ${against.reason}`);
+  const isOnItsWay = against?.rule === 'not-standby' && isCatchingUp(runner, afterLoss);
+  if (against !== undefined && !isOnItsWay) {
+    const remedy = against.rule === 'read-replica' ? remedyForReplica(runner, charter) : '';
+    return refused(
+      'RUNNER_NOT_ELECTABLE',
+      `${runner} cannot be master: ${against.reason}${remedy}`,
+    );
   }
   // `force` overrides this objection only: a runner that failed recently might fail again, but nothing worse.
   const { promotionHold } = input.options;
@@ -112,6 +118,13 @@ function weighPromote(
   const loss = isLossy ? ', without the data that it does not have' : '';
   const text = `an administrator wants ${runner} as master${loss}`;
   return change({ target: runner, manual: false, inSync }, runner, 'promote', text);
+}
+
+function remedyForReplica(runner: string, charter: Charter): string {
+  if (charter.master !== undefined)
+    return '. Remove it from read-replicas and delayed-replicas on all hosts, and wait until it is in sync';
+  const order = commandFor(charter, `promote ${runner} --accept-loss`);
+  return `, so it may lack confirmed commits. If the other hosts are lost, ${order} continues without them`;
 }
 
 /** This only says that nobody shall be master. The charter keeps the current one until it is released. */

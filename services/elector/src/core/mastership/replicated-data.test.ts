@@ -392,3 +392,32 @@ test('D9: a leader counts what other electors have heard, and passes it on', (t)
   t.deepEqual(driver.sent('welcome')[0]?.body.durable, durable);
   t.is(master(driver, afterDeath(driver, { s: '4.2' })), undefined);
 });
+
+/** The members after 3 s in which s and t keep up with the master r, which proves each set at once. */
+function membersWith(
+  set: Partial<InSyncSet>,
+  others: Readonly<Record<string, Partial<Report>>>,
+  replicas: readonly string[] = ['s', 't'],
+) {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, ...set }] });
+  attachAll(driver, NAMES);
+  for (let now = LED_AT + 50; now < LED_AT + 3_000; now += 50) {
+    const told = { commits: set.commits ?? 'available', replicas };
+    const r = having('4.1', { ...told, inForce: setOf(driver)?.number ?? 0 }, HOLDING);
+    reporting(driver, now, now, { r, s: having('4.1'), t: having('4.1'), ...others });
+  }
+  return setOf(driver)?.members;
+}
+
+const PASSIVE = having('4.1', {}, { mode: 'passive' });
+
+test('D10: commits do not wait for a passive host while another standby keeps up', (t) => {
+  t.deepEqual(membersWith({ members: ['r'] }, { s: PASSIVE }), ['r', 't']);
+  t.deepEqual(membersWith({ members: ['r', 's'] }, { s: PASSIVE }), ['r', 't']);
+});
+
+test('D10: a passive host is in sync as the last standby, with strict, and after it has declined', (t) => {
+  t.deepEqual(membersWith({ members: ['r'] }, { s: PASSIVE }, ['s']), ['r', 's']);
+  t.deepEqual(membersWith({ members: ['r'], commits: 'strict' }, { s: PASSIVE }), NAMES);
+  t.deepEqual(membersWith({}, { s: { ...PASSIVE, declined: 'database: no' } }), NAMES);
+});

@@ -67,7 +67,9 @@ export class RollingRestart {
         ? `${host} is not known any more`
         : own.map((one) => plan.failureOf(host, one)).find(Boolean);
     const isStopped = own.some(({ charter }) => charter.stopped.includes(host));
+    const skipped = plan.reasonToSkip(host, own);
     if (failure !== undefined) this.#fail(restart, failure, now);
+    else if (skipped !== undefined) this.#skip(restart, skipped, now);
     else if (whole.some(({ charter }) => charter.manual))
       this.#fail(restart, 'another command has demoted the master', now);
     else if (restart.step === 'begin' || restart.step === 'switchover')
@@ -76,6 +78,14 @@ export class RollingRestart {
       this.#fail(restart, `another command has stopped ${host}`, now);
     else if (restart.step === 'stop') this.#startWhenDown(restart, host, own, now);
     else this.#goOnWhenReady(restart, host, own, now);
+  }
+
+  #skip(restart: Restart, why: string, now: Instant): void {
+    if (restart.step === 'stop') this.#setStopped(restart, false, now);
+    const left = restart.left.slice(1);
+    const step = left.length > 0 ? 'begin' : 'review';
+    const text = `${why}: the rolling restart continues without it`;
+    this.#store({ ...restart, step, left, synced: [] }, text, now);
   }
 
   #takeDown(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {

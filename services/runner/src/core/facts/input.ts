@@ -1,7 +1,7 @@
 // Defines the inputs: the facts that the daemon reports to koi-runner's core.
 
 import type { Duration, WallTime } from '@koi/lib/base/time';
-import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import type { CommitPolicy, ReadReplicaState } from '@koi/lib/protocol/in-sync-set';
 import type { Assignment } from '@koi/lib/protocol/report';
 import type { Health } from '@koi/lib/protocol/service-health';
 import type { ChangeableOptions } from './options.ts';
@@ -31,6 +31,7 @@ export interface ScriptReplicationReport {
   readonly replicas?: readonly string[];
   readonly inForce?: number;
   readonly acceptsLoss?: boolean;
+  readonly readReplica?: ReadReplicaState;
 }
 
 /** What a script has reported besides its exit code, through the functions of koi-service.sh. */

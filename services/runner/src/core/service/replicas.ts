@@ -33,8 +33,8 @@ export class Replicas {
   readonly #occasions = new Map<string, Occasion>();
   /** The last request to seal that each service has heard in a status, even if it replicates nothing. */
   readonly #answered = new Map<string, number>();
-  /** The newest set for which each service was asked for its status. */
-  readonly #told = new Map<string, number>();
+  /** The newest set for which each service was asked for its status, and whether it was promoted then. */
+  readonly #told = new Map<string, string>();
 
   /** Whether services must stop following the last master, since a new one is about to be chosen. */
   get sealing(): boolean {
@@ -60,12 +60,17 @@ export class Replicas {
     }
   }
 
-  /** A master is asked for its status as soon as its set changes: the status puts it in force. */
+  /**
+   * A master is asked for its status as soon as its set changes: the status puts it in force. So is a read replica,
+   * which works as a standby while it is in the set (D10).
+   */
   look(sets: readonly InSyncSet[], services: Iterable<Service>): void {
     for (const { name, promoted, status } of services) {
       const set = sets.find(({ service }) => service === name);
-      if (!promoted || set === undefined || this.#told.get(name) === set.number) continue;
-      this.#told.set(name, set.number);
+      const isConcerned = promoted || this.#reports.get(name)?.readReplica !== undefined;
+      const news = `${set?.number} ${promoted}`;
+      if (!isConcerned || set === undefined || this.#told.get(name) === news) continue;
+      this.#told.set(name, news);
       status.due = true;
     }
   }
@@ -104,7 +109,11 @@ export class Replicas {
   }
 
   /** A status replaces the report even if it says nothing: what an earlier one accepted no longer holds. */
-  ended(service: string, reported: ScriptReplicationReport | undefined): void {
+  ended(
+    service: string,
+    reported: ScriptReplicationReport | undefined,
+    isPromotable = false,
+  ): void {
     const occasion = this.#occasions.get(service);
     if (occasion === undefined) return;
     const { action, seal, epoch, masterEpoch } = occasion;
@@ -124,7 +133,18 @@ export class Replicas {
     const durable = action === 'status' ? reported?.durable : before.durable;
     const durableEpoch = action === 'status' ? masterEpoch : before.durableEpoch;
     const onDisk = durable && { durable, ...(durableEpoch ? { durableEpoch } : {}) };
-    const told = { ...NOTHING, commits, replicas, acceptsLoss, ...onDisk };
+    // A stopped service, or a status that was cut short, says nothing. The host is a read replica all the same.
+    const isSilent = reported === undefined && !isPromotable;
+    const readReplica =
+      action === 'status' && !isSilent ? reported?.readReplica : before.readReplica && 'unready';
+    const told = {
+      ...NOTHING,
+      commits,
+      replicas,
+      acceptsLoss,
+      ...onDisk,
+      ...(readReplica && { readReplica }),
+    };
     if (action === 'demote' && position !== '') {
       this.#reports.set(service, { ...told, ended: epoch, position });
     } else if (position !== '') {

@@ -178,7 +178,7 @@ export class Supervision {
     if (end.kind === 'gone') this.#list.lose(service);
     const mayDecline = this.newServices.mayDecline(service, hasRunInCluster);
     const result = endScript(service, end, maintenance, reported, mayDecline);
-    this.replicas.ended(name, reported?.replication);
+    this.replicas.ended(name, reported?.replication, service.promotable);
     service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;

@@ -15,7 +15,7 @@ import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
 import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
-import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import { type CommitPolicy, READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
 import { fileNameOf, readText, writeText } from '../process/text-file.ts';
@@ -138,6 +138,8 @@ export function replicationIn(text: string): ScriptReplicationReport {
     if (kind === 'in-force' && /^\d{1,15}$/.test(first))
       reported = { ...reported, inForce: Number(first) };
     if (kind === 'accept-loss') reported = { ...reported, acceptsLoss: true };
+    const readReplica = READ_REPLICA_STATES.find((state) => state === first);
+    if (kind === 'read-replica' && readReplica) reported = { ...reported, readReplica };
     if (kind !== 'replicas' || !isPolicy(first)) continue;
     reported = {
       ...reported,

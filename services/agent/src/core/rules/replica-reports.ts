@@ -1,0 +1,46 @@
+// What a status reports about read replicas (D10): the state of this one, and settings that do not do what they say.
+import type { ReadReplicaState } from '@koi/lib/protocol/in-sync-set';
+import type { Assignment } from '../facts/agent-assignment.ts';
+import { isChangedByHand, type Situation } from '../facts/agent-situation.ts';
+import type { Reports } from '../facts/move.ts';
+import { isNamedReplica, isReadReplica } from '../facts/read-replica.ts';
+import type { Check } from '../facts/snapshot.ts';
+
+/** `reports`: those of the rule that has ended the status. Undefined: the settings do not name this host. */
+export function replicaStateOf(
+  situation: Situation,
+  { checks = [] }: Reports = {},
+): ReadReplicaState | undefined {
+  const { assignment, server, data, kept, repair } = situation;
+  // The first primary has to be chosen, whatever it is meant to become.
+  const isFirst = kept === undefined && assignment.host === assignment.firstHost;
+  if (!isNamedReplica(assignment) || isFirst) return undefined;
+  if (server.kind === 'primary') return assignment.isPromoted ? 'serving' : 'unready';
+  if (server.kind !== 'standby' || repair !== undefined || data.mark.state === 'none')
+    return 'unready';
+  if (server.isPaused) return 'paused';
+  const awaitsRewind = isChangedByHand(situation) && assignment.master !== undefined;
+  if (awaitsRewind || checks.some(({ result }) => result === 'failed')) return 'unready';
+  return assignment.delay > 0 ? 'delayed' : 'serving';
+}
+
+function faultOfSettings(assignment: Assignment): string | undefined {
+  const { readReplicas, members, host, isPromoted, commits } = assignment;
+  if (isNamedReplica(assignment) && isPromoted)
+    return `the primary ${host} is named as a read replica, so it follows for good once another host is master. If that is not meant, remove it from the service's file`;
+  if (isNamedReplica(assignment) && !isReadReplica(assignment)) {
+    const until = commits === 'strict' ? 'another standby is in sync' : 'the leader has removed it';
+    return `${host} is named as a read replica, but is still in sync: it works as a standby, without a delay, until ${until}`;
+  }
+  const unknown = readReplicas.filter((named) => !members.some(({ name }) => name === named));
+  if (!isPromoted || unknown.length === 0) return undefined;
+  const known = members.map(({ name }) => name).join(', ');
+  return `the service's file names ${unknown.join(' and ')} as a read replica, but the hosts are ${known}: correct the name, or add the host`;
+}
+
+/** Only a warning: a takeover works all the same. */
+export function replicaChecks(assignment: Assignment, triedAt: number): readonly Check[] {
+  if (assignment.readReplicas.length === 0) return [];
+  const text = faultOfSettings(assignment) ?? '';
+  return [{ name: 'read-replicas', result: text === '' ? 'passed' : 'warning', triedAt, text }];
+}
