@@ -5,6 +5,7 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
@@ -164,7 +165,20 @@ export class TestNetwork implements HostNetwork {
     this.#filter(...ways.map((way) => `${way} ${chance}`));
   }
 
-  /** Removes all these rules. */
+  /** Delays all packets from and to a host by this time, for good. It needs perl. */
+  slowDown(member: string, delay: Duration): void {
+    const port = this.#portOf(member);
+    const [near, far, site] = [`${port}near`, `${port}far`, `${port}site`];
+    const ip = (...words: readonly string[]) => this.run(switchName, 'ip', ...words);
+    ip('link', 'add', site, 'up', 'type', 'bridge');
+    for (const tap of [near, far]) ip('tuntap', 'add', tap, 'mode', 'tap');
+    const script = join(import.meta.dirname, 'slow-link.pl');
+    this.start(switchName, 'perl', script, `${delay}`, near, far);
+    ip('link', 'set', near, 'up', 'master', 'fabric');
+    for (const device of [far, port]) ip('link', 'set', device, 'up', 'master', site);
+  }
+
+  /** Removes all rules that drop packets. */
   passAll(): void {
     this.run(switchName, nft, 'flush', 'chain', 'bridge', 'koi', 'forward');
   }

@@ -17,23 +17,30 @@ export const hosts = ['a', 'b', 'c'] as const;
 export let files: PostgresFiles;
 export let cluster: TestCluster;
 export let writer: SteadyWriter;
-let network: TestNetwork;
+export let network: TestNetwork;
+
+/** Further hosts, and the settings of all hosts that make them read replicas. */
+interface Replicas {
+  readonly hosts: readonly string[];
+  readonly settings: Readonly<Record<string, unknown>>;
+}
 
 /** `patience`: the limit of every wait. `hasOwnMounts`: whether each host has mounts of its own. */
 export function useWrittenCluster(
   patience: number,
   hasOwnMounts = false,
   options: ClusterOptions = {},
+  replicas: Replicas = { hosts: [], settings: {} },
 ): void {
   anyTest.before('start', async () => {
-    await start(patience, hasOwnMounts, options);
+    await start(patience, hasOwnMounts, options, replicas);
   });
   anyTest.after.always('remove', async () => {
     writer?.end();
     await cluster?.close();
     network?.close();
     files?.remove();
-    if (cluster !== undefined) for (const host of hosts) emptyRun(host);
+    if (cluster !== undefined) for (const host of cluster.others()) emptyRun(host);
   });
 }
 
@@ -55,22 +62,26 @@ async function start(
   patience: number,
   hasOwnMounts: boolean,
   options: ClusterOptions,
+  replicas: Replicas,
 ): Promise<void> {
-  files = new PostgresFiles(hosts);
-  network = await TestNetwork.open([...hosts, 'client']);
+  const all = [...hosts, ...replicas.hosts];
+  files = new PostgresFiles(all);
+  network = await TestNetwork.open([...all, 'client']);
   const mounts = hasOwnMounts ? ['unshare', '--mount', '--'] : [];
   const enter = (host: string) => [...network.enter(host), ...mounts];
   cluster = await TestCluster.start({
     ...options,
+    hosts: all,
     network: { addressOf: (host) => network.addressOf(host), enter },
     patience,
     web: false,
     addServices: (host, services) => {
-      writeAgentFolder(services, 'postgresql', files.settingsOf(host));
+      writeAgentFolder(services, 'postgresql', { ...files.settingsOf(host), ...replicas.settings });
     },
   });
-  const { master } = await cluster.untilSettled();
-  await untilInSync();
+  // Read replicas never stand by.
+  if (replicas.hosts.length === 0) await cluster.untilSettled();
+  const { master } = await untilInSync();
   sql(master, 'create role app login');
   sql(master, 'create table row (number bigint)');
   sql(master, 'grant all on row to app');

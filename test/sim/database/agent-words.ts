@@ -21,6 +21,9 @@ export interface AgentSettings {
   readonly host: string;
   readonly firstHost: string;
   readonly commits: CommitPolicy;
+  /** An administrator may change these two. */
+  readReplicas: readonly string[];
+  delay: number;
 }
 
 /** `scale`: how many simulated milliseconds one of the agent's takes. */
@@ -49,8 +52,6 @@ export function assignmentOf(
     value: environment.value ?? '',
     isKept: environment.kept === true,
     acceptedLoss: undefined,
-    readReplicas: [],
-    delay: 0,
   };
 }
 
@@ -65,10 +66,11 @@ export function reportOf(
   { environment }: AgentCall,
   { now, scale }: { readonly now: number; readonly scale: number },
 ): ScriptReport {
-  const { position, durable, replicas, isSetInForce, checks, rest } = reports;
+  const { position, durable, replicas, isSetInForce, checks, rest, readReplica } = reports;
   const replication = {
     ...(position !== undefined && { position }),
     ...(durable !== undefined && { durable }),
+    ...(readReplica && { readReplica }),
     ...(replicas && { commits: replicas.commits, replicas: replicas.hosts }),
     ...(isSetInForce && environment.inSync && { inForce: environment.inSync.number }),
   };

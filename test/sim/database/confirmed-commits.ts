@@ -20,13 +20,17 @@ export class ConfirmedCommits {
     this.#last = [...this.#last.filter((one) => !this.#tree.has(record, one)), record];
   }
 
+  giveUpAfter(end: number): void {
+    this.#last = this.#last.map((record) => this.#tree.common(end, record));
+  }
+
   /** A server begins to take writes after this record. */
   check(name: string, end: number): void {
     const tree = this.#tree;
     const lost = this.#last.find((record) => !tree.has(end, record));
     if (lost === undefined) return;
     if (this.setBack.excuses(end)) {
-      this.#last = this.#last.map((record) => tree.common(end, record));
+      this.giveUpAfter(end);
       return;
     }
     const text = `${name} takes writes without ${tree.describe(lost)}`;

@@ -17,6 +17,9 @@ const EVERY = 40;
 const HANGS_SHARE = 0.0015;
 const HANGS = 8_000;
 
+/** How often the list of read replicas changes on each host, in storms with such changes. */
+const EDITS_EVERY = 20_000;
+
 /** After so many statuses the agent has seen what an administrator did: the first may have started before. */
 const STATUSES_TO_NOTICE = 2;
 
@@ -34,6 +37,7 @@ export class ServerCluster implements Servers {
   readonly #policy: CommitPolicy;
   readonly #firstHost: string;
   readonly #isMysql: boolean;
+  readonly #replicas: Plan['replicas'];
   readonly #confirmed: ConfirmedCommits;
   readonly #databases = new Map<string, SimDatabase>();
   readonly #hangsUntil = new Map<string, number>();
@@ -50,13 +54,16 @@ export class ServerCluster implements Servers {
     this.#random = new Random(plan.seed, 'servers');
     this.#policy = policy;
     this.#isMysql = plan.isMysql === true;
+    this.#replicas = plan.replicas;
     this.tree = new RecordTree(this.#isMysql ? 1n : RECORD_BYTES);
     this.#confirmed = new ConfirmedCommits(sim, this.tree);
     this.scale = plan.fast ? 0.25 : 1;
     // Single failures are measured, so no standby hangs at the same time.
     this.isCalm = plan.gentle || plan.lone === true || plan.hasTrials === true;
     const runners = plan.hosts.flatMap(({ runner }) => runner ?? []);
-    const first = runners.filter(({ mode }) => mode === 'active');
+    const first = runners.filter(
+      ({ name, mode }) => mode === 'active' && !plan.replicas?.hosts.includes(name),
+    );
     this.#firstHost = first.sort((a, b) => b.priority - a.priority)[0]?.name ?? '';
   }
 
@@ -85,12 +92,36 @@ export class ServerCluster implements Servers {
     // A second runner of that name has an empty disk, and never gets data: see `reach`.
     const isSecond = this.#databases.has(name);
     const firstHost = isSecond ? '' : this.#firstHost;
-    const settings = { host: name, firstHost, commits: this.#policy };
+    const settings = { host: name, firstHost, commits: this.#policy, ...this.#plannedFor(name) };
     const database = new SimDatabase(server, this, settings, random);
     if (isSecond) return database;
     this.#databases.set(name, database);
     this.#live(server);
+    if (this.#replicas?.areChanged) this.#changeReplicas(database);
     return database;
+  }
+
+  #plannedFor(name: string) {
+    const { hosts = [], delay = 0 } = this.#replicas ?? {};
+    return { readReplicas: hosts, delay: hosts.includes(name) ? delay : 0 };
+  }
+
+  /** An administrator edits the file of one host, so the files differ, and may name any host or none. */
+  #changeReplicas(database: SimDatabase): void {
+    this.after(this.#random.exponential(EDITS_EVERY), () => {
+      if (this.isCalm) return;
+      const { settings } = database;
+      const named = this.#random.oneOf(settings.host, this.#random.pick(this.all)?.name, undefined);
+      Object.assign(settings, this.#plannedFor(settings.host));
+      if (this.#random.chance(0.5)) settings.readReplicas = named === undefined ? [] : [named];
+      this.say(database.server, `has the read replicas [${settings.readReplicas.join(', ')}]`);
+      this.#changeReplicas(database);
+    });
+  }
+
+  /** The administrator accepts the loss of the commits that a server lacks (D7). */
+  acceptLoss({ data }: SimServer): void {
+    this.#confirmed.giveUpAfter(data.last);
   }
 
   #live(server: SimServer): void {
@@ -162,6 +193,8 @@ export class ServerCluster implements Servers {
   behave(): void {
     this.isCalm = true;
     this.#hangsUntil.clear();
+    for (const { settings } of this.#databases.values())
+      Object.assign(settings, this.#plannedFor(settings.host));
   }
 
   get areClientsPaused(): boolean {

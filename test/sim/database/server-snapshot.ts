@@ -52,6 +52,7 @@ export function serverOf(server: SimServer, { tree }: Servers): Server {
     isSealed,
     hasReplayedAll: isSealed && server.replayed === data.last,
     isPaused: false,
+    isDelaying: server.isDelaying,
     lackingSetting: undefined,
     archive: 'none',
   };

@@ -9,6 +9,7 @@ import {
   withOutcome,
 } from '../../../services/agent/src/core/facts/agent-memory.ts';
 import { type End, EXIT } from '../../../services/agent/src/core/facts/move.ts';
+import { wantedDelay } from '../../../services/agent/src/core/facts/read-replica.ts';
 import type { Probe, Snapshot } from '../../../services/agent/src/core/facts/snapshot.ts';
 import { POSTGRES_TRAITS } from '../../../services/agent/src/core/facts/traits.ts';
 import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
@@ -44,12 +45,12 @@ interface Surroundings extends Servers {
 
 export class SimDatabase {
   readonly server: SimServer;
+  readonly settings: AgentSettings;
   askStatus: () => void = () => {};
   /** How many statuses the agent has completed. */
   statuses = 0;
   isCalled = false;
   readonly #servers: Surroundings;
-  readonly #settings: AgentSettings;
   readonly #random: Random;
   readonly #steps: ServerSteps;
   #memory = NO_MEMORY;
@@ -61,7 +62,7 @@ export class SimDatabase {
   constructor(server: SimServer, servers: Surroundings, settings: AgentSettings, random: Random) {
     this.server = server;
     this.#servers = servers;
-    this.#settings = settings;
+    this.settings = settings;
     this.#random = random;
     const onRepaired = () => this.askStatus();
     this.#steps =
@@ -83,9 +84,10 @@ export class SimDatabase {
       this.kill();
       return this.#servers.after(0, () => onEnd(EXIT.ok, {}));
     }
-    const assignment = assignmentOf(order, this.#settings, this.#servers.scale);
+    const assignment = assignmentOf(order, this.settings, this.#servers.scale);
     this.isCalled = true;
     this.#assignment = assignment;
+    this.server.delay = wantedDelay(assignment);
     const interrupt = runWork(this.#answer(assignment), this.#servers, (end) => {
       this.#told = action === 'status' ? end : undefined;
       if (action === 'status') this.statuses += 1;
@@ -139,7 +141,7 @@ export class SimDatabase {
             traits: POSTGRES_TRAITS,
             data: dataOf(server, servers),
             server: serverOf(server, servers),
-            checks: checksOf(server, this.#settings.commits, now),
+            checks: checksOf(server, this.settings.commits, now),
           };
     return {
       ...facts,
@@ -195,7 +197,7 @@ export class SimDatabase {
 
 /** The part of a status whose change is worth another one. */
 function gistOf({ ending, reports = {} }: End) {
-  const { durable, position, replicas, isSetInForce, keep, checks = [] } = reports;
+  const { durable, position, replicas, isSetInForce, keep, readReplica, checks = [] } = reports;
   const results = checks.map(({ name, result }) => `${name} ${result}`);
-  return { ending, durable, position, replicas, isSetInForce, keep, results };
+  return { ending, durable, position, replicas, isSetInForce, keep, readReplica, results };
 }

@@ -80,6 +80,9 @@ export class SimServer {
   /** A foreign client that confirms every commit at once, under the name of this host. */
   impostor: string | undefined;
   isPromotedByHand = false;
+  /** By how much it replays late, and when the records that it holds back have arrived. */
+  delay = 0;
+  #arrivals: { readonly after: number; readonly at: number }[] = [];
   /** Set by a story. */
   isReplayStuck = false;
   /** The last record that it has confirmed, or that it had before its promotion. */
@@ -142,7 +145,8 @@ export class SimServer {
     if (!this.isReplayStuck) this.replay();
     const source = this.state === 'standby' ? this.configuration.inForce.source?.host : undefined;
     if (this.link?.isWanted(source) === false) this.disconnect();
-    this.link ??= this.#connect(source);
+    // PostgreSQL connects only when it has replayed all that it has.
+    if (!this.isDelaying) this.link ??= this.#connect(source);
     this.link?.exchange(this.random);
   }
 
@@ -151,7 +155,24 @@ export class SimServer {
     this.replayed = this.memory;
   }
 
+  /** The depth up to which the delay lets it replay. It does not apply to data that are not consistent yet. */
+  get #dueDepth(): number {
+    const held = this.#arrivals.find(({ at }) => this.servers.now < at + this.delay);
+    return held === undefined || this.data.consistentAt !== undefined
+      ? Number.POSITIVE_INFINITY
+      : held.after;
+  }
+
+  get isDelaying(): boolean {
+    return (
+      this.replayed !== this.data.last && this.servers.tree.depthOf(this.replayed) >= this.#dueDepth
+    );
+  }
+
   receive(end: number): void {
+    const { now, tree } = this.servers;
+    this.#arrivals = this.#arrivals.filter(({ at }) => now < at + this.delay);
+    if (this.delay > 0) this.#arrivals.push({ after: tree.depthOf(this.memory), at: now });
     this.memory = end;
   }
 
@@ -163,7 +184,11 @@ export class SimServer {
   protected replay(): void {
     const { data } = this;
     const { tree } = this.servers;
-    this.replayed = tree.at(data.last, tree.depthOf(this.replayed) + REPLAYS_AT_ONCE);
+    const depth = tree.depthOf(this.replayed);
+    this.replayed = tree.at(
+      data.last,
+      Math.max(depth, Math.min(depth + REPLAYS_AT_ONCE, this.#dueDepth)),
+    );
     if (data.consistentAt !== undefined && tree.has(this.replayed, data.consistentAt)) {
       data.consistentAt = undefined;
     }

@@ -4,6 +4,7 @@ import { agent, editorOf, type Mutant } from './mutant.ts';
 
 const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
+const replicas = editorOf('services/elector/src/core/choice/read-replicas.ts');
 const conversation = editorOf('services/elector/src/core/conversation.ts');
 const sets = editorOf('lib/src/protocol/in-sync-set.ts');
 const snapshot = editorOf('test/sim/database/server-snapshot.ts');
@@ -164,5 +165,31 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     ],
     trap: { scenario: 'a-standby-is-set-back' },
     promise,
+  },
+  {
+    name: "a read replica joins the set if the master's file does not name it",
+    rule: 'D10',
+    edits: [keeper('report === undefined || isReadReplica(report)', 'report === undefined')],
+    trap: { scenario: 'a-read-replica-only-follows' },
+    promise: { mustHold: 'r-d is master at the end' },
+  },
+  {
+    name: 'a read replica is chosen while it is still in the set',
+    rule: 'D10',
+    edits: [replicas('!isOnlyMember(runner, charter);', 'charter.inSync.length === 0;')],
+    trap: { scenario: 'a-member-becomes-a-read-replica' },
+    promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
+    name: 'a read replica only follows although it is in the set',
+    rule: 'D10',
+    edits: [
+      agent('facts/read-replica.ts')(
+        '![...members, ...next].includes(assignment.host)',
+        'members !== next',
+      ),
+    ],
+    trap: { scenario: 'a-delayed-replica-takes-over-after-a-loss' },
+    promise: { mustHold: 'r-f is master at the end' },
   },
 ];

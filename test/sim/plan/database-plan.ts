@@ -79,6 +79,11 @@ const MYSQL_OF = 7;
 const MYSQL_REMAINDERS = [4, 6];
 const MYSQL_FROM = 100;
 
+/** One storm over a database in so many has a read replica. The first ones keep the hosts that catch their mutants. */
+const REPLICA_OF = 11;
+const REPLICA_REMAINDER = 3;
+const REPLICA_FROM = 1_000;
+
 /** What takes the place of the acts that only PostgreSQL knows. */
 const MYSQL_ACTS: Partial<Record<FaultKind, FaultKind>> = {
   'reload-with-mistake': 'stop-execution',
@@ -102,6 +107,30 @@ export function hasMysql(plan: Plan): boolean {
   );
 }
 
+function hasReplica({ seed }: Plan): boolean {
+  const number = Math.floor(seed / DATABASE_EVERY);
+  return number >= REPLICA_FROM && number % REPLICA_OF === REPLICA_REMAINDER;
+}
+
+/** A further host that does not vote, and would be the first choice if it were no read replica. */
+function withReplica(plan: Plan, random: Random): Plan {
+  const added = plan.hosts
+    .slice(0, 1)
+    .flatMap(({ runner, ...host }) =>
+      runner === undefined
+        ? []
+        : {
+            ...host,
+            name: 'host-z',
+            elector: undefined,
+            runner: { ...runner, name: 'r-z', priority: 1 },
+          },
+    );
+  const delay = plan.isMysql ? 0 : random.oneOf(0, 3_000);
+  const replicas = { hosts: ['r-z'], delay, areChanged: random.chance(0.5) };
+  return { ...plan, hosts: [...plan.hosts, ...added], replicas };
+}
+
 export function withDatabase(plan: Plan): Plan {
   const random = new Random(plan.seed, 'database');
   const commits = random.oneOf('available', 'available', 'available', 'strict', 'off');
@@ -110,7 +139,8 @@ export function withDatabase(plan: Plan): Plan {
     const fast = plan.fast && !hasAdministrator(plan);
     const policy = commits === 'off' ? 'available' : commits;
     const storm = databaseStorm({ ...plan, fast, commits: policy }, random);
-    return hasMysql(plan) ? withMysql(storm) : storm;
+    const whole = hasMysql(plan) ? withMysql(storm) : storm;
+    return hasReplica(plan) ? withReplica(whole, random) : whole;
   }
   if (!random.chance(0.3)) return plan;
   // A database that still replays its records says so: it must not be promoted yet.

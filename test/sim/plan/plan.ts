@@ -170,6 +170,12 @@ export interface Plan {
   readonly commits?: CommitPolicy | undefined;
   /** Whether that service behaves as MariaDB and MySQL do. Absent: as PostgreSQL does. */
   readonly isMysql?: boolean;
+  /** D10: its read replicas, by how much they replay late, and whether an administrator edits that list in a storm. */
+  readonly replicas?: {
+    readonly hosts: readonly string[];
+    readonly delay: number;
+    readonly areChanged: boolean;
+  };
 }
 
 /** The largest error of a clock's rate (P10, drift). */

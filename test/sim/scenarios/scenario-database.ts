@@ -30,6 +30,10 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
   about('replays no records', (server) => {
     server.isReplayStuck = true;
   }),
+  about(`names (${RUNNER}|nobody) as a read replica`, ({ name }, servers, named) => {
+    const database = servers.named(name);
+    if (database !== undefined) database.settings.readReplicas = named === 'nobody' ? [] : [named];
+  }),
   about('is busy', ({ configuration }) => {
     configuration.isBusy = true;
   }),

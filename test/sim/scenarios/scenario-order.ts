@@ -7,6 +7,8 @@ import type { ScenarioStage } from './scenario-stage.ts';
 /** The order with these words; undefined if there is none. */
 export function commandOf(text: string): Command | undefined {
   const [kind = '', argument] = text.split(' ', 2);
+  if (kind === 'accept-loss' && argument !== undefined)
+    return { kind: 'promote', runner: argument, acceptLoss: true };
   if (kind === 'maintenance') {
     return argument === 'on' || argument === 'off' ? { kind, on: argument === 'on' } : undefined;
   }
@@ -50,5 +52,9 @@ export function giveOrder(
     chronicle.write(elector.name, `answers "${text}" with revision ${revision}`);
     chronicle.tell('the order is answered');
   };
+  const { servers } = stage.cluster;
+  const chosen =
+    command.kind === 'promote' && command.acceptLoss ? servers?.named(command.runner) : undefined;
+  if (chosen !== undefined) servers?.acceptLoss(chosen.server);
   elector.order(command, answered, group);
 }

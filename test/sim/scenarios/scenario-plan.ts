@@ -36,6 +36,8 @@ const DEFAULTS = {
   fall: '1',
   rise: '1',
   commits: '',
+  'read-replicas': '',
+  delay: '0s',
   seed: '1',
 } as const;
 
@@ -102,6 +104,11 @@ export function parseCluster(line: Line): ScenarioPlan {
     grouped: wish.list('group').length > 0,
     commits,
     isMysql: flags.has('mysql'),
+    replicas: {
+      hosts: wish.list('read-replicas'),
+      delay: wish.duration('delay'),
+      areChanged: false,
+    },
   };
   return { plan, unsentArrives: flags.has('unsent-arrives') };
 }

@@ -1,5 +1,6 @@
 // Shows a cluster in text output: leader, master, electors, runners and their services, and whether a failover would
 // succeed. Groups of services are shown like clusters of their own.
+
 import {
   type Cluster,
   type Elector,
@@ -8,6 +9,7 @@ import {
 } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import { asClause } from '@koi/lib/terminal/command-failure';
 import type { Line, Span } from '@koi/lib/terminal/page';
@@ -121,7 +123,7 @@ export function runnerRow(runner: Runner, wide: boolean, live = false): Row {
     cells: [
       name,
       runnerStateSpan(state),
-      wide || mode === RunnerMode.PASSIVE ? writeMode(mode) : '',
+      writeReplica(runner) ?? (wide || mode === RunnerMode.PASSIVE ? writeMode(mode) : ''),
       span(wide || priority !== 0 ? `priority ${priority}` : '', 'quiet'),
       span(uptime && !live ? `up ${writeAge(uptime)}` : '', 'quiet'),
       span(live ? '' : heard, 'quiet'),
@@ -135,6 +137,16 @@ export function runnerRow(runner: Runner, wide: boolean, live = false): Row {
       tree(services.map((service) => serviceRow(service, wide, live))),
     ],
   };
+}
+
+/** As in "read replica, delayed". Undefined if the host is none. */
+function writeReplica({ services, state }: Runner): string | undefined {
+  const found = services.map(({ replication }) => replication?.readReplica).find(Boolean);
+  if (found === undefined) return undefined;
+  if (found === ReadReplicaState.SERVING || state === RunnerState.DISCONNECTED)
+    return 'read replica';
+  if (found === ReadReplicaState.DELAYED) return 'read replica, delayed';
+  return `read replica, ${found === ReadReplicaState.PAUSED ? 'paused' : 'unready'}`;
 }
 
 /** The unusual states of a runner, in a few words each. */

@@ -191,7 +191,10 @@ export class PostgresObserver {
   async #probe(server: Server): Promise<void> {
     const { assignment } = this.#instance;
     const inSync = assignment.inSync ?? keptIn(assignment.value)?.listed;
-    const followers = server.kind === 'primary' ? server.followers : [];
+    // Nothing depends on a read replica, and a status must not wait for one that is far away.
+    const followers = (server.kind === 'primary' ? server.followers : []).filter(
+      ({ host }) => !assignment.readReplicas.includes(host),
+    );
     const peers = new Set([
       ...(inSync ? peersOf({ assignment, inSync }) : []),
       ...followers.map(({ host }) => host),

@@ -1,8 +1,9 @@
 // Turns the answers of a PostgreSQL server into the words of the decisions.
+import { isNamedReplica, isReadReplica, wantedDelay } from '../core/facts/read-replica.ts';
 import type { Follower, Primary, Standby } from '../core/facts/snapshot.ts';
 import { pendingSettings } from '../core/postgresql/configuration-facts.ts';
 import { confirmsTooEarly } from '../core/postgresql/postgres-checks.ts';
-import { settingsBelow } from '../core/postgresql/server-settings.ts';
+import { DELAY, settingsBelow } from '../core/postgresql/server-settings.ts';
 import { isSameFile } from '../io/owned-files.ts';
 import type { PostgresProbes } from './postgres-probes.ts';
 import { readControl } from './server/control-data.ts';
@@ -10,6 +11,7 @@ import type { Instance } from './server/instance.ts';
 import type { Look } from './server/server-questions.ts';
 import { wantedConninfo } from './steps/configure.ts';
 import { provedConfirmers } from './steps/set-confirmers.ts';
+import { ownSlot } from './steps/slots.ts';
 
 function pendingOf(instance: Instance, server: number): readonly string[] {
   const { details, assignment } = instance;
@@ -84,6 +86,18 @@ async function lackingSettingOf({ places, details }: Instance): Promise<string |
   return lacking?.join(' = ');
 }
 
+/** The command line fits a read replica or another standby, and the service's file may have changed since the start. */
+function outdatedStartOf(instance: Instance): string | undefined {
+  const { assignment, run } = instance;
+  const started = run.values('settings');
+  // Earlier releases have set no delay there.
+  if (wantedDelay(assignment) > 0 && started.has(DELAY)) return 'its delay';
+  if (isReadReplica(assignment) && ownSlot(instance) !== undefined)
+    return 'sync_replication_slots = off';
+  const lacksSlot = !isNamedReplica(assignment) && started.get('sync_replication_slots') === 'off';
+  return lacksSlot ? 'sync_replication_slots = on' : undefined;
+}
+
 export async function standbyOf(instance: Instance, look: Look, server: number): Promise<Standby> {
   const { run } = instance;
   const replayed = look.replayed ?? 0n;
@@ -104,6 +118,8 @@ export async function standbyOf(instance: Instance, look: Look, server: number):
     isSealed,
     hasReplayedAll: isSealed && (replayed >= received || look.looksForMore),
     isPaused: look.isPaused,
+    isDelaying: look.isDelaying,
+    outdatedStart: outdatedStartOf(instance),
     lackingSetting: look.isPaused ? await lackingSettingOf(instance) : undefined,
     archive: hasArchive ? (run.has('missing') ? 'used' : 'unused') : 'none',
     confirmers: provedConfirmers(instance, server),

@@ -2,7 +2,7 @@
 // (P12).
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
@@ -22,6 +22,7 @@ import {
 import { dropNotes, noteChange, restart, writeList } from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNoVote } from '../hosts/host-readiness.ts';
+import { replicaStates } from '../hosts/read-replicas.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { ask, words } from '../hosts/shell-host.ts';
 import { requireName } from '../pki/node-address.ts';
@@ -126,7 +127,21 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
         `risk: commits of ${service} that only ${hosts} have are lost for good ` +
         `(last known to be in sync: ${inSync.join(', ')})`,
     ),
+    ...lastData(cluster),
   ];
+}
+
+/** How much data each host had when an elector last heard it. Hosts that were never heard are missing. */
+function lastData(cluster: Cluster | undefined): readonly string[] {
+  const runners = (cluster === undefined ? [] : groupsIn(cluster)).flatMap((one) => one.runners);
+  return runners.flatMap(({ name, services, reportAge }) =>
+    services
+      .filter(({ data }) => data !== '')
+      .map(
+        (one) =>
+          `${one.name} on ${name} had ${one.data} when it was heard ${reportAge?.seconds ?? 0} s ago`,
+      ),
+  );
 }
 
 /** If a service waits for data that only the lost hosts may have, the host with the most data goes on without them. */
@@ -163,7 +178,16 @@ function electMaster(via: Member, lost: readonly string[]): Step {
         return waiting || 'nobody is master yet';
       const dataOf = (runner: (typeof heard)[number]) =>
         runner.services.find(({ name }) => name === set.service)?.data ?? '';
-      const [best] = heard.toSorted((one, other) => compareServiceData(dataOf(other), dataOf(one)));
+      // Of hosts with the same data, a standby comes first, then a read replica that has replayed them.
+      const rankOf = (runner: (typeof heard)[number]) =>
+        replicaStates(runner).reduce<number>(
+          (sum, state) => sum + (state === ReadReplicaState.SERVING ? 1 : 2),
+          0,
+        );
+      const [best] = heard.toSorted(
+        (one, other) =>
+          compareServiceData(dataOf(other), dataOf(one)) || rankOf(one) - rankOf(other),
+      );
       const { errors } = await ask(
         via,
         words('koi-admin', 'promote', best?.name ?? '', ...option, '--accept-loss', '--yes'),

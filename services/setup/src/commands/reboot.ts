@@ -2,6 +2,7 @@
 // knows after an interruption which hosts are left.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { majorityOf } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
@@ -14,6 +15,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { REBOOT_DUE, runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
+import { isPaused, onlyFollows, replicaStates } from '../hosts/read-replicas.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { ask, words } from '../hosts/shell-host.ts';
 
@@ -21,8 +23,9 @@ import { ask, words } from '../hosts/shell-host.ts';
 const STARTS_AGAIN = 'configuration-starts';
 
 export const run: Run<SurveyOptions> = async (session, names, options) => {
-  const seen = await survey(session, options);
-  const cluster = ledCluster(seen);
+  const whole = await survey(session, options);
+  const cluster = ledCluster(whole);
+  const { seen, notes } = withoutAbsentReplicas(whole, cluster, names);
   const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
   const continues =
     marked.length > 0 && (names.length === 0 || marked.every(({ name }) => names.includes(name)));
@@ -36,8 +39,29 @@ export const run: Run<SurveyOptions> = async (session, names, options) => {
         title: `marks ${host.name} as due`,
         line: host.run(`touch ${REBOOT_DUE}`),
       }));
-  return await takeSteps(session, [...first, ...plan(seen, cluster, due)], options);
+  return await takeSteps(session, [...notes, ...first, ...plan(seen, cluster, due)], options);
 };
+
+/** No takeover depends on a read replica, so the others reboot while it is away. */
+function withoutAbsentReplicas(whole: Survey, cluster: Cluster, names: readonly string[]) {
+  const away = [...whole.absent.keys()].filter(
+    (name) => isDispensable(cluster, name) && !names.includes(name),
+  );
+  const absent = new Map([...whole.absent].filter(([name]) => !away.includes(name)));
+  const notes = away.map((name) => ({
+    title: `leaves out the read replica ${name}: ${whole.absent.get(name)}`,
+  }));
+  return { seen: { ...whole, absent }, notes };
+}
+
+/** If it votes, the others must be a majority even while one of them reboots. */
+function isDispensable(cluster: Cluster, host: string): boolean {
+  const { electors } = cluster;
+  if (!onlyFollows(cluster, host)) return false;
+  if (!electors.some(({ name }) => name === host)) return true;
+  const voters = electors.filter(({ name }) => !onlyFollows(cluster, name));
+  return voters.length - 1 >= majorityOf(electors.length);
+}
 
 function requireSafe(
   { members, absent }: Survey,
@@ -69,6 +93,12 @@ function requireSafe(
       'add a vote first',
     );
   }
+  const paused = due.find(({ name }) => isPaused(cluster, name));
+  if (paused !== undefined)
+    throw refused(
+      `a reboot would resume the paused replay on ${paused.name}`,
+      'resume it first, or name the other hosts',
+    );
   for (const { name, facts } of due) {
     const unit = facts.units.split('\n').find((one) => !facts.enabled.includes(one));
     if (unit === undefined) continue;
@@ -95,6 +125,7 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
     ...group,
     able: group.runners
       .filter(({ mode, stopped }) => mode === RunnerMode.ACTIVE && !stopped)
+      .filter((runner) => replicaStates(runner).length === 0)
       .toSorted((a, b) => b.priority - a.priority)
       .map(({ name }) => name),
   }));
@@ -144,7 +175,10 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
 
 function allReady({ members }: Survey, viewer: Member): Step {
   return waitFor(viewer, 'waits until all hosts are ready', (now) =>
-    members.map(({ name }) => whyNotReady(now, name)).find(Boolean),
+    members
+      .filter(({ name }) => !isDispensable(now, name))
+      .map(({ name }) => whyNotReady(now, name))
+      .find(Boolean),
   );
 }
 

@@ -1,8 +1,9 @@
 // Judges from the leader's view whether a host is back, or has come to harm.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { askCluster, groupsIn } from './cluster-survey.ts';
+import { replicaStates } from './read-replicas.ts';
 import type { Step } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
@@ -38,6 +39,11 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
     if (runner.state === RunnerState.DISCONNECTED) return `the runner of ${name} is not heard`;
     const work = runner.services.find(({ progress }) => progress !== undefined);
     if (work !== undefined) return `${work.name} on ${name} ${work.progress?.text}`;
+    const states = replicaStates(runner);
+    if (states.length > 0 && runner.state === RunnerState.LIVE) {
+      const isUnready = states.includes(ReadReplicaState.UNREADY);
+      return isUnready ? `the read replica ${name} does not follow the master yet` : undefined;
+    }
     if (runner.state < RunnerState.STANDBY) return `${name} is not ready: ${runner.rejected}`;
     const promoted = runners.find((one) => one.name === master)?.services ?? [];
     const behind = replicated.find(({ service, inSync, number }) => {

@@ -108,6 +108,8 @@ export interface Standby extends Answering {
   readonly mayLackFrom?: string;
   /** The setting without which it cannot continue to replay, and which only a restart gives it. */
   readonly lackingSetting: string | undefined;
+  /** What it needs since it has become a read replica, or has ceased to be one, if only a restart gives it that. */
+  readonly outdatedStart?: string | undefined;
   /** Whether it can fetch the log from an archive, and whether it does. */
   readonly archive: 'none' | 'unused' | 'used';
 }

@@ -52,11 +52,16 @@ test('a setting is read as it was written, and the last line counts', (t) => {
 });
 
 test("the host's settings are replaced only where they would break a promise", (t) => {
-  const fit = (own: Record<string, string>, commits: 'off' | 'strict' = 'strict') => {
+  const fit = (
+    own: Record<string, string>,
+    commits: 'off' | 'strict' = 'strict',
+    isReadReplica = false,
+  ) => {
     const given = {
       commits,
       host: 'db-1',
       address: '192.0.2.1',
+      isReadReplica,
       hostCount: 3,
       archiveSwitch: '/s',
     };
@@ -73,6 +78,9 @@ test("the host's settings are replaced only where they would break a promise", (
   });
   t.like(fit({ listen_addresses: 'localhost, 192.0.2.10' }), {
     listen_addresses: 'localhost,192.0.2.10,192.0.2.1',
+  });
+  t.deepEqual(fit({ sync_replication_slots: 'on' }, 'off', true), {
+    sync_replication_slots: 'off',
   });
   t.like(fit({ sync_replication_slots: 'on' }), {
     primary_slot_name: 'koi_db_1',

@@ -1,5 +1,6 @@
 // The settings that koi decides. The server reads the host's own configuration through a file of koi's, with defaults
 // before it and koi's changing values after it. What never changes is on the command line, which overrides all files.
+import type { Duration } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { Confirmers } from '../facts/snapshot.ts';
 
@@ -32,7 +33,6 @@ export const FIXED: ServerSettings = new Map([
   ['full_page_writes', 'on'],
   ['wal_retrieve_retry_interval', '500ms'],
   ['recovery_target_timeline', 'latest'],
-  ['recovery_min_apply_delay', '0'],
   ['recovery_target', ''],
   ['recovery_target_lsn', ''],
   ['recovery_target_name', ''],
@@ -40,6 +40,19 @@ export const FIXED: ServerSettings = new Map([
   ['recovery_target_xid', ''],
   ['primary_slot_name', ''],
 ]);
+
+export const DELAY = 'recovery_min_apply_delay';
+
+/**
+ * These are in koi's file, since a delay has to end without a restart. The feedback of a delayed standby would keep the
+ * primary from removing dead rows for as long.
+ */
+export function delaySettings(delay: Duration): ServerSettings {
+  return new Map([
+    [DELAY, `${delay}`],
+    ...(delay > 0 ? [['hot_standby_feedback', 'off'] as const] : []),
+  ]);
+}
 
 /** The host's own configuration may change these. */
 export const DEFAULTS: ServerSettings = new Map([
@@ -93,6 +106,7 @@ export interface Fitting {
   /** Where the other hosts reach this one; empty if koi does not know that. */
   readonly address: string;
   readonly hostCount: number;
+  readonly isReadReplica: boolean;
   /** While this file exists, a standby uses the host's restore_command. */
   readonly archiveSwitch: string;
 }
@@ -110,6 +124,7 @@ export function fitSettings({
   host,
   address,
   hostCount,
+  isReadReplica,
   archiveSwitch,
 }: Fitting): Fitted {
   const settings = new Map<string, string>();
@@ -140,7 +155,9 @@ export function fitSettings({
     replace('listen_addresses', [...listened, address].join(','), 'the other hosts connect there');
   }
   // Logical slots follow the primary only if each standby has a slot there.
-  if (value('sync_replication_slots') === 'on') {
+  if (value('sync_replication_slots') === 'on' && isReadReplica) {
+    replace('sync_replication_slots', 'off', "a read replica's slot could fill the primary's disk");
+  } else if (value('sync_replication_slots') === 'on') {
     replace('hot_standby_feedback', 'on', 'sync_replication_slots needs that');
     settings.set('primary_slot_name', slotOf(host));
   }

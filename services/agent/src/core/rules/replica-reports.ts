@@ -29,7 +29,10 @@ function faultOfSettings(assignment: Assignment): string | undefined {
   if (isNamedReplica(assignment) && isPromoted)
     return `the primary ${host} is named as a read replica, so it follows for good once another host is master. If that is not meant, remove it from the service's file`;
   if (isNamedReplica(assignment) && !isReadReplica(assignment)) {
-    const until = commits === 'strict' ? 'another standby is in sync' : 'the leader has removed it';
+    if (assignment.inSync?.members.join() === host)
+      return `${host} is named as a read replica, but is the only host in sync: it replays without a delay, and takes over`;
+    const until =
+      commits === 'strict' ? 'two other hosts are in sync' : 'the leader has removed it';
     return `${host} is named as a read replica, but is still in sync: it works as a standby, without a delay, until ${until}`;
   }
   const unknown = readReplicas.filter((named) => !members.some(({ name }) => name === named));

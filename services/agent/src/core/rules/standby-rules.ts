@@ -169,6 +169,17 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     },
   },
   {
+    // A restart would end a pause, and hold up a takeover.
+    name: 'restart-for-changed-replicas',
+    move: (situation) => {
+      const { server, assignment } = situation;
+      if (server.outdatedStart === undefined || server.isPaused) return undefined;
+      if (assignment.master === undefined || assignment.isSealing) return undefined;
+      const why = `koi restarts the server, which needs ${server.outdatedStart}`;
+      return once(situation, stopStep(situation), why);
+    },
+  },
+  {
     // While it asks the archive, a standby does not know where its log ends.
     name: 'leave-the-archive',
     move: (situation) => {

@@ -39,6 +39,7 @@ const Look = v.object({
   replayed: v.nullable(Offset),
   checkpoint: Offset,
   isPaused: v.boolean(),
+  isDelaying: v.boolean(),
   receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
   /** A standby has replayed all WAL that it could find. */
   looksForMore: v.boolean(),
@@ -72,6 +73,8 @@ export const LOOK: Question<Look> = {
       'checkpoint', (select (checkpoint_lsn - '0/0')::text from pg_control_checkpoint()),
       'flushed', (case when standby then pg_last_wal_receive_lsn() else pg_current_wal_flush_lsn() end - '0/0')::text,
       'isPaused', case when standby then pg_is_wal_replay_paused() else false end,
+      'isDelaying', case when standby and current_setting('recovery_min_apply_delay') <> '0' then
+        exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') else false end,
       'loadedAt', extract(epoch from pg_conf_load_time())::text,
       'file', current_setting('config_file'),
       'names', current_setting('synchronous_standby_names'),
@@ -84,6 +87,7 @@ const WATCHED = [
   ...MIRRORED,
   'synchronous_commit',
   'synchronized_standby_slots',
+  'recovery_min_apply_delay',
   'default_transaction_read_only',
   'archive_mode',
   'archive_command',

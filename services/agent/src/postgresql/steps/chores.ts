@@ -14,10 +14,12 @@ import {
   claimSlot,
   dropFormerSlot,
   dropOldSlots,
+  dropSlot,
   dropUnusedSlots,
   hasUnusedSlots,
   ownSlot,
   STANDING_SLOTS,
+  slotOfReadReplica,
 } from './slots.ts';
 
 /** A new copy that is not consistent after this time may need WAL that the primary has removed. */
@@ -119,6 +121,13 @@ const CHORES: readonly Chore[] = [
     due: (instance) => {
       const applies = followedMaster(instance) !== undefined && ownSlot(instance) !== undefined;
       return applies && hasUnusedSlots(instance) && (() => dropUnusedSlots(instance));
+    },
+  },
+  {
+    name: 'drops-replica-slots',
+    due: (instance) => {
+      const slot = isMaster(instance) ? slotOfReadReplica(instance) : undefined;
+      return slot !== undefined && (() => dropSlot(instance, slot));
     },
   },
   {

@@ -1,9 +1,12 @@
 // koi's part of the server's configuration: writes it, and compares it with what is in force (A3).
 import { join } from 'node:path';
+import { wantedDelay } from '../../core/facts/read-replica.ts';
 import type { Source } from '../../core/facts/snapshot.ts';
 import { runningValue, serverValue } from '../../core/postgresql/configuration-facts.ts';
 import {
   DEFAULTS,
+  DELAY,
+  delaySettings,
   FIXED,
   quoted,
   settingIn,
@@ -63,6 +66,7 @@ export function configurationText(
     `include_if_exists = ${quoted(own)}\n`,
     `data_directory = ${quoted(places.data)}\n`,
     ...includes,
+    settingLines(delaySettings(wantedDelay(instance.assignment))),
     after,
   ].join('');
 }
@@ -203,6 +207,7 @@ export function dueCorrection(instance: Instance, reachesMaster: boolean): Corre
   );
   const names = [
     'primary_conninfo',
+    ...delaySettings(wantedDelay(assignment)).keys(),
     ...(ownSlot(instance) === undefined ? [] : ['synchronized_standby_slots']),
   ];
   const overridden = names.filter((name) => autoSetting(instance, name) !== undefined);
@@ -217,6 +222,8 @@ export function dueCorrection(instance: Instance, reachesMaster: boolean): Corre
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =
     look.conninfo === wantedConninfo(instance) &&
+    (run.values('settings').has(DELAY) ||
+      runningValue(details.configuration, DELAY) === `${wantedDelay(assignment)}`) &&
     (slots === undefined ||
       slots === runningValue(details.configuration, 'synchronized_standby_slots'));
   const needsReload = !isLoaded && details.configuration.loads;

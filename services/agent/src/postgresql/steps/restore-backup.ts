@@ -45,6 +45,7 @@ async function replayArguments(
     ['listen_addresses', ''],
     ['archive_mode', 'off'],
     ['primary_slot_name', ''],
+    ['recovery_min_apply_delay', '0'],
     ['logging_collector', 'off'],
     ['log_destination', 'stderr'],
     [

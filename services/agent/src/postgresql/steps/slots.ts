@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { quoted } from '../../core/postgresql/server-settings.ts';
+import { isReadReplica } from '../../core/facts/read-replica.ts';
+import { quoted, slotOf } from '../../core/postgresql/server-settings.ts';
 import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { unlessAborted } from '../../io/waiting.ts';
@@ -52,7 +53,7 @@ export async function dropOldSlots(instance: Instance, task: Task): Promise<void
   const master = instance.assignment.master?.name;
   for (const { name, isActive, isSynced } of instance.details?.slots ?? []) {
     if (isActive || isSynced || standing.includes(name)) continue;
-    await instance.local.run(dropping('slot_name = $1'), [name]);
+    await dropSlot(instance, name);
     task.say(
       `drops the replication slot ${name} of the old primary, which would fill this disk: ` +
         `unless ${master} has it too, its client needs a new one there, and may have missed changes`,
@@ -68,6 +69,18 @@ export function hasUnusedSlots({ details }: Instance): boolean {
 
 export async function dropUnusedSlots(instance: Instance): Promise<void> {
   await instance.local.run(dropping(`slot_name ~ '^koi_'`));
+}
+
+/** The slot that a host has left on the primary when it became a read replica. It would keep WAL for nobody. */
+export function slotOfReadReplica({ assignment, details }: Instance): string | undefined {
+  const left = assignment.readReplicas
+    .filter((host) => isReadReplica({ ...assignment, host, isPromoted: false }))
+    .map(slotOf);
+  return details?.slots.find(({ name, isActive }) => !isActive && left.includes(name))?.name;
+}
+
+export async function dropSlot(instance: Instance, slot: string): Promise<void> {
+  await instance.local.run(dropping('slot_name = $1'), [slot]);
 }
 
 /** The slot that this standby used before koi would fill the primary's disk. */

@@ -3,8 +3,10 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { isReadReplica } from '../../core/facts/read-replica.ts';
 import type { Source } from '../../core/facts/snapshot.ts';
 import {
+  DELAY,
   FITTED,
   FIXED,
   fitSettings,
@@ -53,6 +55,7 @@ export async function commandLineOf(
     host: assignment.host,
     address: instance.memberOf(assignment.host).address,
     hostCount: assignment.members.length,
+    isReadReplica: isReadReplica(assignment),
     archiveSwitch: run.pathOf('missing'),
   });
   for (const note of fitted.notes) task.say(note);
@@ -149,8 +152,8 @@ async function removeLeftovers(instance: Instance): Promise<void> {
     if (/^[^#]/.test(textOf(instance.inData('pg_wal', name)) ?? '')) break;
     await rm(instance.inData('pg_wal', name));
   }
-  // ALTER SYSTEM would override the primary that koi has set.
-  await editAutoSetting(instance, 'primary_conninfo');
+  // ALTER SYSTEM would override the primary and the delay that koi has set.
+  for (const name of ['primary_conninfo', DELAY]) await editAutoSetting(instance, name);
   instance.run.remove('missing');
 }
 

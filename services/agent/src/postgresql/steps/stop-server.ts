@@ -1,15 +1,24 @@
 // Stops the server. Before it ends, it sends the standbys the WAL that they lack.
 import { rm } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { isReadReplica } from '../../core/facts/read-replica.ts';
 import type { Task } from '../../io/database.ts';
 import { isDoomed, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
+import type { Look } from '../server/server-questions.ts';
 
 /** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
 const foreignClientsMax: Duration = 1_000;
+
+function isOfReadReplica(
+  { assignment }: Instance,
+  { name, role }: Look['senders'][number],
+): boolean {
+  return role === 'koi' && isReadReplica({ ...assignment, host: name, isPromoted: false });
+}
 
 /** Writes what it can while clients still work. */
 export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
@@ -54,7 +63,10 @@ export async function stopServer(
   const { postmaster } = instance;
   if (postmaster !== undefined) {
     const foreign = instance.look?.senders.filter(({ role }) => role !== 'koi') ?? [];
+    // The server would wait until they have its last record, and they may be far away. The next primary sends it.
+    const replicas = instance.look?.senders.filter((sender) => isOfReadReplica(instance, sender));
     signalQuietly(postmaster.id, 'SIGINT');
+    for (const { id } of replicas ?? []) if (worksIn(id, data)) signalQuietly(id, 'SIGTERM');
     instance.local.close();
     // It removes postmaster.pid before it ends.
     const isGone = () => !worksIn(postmaster.id, data);

@@ -2,7 +2,7 @@
 // any elector, and electors do not tell each other when to stop. So a host is called master only for a short time after
 // each report, and a new master only after that time is over on all electors.
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { isEstablished } from '@koi/lib/protocol/report';
+import { isEstablished, readReplicaStates } from '@koi/lib/protocol/report';
 import type { Times } from '../facts/options.ts';
 import type { ReportedEntry, Roster } from './roster.ts';
 
@@ -15,7 +15,7 @@ export const ASKED_FOR: Duration = 60_000;
 /** P11: how many heartbeats it takes until a master that has sent fewer reports can be called master. */
 const RENEWED_HEARTBEATS = 2.5;
 
-export type PublicRole = 'master' | 'backup' | 'none';
+export type PublicRole = 'master' | 'backup' | 'read-replica' | 'none';
 
 export class PublicRoles {
   readonly #roster: Roster;
@@ -79,7 +79,13 @@ export class PublicRoles {
   of(name: string, now: Instant): PublicRole {
     if (this.master(now) === name) return 'master';
     const entry = this.#roster.get(name);
-    return this.#roster.heard(entry, now) && entry.report.state === 'standby' ? 'backup' : 'none';
+    if (!this.#roster.heard(entry, now)) return 'none';
+    const { state, services } = entry.report;
+    if (state === 'standby') return 'backup';
+    const states = readReplicaStates(entry.report);
+    const serves = states.length > 0 && states.every((one) => one === 'serving');
+    const runs = services.filter(isEstablished).every((one) => one.state === 'started');
+    return state === 'live' && serves && runs ? 'read-replica' : 'none';
   }
 
   get #calledFor(): Duration {

@@ -421,3 +421,25 @@ test('D10: a passive host is in sync as the last standby, with strict, and after
   t.deepEqual(membersWith({ members: ['r'], commits: 'strict' }, { s: PASSIVE }), NAMES);
   t.deepEqual(membersWith({}, { s: { ...PASSIVE, declined: 'database: no' } }), NAMES);
 });
+
+test('D10: a read replica leaves the set, and does not join it, whatever the master reports', (t) => {
+  const s = having('4.1', { readReplica: 'serving' });
+  t.deepEqual(membersWith({}, { s }), ['r', 't']);
+  t.deepEqual(membersWith({ members: ['r'] }, { s }, ['s']), ['r']);
+});
+
+test('D10: the settings of a read replica accept no loss', (t) => {
+  const masterWith = (told: Partial<ReplicationReport>) => {
+    const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r'] }] });
+    attachAll(driver, NAMES);
+    const until = LED_AT + 20_000;
+    for (let now = LED_AT + 50; now <= until; now += 50) {
+      const sealed = driver.assigned('s')?.seal ?? 0;
+      const s = having('4.1', { sealed, position: '4.1', acceptsLoss: true, ...told });
+      reporting(driver, now, now, { s });
+    }
+    return setOf(driver)?.members;
+  };
+  t.deepEqual(masterWith({}), ['s']);
+  t.deepEqual(masterWith({ readReplica: 'serving' }), ['r']);
+});

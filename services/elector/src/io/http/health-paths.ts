@@ -1,11 +1,14 @@
 // The health checks of load balancers: which path asks which question about which host.
 import type { RunnerState } from '@koi/lib/protocol/report';
 import type { PublicRole } from '../../core/choice/public-role.ts';
+import type { Asked } from './http-server.ts';
 
 /** The role and state of a host's runner, as this elector knows them. */
 export interface HostStanding {
   readonly role: PublicRole;
   readonly state: RunnerState;
+  /** How many bytes of the master's data it has not replayed. Undefined: not known. */
+  readonly lag: number | undefined;
 }
 
 interface Question {
@@ -17,6 +20,9 @@ interface Question {
 
 export type HealthQuestion = NonNullable<ReturnType<typeof readHealthPath>>;
 
+/** As in PostgreSQL's settings, and so in Patroni. */
+const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
+
 const TAGS = /^tag_/;
 const TAGS_AND_LAG = /^(?:tag_|lag$|replication_state$)/;
 
@@ -27,17 +33,24 @@ const TAGS_AND_LAG = /^(?:tag_|lag$|replication_state$)/;
 const QUESTIONS: readonly Question[] = [
   { path: /^(primary|read-write|leader|master|)$/, holds: ({ role }) => role === 'master' },
   {
-    // koi does not know how a service replicates, so every standby that could take over counts as synchronous and
-    // as asynchronous.
-    path: /^(replica|sync|synchronous|quorum|async|asynchronous)$/,
+    // Every standby that could take over counts as synchronous and as asynchronous.
+    path: /^(sync|synchronous|quorum)$/,
     holds: ({ role }) => role === 'backup',
     heeds: TAGS_AND_LAG,
   },
   {
-    path: /^(read-only(-sync|-synchronous|-quorum)?|readiness)$/,
-    holds: ({ role }) => role !== 'none',
+    path: /^(replica|async|asynchronous)$/,
+    holds: ({ role }) => role === 'backup' || role === 'read-replica',
     heeds: TAGS_AND_LAG,
   },
+  // Only koi has this path.
+  { path: /^read-replica$/, holds: ({ role }) => role === 'read-replica', heeds: TAGS_AND_LAG },
+  {
+    path: /^read-only-(sync|synchronous|quorum)$/,
+    holds: ({ role }) => role === 'master' || role === 'backup',
+    heeds: TAGS_AND_LAG,
+  },
+  { path: /^(read-only|readiness)$/, holds: ({ role }) => role !== 'none', heeds: TAGS_AND_LAG },
   {
     // The host's services run, in any role.
     path: /^health$/,
@@ -62,8 +75,22 @@ export function readHealthPath(path: string, self: string) {
     group,
     host,
     holds,
-    /** Whether the query asks for something that koi does not know: a tag, or the replication lag. */
-    asksMore: ({ role }: HostStanding, parameters: readonly string[]) =>
-      parameters.some((one) => heeds?.test(one) && (role !== 'master' || TAGS.test(one))),
+    /** Why the host does not meet what the query asks for. Undefined if it does. */
+    objection: (standing: HostStanding, parameters: Asked['parameters']) =>
+      parameters
+        .filter(([name]) => heeds?.test(name) && (standing.role !== 'master' || TAGS.test(name)))
+        .map(([name, value]) =>
+          name === 'lag' ? objectionToLag(standing, value) : `koi does not know ${name}`,
+        )
+        .find(Boolean),
   };
+}
+
+/** A load balancer that asks for a maximum lag must not get a host whose lag nobody knows. */
+function objectionToLag({ lag }: HostStanding, limit: string): string | undefined {
+  const [, number, unit = 'B'] = /^(\d+(?:\.\d+)?) ?(B|kB|MB|GB|TB)?$/.exec(limit) ?? [];
+  if (number === undefined) return 'lag must be a number of bytes, or a size like 16MB';
+  if (lag === undefined) return 'the master has not reported the lag of this host lately';
+  const most = Number(number) * 1024 ** UNITS.indexOf(unit);
+  return lag > most ? `its lag is ${lag} bytes` : undefined;
 }

@@ -7,6 +7,7 @@ import { toJson } from '@bufbuild/protobuf';
 import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { FailoverSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import type { Duration } from '@koi/lib/base/time';
+import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { Elector } from '../../core/elector.ts';
 import type { Input } from '../../core/facts/input.ts';
 import type { RunnerView } from '../../core/facts/view.ts';
@@ -47,20 +48,27 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
 
   function describe(name: string, group: string, runners: readonly RunnerView[]): HostStanding {
     const state = runners.find((runner) => runner.name === name)?.state ?? 'disconnected';
-    return { role: core.publicRolesOf(group).of(name, clock.now()), state };
+    return {
+      role: core.publicRolesOf(group).of(name, clock.now()),
+      state,
+      lag: lagOf(name, runners),
+    };
   }
 
-  function answerHealth(asked: HealthQuestion, parameters: readonly string[]): Reply {
+  function answerHealth(asked: HealthQuestion, parameters: Asked['parameters']): Reply {
     const { group, host: name } = asked;
     const whole = view();
     const found = group === '' ? whole : whole.groups?.find((one) => one.name === group);
     const { runners = [], master = '', epoch = 0 } = found ?? {};
     const host = describe(name, group, runners);
     const body = { cluster: self.cluster, group: group || undefined, host: name, ...host };
-    // A load balancer that asks for a maximum lag must not get a host whose lag nobody knows.
-    const asksMore = asked.asksMore(host, parameters);
-    const reason = asksMore ? 'koi knows neither tags nor replication lag' : undefined;
-    return json(asked.holds(host) && !asksMore ? 200 : 503, { ...body, master, epoch, reason });
+    const reason = asked.objection(host, parameters);
+    return json(asked.holds(host) && reason === undefined ? 200 : 503, {
+      ...body,
+      master,
+      epoch,
+      reason,
+    });
   }
 
   function clusterJson() {
@@ -103,6 +111,18 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     if (path === '/ui/events') return answerPage();
     return path === '/ui' ? await readPage() : { status: 404, text: UNKNOWN_PATH };
   };
+}
+
+/** The greatest lag of a host's services, by the master's recent readings. Undefined unless each of them is known. */
+function lagOf(host: string, runners: readonly RunnerView[]): number | undefined {
+  const services: readonly ServiceView[] =
+    runners.find(({ state }) => state === 'master')?.report?.services ?? [];
+  const lags = services
+    .filter(({ replication, lags = [] }) => replication !== undefined || lags.length > 0)
+    .map(({ lags = [] }) => lags.find((lag) => lag.host === host))
+    .map((lag) => lag?.replayBytes ?? lag?.bytes);
+  const known = lags.filter((lag) => lag !== undefined);
+  return known.length > 0 && known.length === lags.length ? Math.max(...known) : undefined;
 }
 
 function json(status: number, value: object): Reply {

@@ -44,7 +44,7 @@ async function open(t: ExecutionContext, port?: number) {
 
 test('only reading methods are allowed, and on loopback only this host’s own names', async (t) => {
   const ask = await open(t);
-  t.deepEqual(await ask('/x?lag=1&b'), { status: 200, text: '/x lag,b' });
+  t.deepEqual(await ask('/x?lag=1&b'), { status: 200, text: '/x lag,1,b,' });
   for (const method of ['HEAD', 'OPTIONS'])
     t.deepEqual(await ask('/x', { method }), { status: 200, text: '' });
   t.is((await ask('/x', { method: 'POST' })).status, 405);
@@ -84,14 +84,15 @@ test('requests beyond the rate limit wait', async (t) => {
 
 test('paths and queries have the same meaning as in Patroni', (t) => {
   const hosts = {
-    master: { role: 'master', state: 'master' },
-    backup: { role: 'backup', state: 'standby' },
-    late: { role: 'none', state: 'live' },
+    master: { role: 'master', state: 'master', lag: undefined },
+    backup: { role: 'backup', state: 'standby', lag: undefined },
+    late: { role: 'none', state: 'live', lag: 0 },
   } as const;
   const right = (path: string, ...parameters: readonly string[]) => {
     const asked = readHealthPath(path, 'a');
+    const query = [...new URLSearchParams(parameters.join('&'))];
     const found = Object.entries(hosts).filter(
-      ([, host]) => asked?.holds(host) && !asked.asksMore(host, parameters),
+      ([, host]) => asked?.holds(host) && asked.objection(host, query) === undefined,
     );
     return found.map(([name]) => name).join(' ');
   };
@@ -99,7 +100,8 @@ test('paths and queries have the same meaning as in Patroni', (t) => {
     t.is(right(path, 'tag_x', 'lag'), 'master', path);
   for (const path of ['/replica', '/sync', '/synchronous', '/quorum', '/async', '/asynchronous']) {
     t.is(right(path, 'now'), 'backup', path);
-    for (const more of ['lag', 'tag_x', 'replication_state']) t.is(right(path, more), '', path);
+    for (const more of ['lag', 'lag=1MB', 'tag_x', 'replication_state'])
+      t.is(right(path, more), '', path);
   }
   for (const path of ['/read-only', '/read-only-sync', '/read-only-quorum', '/readiness']) {
     t.is(right(path), 'master backup', path);
@@ -110,8 +112,20 @@ test('paths and queries have the same meaning as in Patroni', (t) => {
   t.is(right('/liveness', 'tag_x'), 'master backup late');
 });
 
+test('a read replica gets readers by its lag, and is never called synchronous', (t) => {
+  const host = { role: 'read-replica', state: 'live', lag: 2_048 } as const;
+  const isSent = (target: string) => {
+    const { pathname, searchParams } = new URL(target, 'http://a');
+    const asked = readHealthPath(pathname, 'a');
+    return asked?.holds(host) === true && asked.objection(host, [...searchParams]) === undefined;
+  };
+  const sent = ['/replica', '/read-replica', '/async', '/read-only?lag=2kB', '/replica?lag=2048'];
+  const refused = ['/', '/sync', '/read-only-quorum', '/replica?lag=2047', '/replica?lag=1kb'];
+  t.deepEqual([...sent, ...refused].filter(isSent), sent);
+});
+
 test('a path asks about this host, or about a named one', (t) => {
-  const master = { role: 'master', state: 'master' } as const;
+  const master = { role: 'master', state: 'master', lag: undefined } as const;
   const asked = (path: string) => {
     const found = readHealthPath(path, 'a');
     return found && `${found.host} ${found.holds(master)}${found.group && ` of ${found.group}`}`;

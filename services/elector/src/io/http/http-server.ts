@@ -35,8 +35,8 @@ export interface Reply {
 /** A parsed request. */
 export interface Asked {
   readonly path: string;
-  /** The names of the query parameters. */
-  readonly parameters: readonly string[];
+  /** The names and values of the query parameters. */
+  readonly parameters: readonly (readonly [string, string])[];
 }
 
 export interface HttpOptions {
@@ -95,7 +95,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
     const url = URL.parse((request.url ?? '').replace(/^\/+(?=[^/])/, '/'), 'http://koi');
     if (url === null) return { status: 400, text: 'this is not a valid path\n' };
     const path = url.pathname.replace(/(?<=.)\/$/, '');
-    return answer({ path, parameters: [...url.searchParams.keys()] });
+    return answer({ path, parameters: [...url.searchParams] });
   }
 
   const bounds = {

@@ -1,11 +1,12 @@
 // Writes the metrics for Prometheus: the cluster as this host's elector sees it.
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
+import { READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from '@koi/lib/protocol/report';
 import { CHECK_RESULTS } from '@koi/lib/protocol/service-health';
 import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { Elector } from '../../core/elector.ts';
-import type { ClusterView } from '../../core/facts/view.ts';
+import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import type { CertificateDates } from '../admin/certificate-dates.ts';
 import type { Identity } from '../wire/wire.ts';
@@ -178,6 +179,13 @@ function metricsText(
     SERVICE_STATES.map((state): Sample => [state === service.state, { ...labels, state }]),
   );
   gauge('service_state', stateHelp, states);
+  // Of all hosts: a read replica need not have an elector that Prometheus could ask.
+  const replicaHelp =
+    'The state of a read replica: 1 for the current state, 0 for all if it is not heard.';
+  const replicas = groups.flatMap(({ runners, labels }) =>
+    runners.flatMap((runner) => replicaSamples(runner, labels)),
+  );
+  gauge('read_replica_state', replicaHelp, replicas);
   for (const { name, help, samples } of HEALTH_GAUGES) {
     const known = services.flatMap(({ service, labels }) =>
       samples(service).flatMap(([value, own]): Sample[] =>
@@ -202,6 +210,22 @@ function metricsText(
     gauge('certificate_expiry_timestamp_seconds', help, certificateEnd / 1_000);
   }
   return `${lines.join('\n')}\n`;
+}
+
+function replicaSamples(
+  { name: replica, state: own, report }: RunnerView,
+  ofGroup: Labels,
+): readonly Sample[] {
+  return (report?.services ?? []).flatMap(({ name: service, replication }) => {
+    const present = replication?.readReplica;
+    if (present === undefined) return [];
+    return READ_REPLICA_STATES.map(
+      (state): Sample => [
+        state === present && own !== 'disconnected',
+        { ...ofGroup, service, replica, state },
+      ],
+    );
+  });
 }
 
 function histogramOf(

@@ -73,3 +73,14 @@ test('the durable position is that of the last status, whatever the leader has a
   runs(replicas, 'status', undefined);
   t.is(replicas.reportOf(DATABASE)?.durable, undefined);
 });
+
+test('D10: a read replica that says nothing stays one, until its status says something else', (t) => {
+  const replicas = new Replicas();
+  const states = [{ readReplica: 'serving' } as const, undefined, { durable: '4.9' }].map(
+    (told) => {
+      runs(replicas, 'status', told);
+      return replicas.reportOf(DATABASE)?.readReplica;
+    },
+  );
+  t.deepEqual(states, ['serving', 'unready', undefined]);
+});

@@ -1,0 +1,30 @@
+// Recognises read replicas in the leader's view. They are never in sync and never ready to take over.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { groupsIn } from './cluster-survey.ts';
+
+/** The state of each service that makes a host a read replica. Empty: the host is none. */
+export function replicaStates({ services }: Runner): readonly ReadReplicaState[] {
+  return services.flatMap(({ replication }) => replication?.readReplica || []);
+}
+
+/** Whether a host only follows, by its last report: no group has it as master or in sync, or could choose it. */
+export function onlyFollows(cluster: Cluster, host: string): boolean {
+  const parts = groupsIn(cluster).flatMap(({ runners, master, replicated }) => {
+    const runner = runners.find(({ name }) => name === host);
+    if (runner === undefined || runner.services.length === 0) return [];
+    const isNeeded = master === host || replicated.some(({ inSync }) => inSync.includes(host));
+    return !isNeeded && replicaStates(runner).length > 0;
+  });
+  return parts.length > 0 && parts.every(Boolean);
+}
+
+/** A server forgets in a restart that its replay was paused. */
+export function isPaused(cluster: Cluster, host: string): boolean {
+  return groupsIn(cluster).some(({ runners }) =>
+    runners.some(
+      (one) => one.name === host && replicaStates(one).includes(ReadReplicaState.PAUSED),
+    ),
+  );
+}

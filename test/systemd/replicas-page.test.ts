@@ -1,0 +1,140 @@
+// Tests docs/REPLICAS.md by typing its commands on five booted hosts: new replicas, rows that come back after a
+// mistake, the loss of the main site, and the way back.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test from 'ava';
+import { ROOT } from '../../packaging/bundles.ts';
+import { missingForGuests } from './guest-base.ts';
+import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
+import { fetchPackages } from './guest-packages.ts';
+import { typedLines } from './page-lines.ts';
+import { trialPackage } from './trial-package.ts';
+
+const here = skipIfMissing(test.serial, missingForGuests());
+const page = readFileSync(join(ROOT, 'docs/REPLICAS.md'), 'utf8');
+const DATABASE =
+  'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
+const MAIN_SITE = ['a', 'b', 'c', 'e'];
+
+let cluster: GuestCluster;
+
+const type = (host: string, line: string) => cluster.guest(host).type(line);
+
+async function sql(host: string, statement: string, database = 'shop'): Promise<string> {
+  const line = `cd / && runuser -u postgres -- psql -XAtq ${database} -c "${statement}"`;
+  return (await type(host, line)).trim();
+}
+
+const ordersOn = (host: string) =>
+  sql(host, "select string_agg(number::text, ' ' order by number) from orders");
+
+async function untilOrders(host: string, orders: string): Promise<void> {
+  await cluster.untilTrue(
+    `${host} has the orders ${orders}`,
+    async () => (await ordersOn(host)) === orders || undefined,
+  );
+}
+
+/** Waits until a, b and c are in sync, and d and e only follow. */
+function untilAsPlanned() {
+  return cluster.until('a, b and c are in sync, d serves, e is delayed', (now) => {
+    const stateOf = (host: string) =>
+      now.runners.find(({ name }) => name === host)?.services[0]?.replication?.readReplica;
+    return (
+      now.replicated[0]?.inSync.toSorted().join('') === 'abc' &&
+      stateOf('d') === ReadReplicaState.SERVING &&
+      stateOf('e') === ReadReplicaState.DELAYED
+    );
+  });
+}
+
+test.before('install', async (t) => {
+  t.timeout(900_000);
+  cluster = await GuestCluster.open(trialPackage(), ['a', 'b', 'c', 'd', 'e']);
+  await fetchPackages(cluster, 'postgresql');
+  await cluster.typeEverywhere(() => 'apt-get install -y --no-install-recommends postgresql');
+  await type('a', 'apt-get install -y ./koi.deb && koi-setup pki init a b c');
+  await type('a', `echo 'timing: { ${PATIENT_TIMES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml`);
+  await type('a', 'koi-setup init a b c --package koi.deb');
+  await cluster.until('there is a master', ({ master }) => master !== '');
+  await type(
+    'a',
+    `koi-admin promote a --wait && mkdir -p new/50-postgresql &&
+      printf '${DATABASE}' >new/50-postgresql/koi-service.yaml &&
+      echo '*:*:*:koi:secret' | install -o postgres -m 600 /dev/stdin /etc/koi/postgresql.pass &&
+      koi-setup copy-services --from new`,
+  );
+  await cluster.until('all are in sync', ({ replicated }) => replicated[0]?.inSync.length === 3);
+  await sql('a', 'create database shop', 'postgres');
+  await sql('a', 'create table orders (number int); insert into orders values (1)');
+});
+
+test.after.always('remove', async () => await cluster?.close());
+
+here('its lines add a read replica and a delayed one', async (t) => {
+  t.timeout(600_000);
+  for (const { host, line } of typedLines(page, 'Adding replicas')) await type(host, line);
+  await untilAsPlanned();
+  t.regex(await type('a', 'koi-admin get-cluster'), / e +live +read replica, delayed /);
+  const { err } = await cluster.guest('a').attempt('koi-admin promote d');
+  t.regex(
+    err,
+    /d cannot be master: a read replica by configuration\. Remove it from read-replicas/,
+  );
+  await sql('a', 'insert into orders values (2)');
+  await untilOrders('d', '1 2');
+  t.is(await ordersOn('e'), '1');
+});
+
+here('its lines bring back the rows of the moment before a mistake', async (t) => {
+  t.timeout(300_000);
+  const moment = await sql('a', 'select now()');
+  await sql('a', 'delete from orders');
+  const end = await sql('a', 'select pg_current_wal_flush_lsn()');
+  await cluster.untilTrue(
+    'e has received the mistake',
+    async () =>
+      (await sql('e', `select pg_last_wal_receive_lsn() >= '${end}'`)) === 't' || undefined,
+  );
+  for (const { host, line } of typedLines(page, 'Getting rows back after a mistake'))
+    await type(host, line.replace('2030-01-31 14:00:00+00', moment));
+  t.is(await ordersOn('a'), '1 2');
+  await untilAsPlanned();
+  t.is(await ordersOn('e'), '1', 'it is still late');
+});
+
+here('the others reboot while a read replica is away', async (t) => {
+  await cluster.cutPower('e');
+  const plan = await type('a', 'koi-setup reboot --dry-run');
+  t.regex(plan, /leaves out the read replica e/);
+  t.notRegex(plan, /makes d master|reboots e/);
+});
+
+here('its lines promote the second site, and lead back to the first', async (t) => {
+  t.timeout(900_000);
+  await untilOrders('d', '1 2');
+  cluster.network.unplug('d');
+  await sql('a', 'insert into orders values (3)');
+  await Promise.all(['a', 'b', 'c'].map((host) => cluster.cutPower(host)));
+  cluster.network.plug('d');
+  for (const { host, line } of typedLines(page, 'When the main site is gone')) {
+    const question = await cluster.untilTrue('the main site is not heard', async () => {
+      const { err } = await cluster.guest(host).attempt(line);
+      return err.includes('needs --yes') ? err : undefined;
+    });
+    t.regex(question, /postgresql on a had \d+\.\d+ [\s\S]*postgresql on d had \d+\.\d+ /);
+    await type(host, `${line} --yes`);
+  }
+  await sql('d', 'insert into orders values (4)');
+  for (const { host, line } of typedLines(page, 'The way back')) {
+    const returning = MAIN_SITE.find((name) => line.includes(`add-host ${name}`));
+    if (returning !== undefined) await cluster.switchOn(returning);
+    await type(host, line);
+  }
+  t.is((await untilAsPlanned()).master, 'a');
+  await sql('a', 'insert into orders values (5)');
+  await untilOrders('d', '1 2 4 5');
+  t.is(await ordersOn('a'), '1 2 4 5');
+});
