@@ -6,6 +6,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { koiAdmin } from '../cli/koi-admin.ts';
 import { test } from './namespaced-test.ts';
+import { VERSION } from './postgres-files.ts';
 import {
   cluster,
   cutPower,
@@ -23,6 +24,9 @@ const patience = 90_000;
 const { SERVING, DELAYED, PAUSED } = ReadReplicaState;
 const DELAY = 6;
 
+/** From PostgreSQL 17 on, standbys may have slots on the primary. */
+const HAS_SLOTS = Number(VERSION) >= 17;
+
 useWrittenCluster(
   patience,
   false,
@@ -30,12 +34,17 @@ useWrittenCluster(
   {
     hosts: ['d', 'e'],
     settings: { 'read-replicas': ['d'], 'delayed-replicas': ['e'], delay: `${DELAY}s` },
+    configuration: HAS_SLOTS ? 'wal_level = logical\nsync_replication_slots = on\n' : '',
   },
 );
 
 function serviceOn({ runners }: Cluster, host: string) {
   const services = runners.find(({ name }) => name === host)?.services;
   return services?.find(({ name }) => name === 'postgresql');
+}
+
+function slotsOn(host: string): string {
+  return sql(host, 'select slot_name from pg_replication_slots');
 }
 
 function untilState(host: string, state: ReadReplicaState): Promise<Cluster> {
@@ -110,8 +119,12 @@ test('a standby in sync becomes a read replica by its own file alone, and return
   const undo = await changeFile(host, '["d"]', `["d","${host}"]`);
   await cluster.until(`${host} has left`, ({ replicated }) => replicated[0]?.inSync.length === 2);
   t.regex(await admin('a', 'promote', host), /a read replica by configuration/);
+  const hasSlot = () => slotsOn(master).includes(`koi_${host}`);
+  await cluster.until(`${host} has no slot`, () => !hasSlot());
+  await untilState(host, SERVING);
   await untilPresent(host);
   await undo();
+  await cluster.until(`${host} is a standby again`, () => hasSlot() === HAS_SLOTS);
   await untilInSync();
   t.deepEqual(missingRows(master), []);
 });
@@ -130,7 +143,7 @@ test('a link that comes and goes delays no commit and no switchover, and leaves 
   t.log(`${Math.round(writer.gapSince(moment))} ms without a confirmed row while the link flaps`);
   await untilPresent('d');
   t.is((await untilInSync()).replicated[0]?.number, replicated[0]?.number, 'the set is as it was');
-  t.is(sql(master, 'select count(*) from pg_replication_slots'), '0');
+  t.notRegex(slotsOn(master), /koi_[de]/);
   await cluster.until('the master sees d', (now) => serviceOn(now, master)?.lags.length === 4);
   network.drop('d', undefined);
   const switchover = performance.now();

@@ -1,6 +1,6 @@
 // Three hosts with PostgreSQL and koi, made from nothing before the tests of a file, and a client that writes all the
 // time.
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import anyTest from 'ava';
@@ -23,6 +23,8 @@ export let network: TestNetwork;
 interface Replicas {
   readonly hosts: readonly string[];
   readonly settings: Readonly<Record<string, unknown>>;
+  /** Further lines for the configuration of all servers. */
+  readonly configuration?: string;
 }
 
 /** `patience`: the limit of every wait. `hasOwnMounts`: whether each host has mounts of its own. */
@@ -66,6 +68,11 @@ async function start(
 ): Promise<void> {
   const all = [...hosts, ...replicas.hosts];
   files = new PostgresFiles(all);
+  for (const host of all)
+    appendFileSync(
+      join(files.folder, host, 'configuration/postgresql.conf'),
+      replicas.configuration ?? '',
+    );
   network = await TestNetwork.open([...all, 'client']);
   const mounts = hasOwnMounts ? ['unshare', '--mount', '--'] : [];
   const enter = (host: string) => [...network.enter(host), ...mounts];

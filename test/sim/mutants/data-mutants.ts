@@ -179,6 +179,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [replicas('!isOnlyMember(runner, charter);', 'charter.inSync.length === 0;')],
     trap: { scenario: 'a-member-becomes-a-read-replica' },
     promise: { mustHold: 'r-b is master at the end' },
+    cover: {
+      argument:
+        'The agent never reports it as promotable either. Kept for other services, and because it names the cause.',
+      edits: [
+        agent('rules/standby-rules.ts')(' && !isKeptFromRole(assignment, situation.inSync)', ''),
+      ],
+    },
   },
   {
     name: 'a read replica only follows although it is in the set',

@@ -114,18 +114,16 @@ function hasReplica({ seed }: Plan): boolean {
 
 /** A further host that does not vote, and would be the first choice if it were no read replica. */
 function withReplica(plan: Plan, random: Random): Plan {
-  const added = plan.hosts
-    .slice(0, 1)
-    .flatMap(({ runner, ...host }) =>
-      runner === undefined
-        ? []
-        : {
-            ...host,
-            name: 'host-z',
-            elector: undefined,
-            runner: { ...runner, name: 'r-z', priority: 1 },
-          },
-    );
+  const added = plan.hosts.slice(0, 1).flatMap(({ runner, ...host }) =>
+    runner === undefined
+      ? []
+      : {
+          ...host,
+          name: 'host-z',
+          elector: undefined,
+          runner: { ...runner, name: 'r-z', priority: 1 },
+        },
+  );
   const delay = plan.isMysql ? 0 : random.oneOf(0, 3_000);
   const replicas = { hosts: ['r-z'], delay, areChanged: random.chance(0.5) };
   return { ...plan, hosts: [...plan.hosts, ...added], replicas };

@@ -27,10 +27,22 @@ const NEXT_MASTER = { master: { name: 'c', address: '192.0.2.3', epoch: 8 } };
 const ROWS: readonly Row[] = [
   ['is never promotable', standby(), REPLICA, ends('live', { readReplica: 'serving' })],
   [
-    'stands by while it is in sync',
+    'is not promotable while it is still in sync',
     standby(),
     { ...ON_B, ...NAMED },
-    ends('standby', { readReplica: 'serving' }),
+    ends('live', { readReplica: 'serving' }),
+  ],
+  [
+    'is not promotable under a leader that keeps no set',
+    standby({ confirmers: { needed: 1, hosts: ['a'] } }),
+    { ...ON_B, ...NAMED, inSync: undefined, value: '42 3 7 sync a b' },
+    ends('live'),
+  ],
+  [
+    'stands by as the only host in sync',
+    standby({ confirmers: { needed: 0, hosts: [] } }),
+    { ...DELAYED, ...inSync('b') },
+    ends('standby'),
   ],
   [
     'does not accept a loss by its settings',

@@ -1,7 +1,7 @@
 // When a host is a read replica (D10). Its settings name it, but as long as it is among the hosts in sync it works as
 // any standby: confirmed commits may depend on it. So changed settings, and an accepted loss, need no rules of their own.
 import type { Duration } from '@koi/lib/base/time';
-import type { Assignment } from './agent-assignment.ts';
+import type { Assignment, InSync } from './agent-assignment.ts';
 import { keptIn } from './kept-value.ts';
 import type { Standby } from './snapshot.ts';
 
@@ -14,6 +14,11 @@ export function isReadReplica(assignment: Assignment): boolean {
   if (!isNamedReplica(assignment) || assignment.isPromoted) return false;
   const { members = [], next = [] } = assignment.inSync ?? keptIn(assignment.value)?.listed ?? {};
   return ![...members, ...next].includes(assignment.host);
+}
+
+/** Whether the settings keep this host from the role, even while it is in sync. An earlier leader knows only exit codes. */
+export function isKeptFromRole(assignment: Assignment, { members }: InSync): boolean {
+  return isNamedReplica(assignment) && members.join() !== assignment.host;
 }
 
 /** By how much this host's server has to replay late now. */

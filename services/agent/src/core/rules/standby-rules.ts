@@ -9,7 +9,7 @@ import {
 } from '../facts/agent-situation.ts';
 import type { Move, Reports } from '../facts/move.ts';
 import { type Position, positionText } from '../facts/position.ts';
-import { isHeldBack, isReadReplica } from '../facts/read-replica.ts';
+import { isHeldBack, isKeptFromRole, isReadReplica } from '../facts/read-replica.ts';
 import type { Check, Standby } from '../facts/snapshot.ts';
 import { end, once, type Rule, stopStep } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
@@ -302,7 +302,8 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       const isReady = !awaitsRewind && !isBehind && diskHangsSince(situation) === undefined;
       const check = { name: 'follows', result: 'passed', triedAt: now, text: '' } as const;
       const checks = isFollowing(situation) ? [check] : [];
-      return end(isReady ? 'standby' : 'live', undefined, { ...reports, checks });
+      const mayRise = isReady && !isKeptFromRole(assignment, situation.inSync);
+      return end(mayRise ? 'standby' : 'live', undefined, { ...reports, checks });
     },
   },
 ];
