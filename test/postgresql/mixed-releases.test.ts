@@ -1,21 +1,36 @@
 // Tests changes of the primary while hosts of the last release and upgraded hosts are side by side.
+import type { ExecutionContext } from 'ava';
 import { test, useReleasedCluster } from './host-installations.ts';
 import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-steps.ts';
-import { cluster } from './written-cluster.ts';
+import { changeFile, cluster } from './written-cluster.ts';
 
 useReleasedCluster(patience);
 
 /** The host that is upgraded first. */
 let first = '';
 
+/** The old primary still lists the upgraded host as in sync, and the old leader knows no read replicas. */
+async function refuseAsReadReplica(t: ExecutionContext): Promise<void> {
+  const undo = await changeFile(first, '{', `{"read-replicas":"${first}",`);
+  const { leader } = await cluster.until(`${first} is rejected`, ({ runners }) =>
+    runners.some(({ name, rejected }) => name === first && rejected !== ''),
+  );
+  t.not(leader, first);
+  await t.throwsAsync(cluster.admin.of(leader).promoteRunner({ runner: first }), {
+    message: /not promotable/,
+  });
+  await undo();
+}
+
 test('the primary is upgraded before its standbys, and no server restarts', async (t) => {
   first = (await untilReady()).master;
   await upgrade(t, first);
 });
 
-test('a switchover works to an old host, and back to the upgraded one', async (t) => {
+test('a switchover works to an old host, and back to the upgraded one unless it is a read replica', async (t) => {
   const [old = ''] = cluster.others(first);
   await switchOver(t, old);
+  await refuseAsReadReplica(t);
   await switchOver(t, first);
 });
 

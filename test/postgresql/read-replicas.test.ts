@@ -1,6 +1,5 @@
 // Tests read replicas with real servers, while a client writes all the time: d is 100 ms away, and e replays late.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -8,6 +7,7 @@ import { koiAdmin } from '../cli/koi-admin.ts';
 import { test } from './namespaced-test.ts';
 import { VERSION } from './postgres-files.ts';
 import {
+  changeFile,
   cluster,
   cutPower,
   files,
@@ -58,7 +58,16 @@ function untilState(host: string, state: ReadReplicaState): Promise<Cluster> {
 async function untilPresent(host: string): Promise<number> {
   await writer.untilWrites(performance.now(), patience, 2);
   const { row = 0, at = 0 } = writer.confirmed.at(-1) ?? {};
-  const has = (statement: string) => sql(host, `select ${statement}`) === 't';
+  const has = (statement: string) => {
+    try {
+      return sql(host, `select ${statement}`) === 't';
+    } catch (error) {
+      // The server is down during a rewind.
+      if (/connection to server|server closed|terminating connection/.test(`${error}`))
+        return false;
+      throw error;
+    }
+  };
   while (
     !has("to_regclass('row') is not null") ||
     !has(`exists (select from row where number = ${row})`)
@@ -74,18 +83,6 @@ async function admin(host: string, ...words: readonly string[]): Promise<string>
   const elector = `unix:${cluster.socket(host, 'elector')}`;
   const { exit, out, err } = await koiAdmin([...words, '--elector', elector]);
   return `${exit}: ${out}${err}`;
-}
-
-/** Replaces a text in the service's file of one host. Resolves with a function that undoes that. */
-async function changeFile(host: string, text: string, instead: string) {
-  const file = join(cluster.servicesOf(host), '50-postgresql/koi-service.yaml');
-  const before = readFileSync(file, 'utf8');
-  const put = (content: string) => {
-    writeFileSync(file, content);
-    return admin('d', 'reconfigure', host);
-  };
-  await put(before.replace(text, instead));
-  return () => put(before);
 }
 
 /** The status, and then the text. */
@@ -113,17 +110,18 @@ test('replicas follow outside of the set, one of them late, and readers go by st
   );
 });
 
-test('a standby in sync becomes a read replica by its own file alone, and returns', async (t) => {
+test('a standby in sync becomes a read replica while the files differ, and returns', async (t) => {
   const { master } = await untilInSync();
   const host = master === 'c' ? 'b' : 'c';
   const undo = await changeFile(host, '["d"]', `["d","${host}"]`);
   await cluster.until(`${host} has left`, ({ replicated }) => replicated[0]?.inSync.length === 2);
   t.regex(await admin('a', 'promote', host), /a read replica by configuration/);
+  const undoOnMaster = await changeFile(master, '["d"]', `["d","${host}"]`);
   const hasSlot = () => slotsOn(master).includes(`koi_${host}`);
   await cluster.until(`${host} has no slot`, () => !hasSlot());
   await untilState(host, SERVING);
   await untilPresent(host);
-  await undo();
+  await Promise.all([undo(), undoOnMaster()]);
   await cluster.until(`${host} is a standby again`, () => hasSlot() === HAS_SLOTS);
   await untilInSync();
   t.deepEqual(missingRows(master), []);
@@ -146,7 +144,7 @@ test('a link that comes and goes delays no commit and no switchover, and leaves 
   t.notRegex(slotsOn(master), /koi_[de]/);
   await cluster.until('the master sees d', (now) => serviceOn(now, master)?.lags.length === 4);
   network.drop('d', undefined);
-  const switchover = performance.now();
+  const [switchover, server] = [performance.now(), serverOf('e')];
   const next = master === 'a' ? 'b' : 'a';
   t.regex(await admin('a', 'promote', next, '--wait'), /^0: /);
   await writer.untilWrites(performance.now(), patience);
@@ -155,23 +153,23 @@ test('a link that comes and goes delays no commit and no switchover, and leaves 
   network.passAll();
   await untilPresent('d');
   t.true((await untilPresent('e')) > DELAY - 1, 'e follows the new primary, and is still late');
+  t.is(serverOf('e'), server, 'it was neither rewound nor copied');
 });
 
-test('a paused replay stays paused while the primary changes', async (t) => {
+test('a paused replay stays paused through a failover', async (t) => {
   const { master } = await untilInSync();
   const server = serverOf('e');
   sql('e', 'select pg_wal_replay_pause()');
   await untilState('e', PAUSED);
   const rows = sql('e', 'select count(*) from row');
   t.regex(await admin('a', 'restart', 'e'), /a restart would resume the paused replay on e/);
-  // Not a crash: e might have received more than the next primary, and would be rewound when it resumes.
-  t.regex(await admin('a', 'stop', master, '--wait'), /^0: /);
   cutPower(master);
   await untilPresent('d');
   t.deepEqual([serverOf('e'), sql('e', 'select count(*) from row')], [server, rows]);
   sql('e', 'select pg_wal_replay_resume()');
-  t.true((await untilPresent('e')) > DELAY - 1);
-  t.is(serverOf('e'), server, 'it was neither rewound nor copied');
+  // It is rewound if it has received more than the next primary, so it may not be late.
+  await untilPresent('e');
+  await untilState('e', DELAYED);
 });
 
 test('after an accepted loss, a delayed replica replays all that it has and stays the primary', async (t) => {

@@ -1,6 +1,6 @@
 // Three hosts with PostgreSQL and koi, made from nothing before the tests of a file, and a client that writes all the
 // time.
-import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import anyTest from 'ava';
@@ -105,6 +105,18 @@ export function untilInSync(): Promise<Cluster> {
   return cluster.until('all hosts are in sync', ({ replicated: [service] }) => {
     return service?.inSync.length === 3;
   });
+}
+
+/** Replaces a text in the service's file of one host. Resolves with a function that undoes that. */
+export async function changeFile(host: string, text: string, instead: string) {
+  const file = join(cluster.servicesOf(host), '50-postgresql/koi-service.yaml');
+  const before = readFileSync(file, 'utf8');
+  const put = async (content: string) => {
+    writeFileSync(file, content);
+    await cluster.admin.of(host).reconfigure({ runner: host });
+  };
+  await put(before.replace(text, instead));
+  return () => put(before);
 }
 
 /** The number of the server's main process. */

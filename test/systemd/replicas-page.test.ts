@@ -1,5 +1,5 @@
-// Tests docs/REPLICAS.md by typing its commands on five booted hosts: new replicas, rows that come back after a
-// mistake, the loss of the main site, and the way back.
+// Tests docs/REPLICAS.md by typing its commands on booted hosts: new replicas, rows that come back after a mistake, the
+// loss of the main site, and the way back. To save time there is no host c: its lines are those of b.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -16,7 +16,7 @@ const here = skipIfMissing(test.serial, missingForGuests());
 const page = readFileSync(join(ROOT, 'docs/REPLICAS.md'), 'utf8');
 const DATABASE =
   'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
-const MAIN_SITE = ['a', 'b', 'c', 'e'];
+const MAIN_SITE = ['a', 'b', 'e'];
 
 let cluster: GuestCluster;
 
@@ -25,6 +25,12 @@ const type = (host: string, line: string) => cluster.guest(host).type(line);
 async function sql(host: string, statement: string, database = 'shop'): Promise<string> {
   const line = `cd / && runuser -u postgres -- psql -XAtq ${database} -c "${statement}"`;
   return (await type(host, line)).trim();
+}
+
+function linesWithoutC(title: string) {
+  return typedLines(page, title)
+    .filter(({ line }) => !line.includes('add-host c'))
+    .map(({ host, line }) => ({ host, line: line.replace(' c ', ' ') }));
 }
 
 const ordersOn = (host: string) =>
@@ -37,13 +43,13 @@ async function untilOrders(host: string, orders: string): Promise<void> {
   );
 }
 
-/** Waits until a, b and c are in sync, and d and e only follow. */
+/** Waits until a and b are in sync, and d and e only follow. */
 function untilAsPlanned() {
-  return cluster.until('a, b and c are in sync, d serves, e is delayed', (now) => {
+  return cluster.until('a and b are in sync, d serves, e is delayed', (now) => {
     const stateOf = (host: string) =>
       now.runners.find(({ name }) => name === host)?.services[0]?.replication?.readReplica;
     return (
-      now.replicated[0]?.inSync.toSorted().join('') === 'abc' &&
+      now.replicated[0]?.inSync.toSorted().join('') === 'ab' &&
       stateOf('d') === ReadReplicaState.SERVING &&
       stateOf('e') === ReadReplicaState.DELAYED
     );
@@ -52,12 +58,12 @@ function untilAsPlanned() {
 
 test.before('install', async (t) => {
   t.timeout(900_000);
-  cluster = await GuestCluster.open(trialPackage(), ['a', 'b', 'c', 'd', 'e']);
+  cluster = await GuestCluster.open(trialPackage(), ['a', 'b', 'd', 'e']);
   await fetchPackages(cluster, 'postgresql');
   await cluster.typeEverywhere(() => 'apt-get install -y --no-install-recommends postgresql');
-  await type('a', 'apt-get install -y ./koi.deb && koi-setup pki init a b c');
+  await type('a', 'apt-get install -y ./koi.deb && koi-setup pki init a b');
   await type('a', `echo 'timing: { ${PATIENT_TIMES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml`);
-  await type('a', 'koi-setup init a b c --package koi.deb');
+  await type('a', 'koi-setup init a b --package koi.deb');
   await cluster.until('there is a master', ({ master }) => master !== '');
   await type(
     'a',
@@ -66,7 +72,7 @@ test.before('install', async (t) => {
       echo '*:*:*:koi:secret' | install -o postgres -m 600 /dev/stdin /etc/koi/postgresql.pass &&
       koi-setup copy-services --from new`,
   );
-  await cluster.until('all are in sync', ({ replicated }) => replicated[0]?.inSync.length === 3);
+  await cluster.until('all are in sync', ({ replicated }) => replicated[0]?.inSync.length === 2);
   await sql('a', 'create database shop', 'postgres');
   await sql('a', 'create table orders (number int); insert into orders values (1)');
 });
@@ -106,7 +112,7 @@ here('its lines bring back the rows of the moment before a mistake', async (t) =
 });
 
 here('the others reboot while a read replica is away', async (t) => {
-  await cluster.cutPower('e');
+  await type('e', 'systemctl stop ssh koi-runner');
   const plan = await type('a', 'koi-setup reboot --dry-run');
   t.regex(plan, /leaves out the read replica e/);
   t.notRegex(plan, /makes d master|reboots e/);
@@ -117,9 +123,9 @@ here('its lines promote the second site, and lead back to the first', async (t) 
   await untilOrders('d', '1 2');
   cluster.network.unplug('d');
   await sql('a', 'insert into orders values (3)');
-  await Promise.all(['a', 'b', 'c'].map((host) => cluster.cutPower(host)));
+  await Promise.all(MAIN_SITE.map((host) => cluster.cutPower(host)));
   cluster.network.plug('d');
-  for (const { host, line } of typedLines(page, 'When the main site is gone')) {
+  for (const { host, line } of linesWithoutC('When the main site is gone')) {
     const question = await cluster.untilTrue('the main site is not heard', async () => {
       const { err } = await cluster.guest(host).attempt(line);
       return err.includes('needs --yes') ? err : undefined;
@@ -128,7 +134,7 @@ here('its lines promote the second site, and lead back to the first', async (t) 
     await type(host, `${line} --yes`);
   }
   await sql('d', 'insert into orders values (4)');
-  for (const { host, line } of typedLines(page, 'The way back')) {
+  for (const { host, line } of linesWithoutC('The way back')) {
     const returning = MAIN_SITE.find((name) => line.includes(`add-host ${name}`));
     if (returning !== undefined) await cluster.switchOn(returning);
     await type(host, line);

@@ -5,7 +5,7 @@ import { isEstablished, type Report, type RunnerState } from '@koi/lib/protocol/
 import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
-import { describeHalt, onlyFollows } from './read-replicas.ts';
+import { describeReplica, onlyFollows } from './read-replicas.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
@@ -100,7 +100,7 @@ export function describeState(report: Report): string {
   if (report.state === 'live') {
     if (waiting === undefined) return 'live, not standby';
     if (waiting.failure !== '') return `live: ${waiting.name}: ${waiting.failure}`;
-    return `live: ${describeHalt(report) ?? `${waiting.name} is not promotable`}`;
+    return `live: ${describeReplica(report) ?? `${waiting.name} is not promotable`}`;
   }
   return `${report.state}, not standby`;
 }

@@ -24,9 +24,10 @@ export function isCatchingUp(runner: string, { roster, charter, now }: RuleInput
   return states.length > 0 && replays && isOnlyMember(runner, charter);
 }
 
-/** Why a read replica is not a standby, if its state says so. */
-export function describeHalt(report: Report): string | undefined {
+/** Why a host is not a standby, if it is a read replica. */
+export function describeReplica(report: Report): string | undefined {
   const states = readReplicaStates(report);
-  if (states.includes('paused')) return 'its replay is paused: resume it';
-  return states.includes('unready') ? 'its server is not ready' : undefined;
+  if (states.includes('paused')) return 'a read replica whose replay is paused until you resume it';
+  if (states.includes('unready')) return 'a read replica that is not ready';
+  return states.length > 0 ? 'a read replica' : undefined;
 }
