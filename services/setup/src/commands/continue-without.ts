@@ -22,7 +22,7 @@ import {
 import { dropNotes, noteChange, restart, writeList } from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNoVote } from '../hosts/host-readiness.ts';
-import { replicaStates } from '../hosts/read-replicas.ts';
+import { replicaStates } from '../hosts/replica-hosts.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { ask, words } from '../hosts/shell-host.ts';
 import { requireName } from '../pki/node-address.ts';

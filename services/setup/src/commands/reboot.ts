@@ -15,7 +15,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { REBOOT_DUE, runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
-import { isPaused, onlyFollows, replicaStates } from '../hosts/read-replicas.ts';
+import { isPaused, onlyFollows, replicaStates } from '../hosts/replica-hosts.ts';
 import { type Step, takeSteps } from '../hosts/setup-steps.ts';
 import { ask, words } from '../hosts/shell-host.ts';
 

@@ -3,7 +3,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { askCluster, groupsIn } from './cluster-survey.ts';
-import { replicaStates } from './read-replicas.ts';
+import { replicaStates } from './replica-hosts.ts';
 import type { Step } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 

@@ -54,7 +54,7 @@ export interface Assignment {
   readonly commits: CommitPolicy;
   readonly firstHost: string;
   readonly acceptedLoss: number | undefined;
-  /** All hosts in the settings `read-replicas` and `delayed-replicas`. See read-replica.ts for when that takes effect. */
+  /** The hosts in `read-replicas` and `delayed-replicas`. read-replica.ts decides when that takes effect. */
   readonly readReplicas: readonly string[];
   /** The setting `delay` if this host is in `delayed-replicas`, otherwise 0. */
   readonly delay: Duration;

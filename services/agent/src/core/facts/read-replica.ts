@@ -1,5 +1,5 @@
 // When a host is a read replica (D10). Its settings name it, but as long as it is among the hosts in sync it works as
-// any standby: confirmed commits may depend on it. So changed settings, and an accepted loss, need no rules of their own.
+// any standby: confirmed commits may depend on it. So changed settings and an accepted loss need no further rules.
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment, InSync } from './agent-assignment.ts';
 import { keptIn } from './kept-value.ts';
@@ -16,7 +16,7 @@ export function isReadReplica(assignment: Assignment): boolean {
   return ![...members, ...next].includes(assignment.host);
 }
 
-/** Whether the settings keep this host from the role, even while it is in sync. An earlier leader knows only exit codes. */
+/** Whether this host must not be promotable, even while it is in sync: an earlier leader knows only exit codes. */
 export function isKeptFromRole(assignment: Assignment, { members }: InSync): boolean {
   return isNamedReplica(assignment) && members.join() !== assignment.host;
 }

@@ -25,20 +25,24 @@ export function replicaStateOf(
 }
 
 function faultOfSettings(assignment: Assignment): string | undefined {
-  const { readReplicas, members, host, isPromoted, commits } = assignment;
-  if (isNamedReplica(assignment) && isPromoted)
-    return `the primary ${host} is named as a read replica, so it follows for good once another host is master. If that is not meant, remove it from the service's file`;
-  if (isNamedReplica(assignment) && !isReadReplica(assignment)) {
-    if (assignment.inSync?.members.join() === host)
-      return `${host} is named as a read replica, but is the only host in sync: it replays without a delay, and takes over`;
-    const until =
-      commits === 'strict' ? 'two other hosts are in sync' : 'the leader has removed it';
-    return `${host} is named as a read replica, but is still in sync: it works as a standby, without a delay, until ${until}`;
-  }
+  const { readReplicas, members, host, isPromoted } = assignment;
+  if (isNamedReplica(assignment) && !isReadReplica(assignment))
+    return `${isPromoted ? 'the primary ' : ''}${host} is named as a read replica, ${meanwhile(assignment)}`;
   const unknown = readReplicas.filter((named) => !members.some(({ name }) => name === named));
   if (!isPromoted || unknown.length === 0) return undefined;
   const known = members.map(({ name }) => name).join(', ');
-  return `the service's file names ${unknown.join(' and ')} as a read replica, but the hosts are ${known}: correct the name, or add the host`;
+  const cause = `the service's file names ${unknown.join(' and ')} as a read replica, but the hosts are ${known}`;
+  return `${cause}: correct the name, or add the host`;
+}
+
+/** What a named host does as long as the cluster depends on it. */
+function meanwhile({ host, isPromoted, inSync, commits }: Assignment): string {
+  if (isPromoted)
+    return "and will be one when another host is master. If that is not meant, remove it from the service's file";
+  if (inSync?.members.join() === host)
+    return 'but is the only host in sync: it replays without a delay, and takes over';
+  const until = commits === 'strict' ? 'two other hosts are in sync' : 'the leader has removed it';
+  return `but is still in sync: it works as a standby, without a delay, until ${until}`;
 }
 
 /** Only a warning: a takeover works all the same. */

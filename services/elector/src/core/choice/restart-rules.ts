@@ -61,7 +61,7 @@ export function objectionToRestart(hosts: readonly string[], scope: Scope): stri
   return undefined;
 }
 
-/** A server forgets in a restart that its replay was paused, and would replay what the administrator is holding back. */
+/** A server forgets in a restart that its replay was paused, and would replay the changes that were held back. */
 function isPausedReplica(host: string, input: RuleInput): boolean {
   return readReplicaStates(heardReport(host, input)).includes('paused');
 }
