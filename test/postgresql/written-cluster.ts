@@ -1,6 +1,6 @@
 // Three hosts with PostgreSQL and koi, made from nothing before the tests of a file, and a client that writes all the
 // time.
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import anyTest from 'ava';
@@ -17,23 +17,32 @@ export const hosts = ['a', 'b', 'c'] as const;
 export let files: PostgresFiles;
 export let cluster: TestCluster;
 export let writer: SteadyWriter;
-let network: TestNetwork;
+export let network: TestNetwork;
+
+/** Further hosts, and the settings of all hosts that make them read replicas. */
+interface Replicas {
+  readonly hosts: readonly string[];
+  readonly settings: Readonly<Record<string, unknown>>;
+  /** Further lines for the configuration of all servers. */
+  readonly configuration?: string;
+}
 
 /** `patience`: the limit of every wait. `hasOwnMounts`: whether each host has mounts of its own. */
 export function useWrittenCluster(
   patience: number,
   hasOwnMounts = false,
   options: ClusterOptions = {},
+  replicas: Replicas = { hosts: [], settings: {} },
 ): void {
   anyTest.before('start', async () => {
-    await start(patience, hasOwnMounts, options);
+    await start(patience, hasOwnMounts, options, replicas);
   });
   anyTest.after.always('remove', async () => {
     writer?.end();
     await cluster?.close();
     network?.close();
     files?.remove();
-    if (cluster !== undefined) for (const host of hosts) emptyRun(host);
+    if (cluster !== undefined) for (const host of cluster.others()) emptyRun(host);
   });
 }
 
@@ -55,22 +64,31 @@ async function start(
   patience: number,
   hasOwnMounts: boolean,
   options: ClusterOptions,
+  replicas: Replicas,
 ): Promise<void> {
-  files = new PostgresFiles(hosts);
-  network = await TestNetwork.open([...hosts, 'client']);
+  const all = [...hosts, ...replicas.hosts];
+  files = new PostgresFiles(all);
+  for (const host of all)
+    appendFileSync(
+      join(files.folder, host, 'configuration/postgresql.conf'),
+      replicas.configuration ?? '',
+    );
+  network = await TestNetwork.open([...all, 'client']);
   const mounts = hasOwnMounts ? ['unshare', '--mount', '--'] : [];
   const enter = (host: string) => [...network.enter(host), ...mounts];
   cluster = await TestCluster.start({
     ...options,
+    hosts: all,
     network: { addressOf: (host) => network.addressOf(host), enter },
     patience,
     web: false,
     addServices: (host, services) => {
-      writeAgentFolder(services, 'postgresql', files.settingsOf(host));
+      writeAgentFolder(services, 'postgresql', { ...files.settingsOf(host), ...replicas.settings });
     },
   });
-  const { master } = await cluster.untilSettled();
-  await untilInSync();
+  // Read replicas never stand by.
+  if (replicas.hosts.length === 0) await cluster.untilSettled();
+  const { master } = await untilInSync();
   sql(master, 'create role app login');
   sql(master, 'create table row (number bigint)');
   sql(master, 'grant all on row to app');
@@ -87,6 +105,18 @@ export function untilInSync(): Promise<Cluster> {
   return cluster.until('all hosts are in sync', ({ replicated: [service] }) => {
     return service?.inSync.length === 3;
   });
+}
+
+/** Replaces a text in the service's file of one host. Resolves with a function that undoes that. */
+export async function changeFile(host: string, text: string, instead: string) {
+  const file = join(cluster.servicesOf(host), '50-postgresql/koi-service.yaml');
+  const before = readFileSync(file, 'utf8');
+  const put = async (content: string) => {
+    writeFileSync(file, content);
+    await cluster.admin.of(host).reconfigure({ runner: host });
+  };
+  await put(before.replace(text, instead));
+  return () => put(before);
 }
 
 /** The number of the server's main process. */

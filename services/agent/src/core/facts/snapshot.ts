@@ -111,10 +111,14 @@ export interface Standby extends Answering {
   /** It is sealed, and has replayed every complete record. */
   readonly hasReplayedAll: boolean;
   readonly isPaused: boolean;
+  /** Its replay waits until the next change is as old as the delay. Absent: no. */
+  readonly isDelaying?: boolean;
   /** It confirms commits before they are on its disk, and its host has booted since: this host has them all. */
   readonly mayLackFrom?: string;
   /** The setting without which it cannot continue to replay, and which only a restart gives it. */
   readonly lackingSetting: string | undefined;
+  /** What it needs since it has become a read replica, or has ceased to be one, if only a restart gives it that. */
+  readonly outdatedStart?: string | undefined;
   /** Whether it can fetch the log from an archive, and whether it does. */
   readonly archive: 'none' | 'unused' | 'used';
 }
