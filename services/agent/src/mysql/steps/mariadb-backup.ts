@@ -16,9 +16,10 @@ import type { JobTask } from '../../io/background-job.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { pause, unlessAborted } from '../../io/waiting.ts';
-import { type Connection, replicationOf } from '../server/server-look.ts';
+import { type Connection, connectionsOf, replicationOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { literal, Text } from '../server/sql-session.ts';
+import { forward } from './backup-stream.ts';
 import { waitsInVain, withoutWriters } from './waiting-commits.ts';
 
 /** The last file of a copy. */
@@ -146,7 +147,17 @@ async function passWaitingCommits(instance: SqlInstance, task: JobTask): Promise
     await withoutWriters(instance, () => pause(100, task.signal), task);
 }
 
-async function sendBackup(instance: SqlInstance, socket: TLSSocket, task: JobTask): Promise<void> {
+async function holdsUpClients({ steps, dialect }: SqlInstance): Promise<boolean> {
+  const condition = "user <> 'koi' and state like '%backup lock'";
+  return (await connectionsOf(await steps.get(), dialect, condition)).length > 0;
+}
+
+async function sendBackup(
+  instance: SqlInstance,
+  name: string,
+  socket: TLSSocket,
+  task: JobTask,
+): Promise<void> {
   const { places, settings, run } = instance;
   const words = [
     '--backup',
@@ -166,7 +177,11 @@ async function sendBackup(instance: SqlInstance, socket: TLSSocket, task: JobTas
     2_000,
   );
   try {
-    await pipeline(backup.stdout, socket, { signal: task.signal, end: false });
+    await forward(backup.stdout, socket, {
+      holdsUpClients: () => holdsUpClients(instance),
+      yieldsToClients: instance.assignment.readReplicas.includes(name),
+      signal: task.signal,
+    });
     const { succeeded, last } = await end;
     if (!succeeded) throw new Error(`mariadb-backup has failed: ${last}`);
   } finally {
@@ -203,7 +218,7 @@ export async function sendCopy(
     });
     socket.setTimeout(silenceMax, () => socket?.destroy(new Error('it takes no more data')));
     await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
-    await sendBackup(instance, socket.resume(), task);
+    await sendBackup(instance, name, socket.resume(), task);
     // The receiver of an earlier release looks for the last file twice a second, and gives up when its request ends.
     await pause(1_000, task.signal);
   } catch (error) {

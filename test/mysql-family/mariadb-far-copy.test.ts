@@ -1,0 +1,32 @@
+// Tests that a copy for a read replica does not keep the primary locked when the link between them breaks.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import { MARIADB } from './server-kind.ts';
+import { SqlTrial } from './sql-trial.ts';
+
+const test = skipIfMissing(anyTest.serial, MARIADB.missing);
+
+test('D10: clients do not wait for a copy whose link has broken', async (t) => {
+  const trial = await SqlTrial.openFor(t, MARIADB, { 'read-replicas': ['c'] });
+  trial.run('a', 'start');
+  trial.mustPromote('a');
+  // The backup reads such a table under its lock.
+  const table =
+    "create table bulk engine = MyISAM select repeat('x', 1000) text from seq_1_to_80000";
+  trial.sql('a', `create database shop; use shop; ${table}`);
+  const slow = 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128k latency 1s'.split(' ');
+  trial.network.run('a', 'env', ...slow);
+  const copy = join(trial.files.folder, 'c/data/koi.new');
+  await trial.until('the table arrives', () => existsSync(join(copy, 'shop/bulk.MYD')), ['a', 'c']);
+  trial.network.unplug('c');
+  t.is(
+    trial.sql(
+      'a',
+      "set lock_wait_timeout = 20; insert into shop.bulk values ('y'); select row_count()",
+    ),
+    '1',
+  );
+  t.true(existsSync(copy), 'the copy is not complete');
+});
