@@ -27,6 +27,11 @@ settings:
     summary: the number of replicas that must keep up; with fewer, the master refuses writes
     type: number
     default: 0
+  read-replicas:
+    summary: hosts that follow the master, but are never waited for and never take over; see [REPLICAS](REPLICAS.md)
+    type: text
+    many: true
+    example: d
   accept-loss:
     summary: the number of the epoch whose data may be lost, as shown in koi's log
     type: number

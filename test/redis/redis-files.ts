@@ -7,6 +7,7 @@ import {
   chownSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -65,6 +66,11 @@ export class RedisFiles {
   /** Adds a line to a host's configuration. The last line for a setting counts. */
   configure(host: string, line: string): void {
     appendFileSync(join(this.folder, `${host}.conf`), `${line}\n`);
+  }
+
+  /** The text of its server's log. */
+  logOf(host: string): string {
+    return readFileSync(join(this.folder, host, 'log'), 'utf8');
   }
 
   /** Keeps a host's server from writing files, as if its disk were full. */

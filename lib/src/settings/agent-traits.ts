@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
 import { section, sectionOf, wanted } from '../config/config-value.ts';
-import { prose, type Setting } from './setting.ts';
+import { prose, type Setting, sentence } from './setting.ts';
 
 export const TRAITS_FILE = 'traits.yaml';
 
@@ -19,6 +19,10 @@ export interface AgentTraits {
   readonly names: Readonly<Record<string, (typeof TARGETS)[number]>>;
   /** The values with which nothing runs on a standby. Absent: something always does. */
   readonly 'idle-standby'?: Readonly<Record<string, string>> | undefined;
+  /** What a service must not set, or not together, and why. These may be settings that only other agents have. */
+  readonly refuses?:
+    | readonly { readonly settings: readonly string[]; readonly why: string }[]
+    | undefined;
 }
 
 /** Rejects with a `ConfigError` that lists the problems of the file. */
@@ -31,10 +35,18 @@ export async function readTraits(
   const isKnown = (name: string) => settings.some((one) => one.name === name);
   const setting = v.pipe(v.string(), v.check(isKnown, 'is no setting in agent.yaml'));
   const target = v.picklist(TARGETS, wanted(`one of ${TARGETS.join(', ')}`));
+  const refusal = section({
+    settings: v.pipe(
+      v.array(prose, wanted('a list of settings')),
+      v.minLength(1, 'must not be empty'),
+    ),
+    why: sentence,
+  });
   const schema = section({
     restart: v.optional(v.array(setting, wanted('a list of settings')), []),
     names: v.optional(sectionOf(setting, target, 'a section of settings'), {}),
     'idle-standby': v.optional(sectionOf(setting, prose, 'a section of settings')),
+    refuses: v.optional(v.array(refusal, wanted('a list of refusals'))),
   });
   return checkedContent(
     new ConfigSource(await readConfigText(file, { lasting: true }), file),

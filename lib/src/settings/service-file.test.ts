@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ConfigError } from '../config/config-error.ts';
 import { makeAgents, PROXY } from './agent.fixture.ts';
+import { findAgentsFolder } from './agent-file.ts';
 import { parseServiceFile, readServiceFile, type ServiceSettings } from './service-file.ts';
 
 async function read(
@@ -59,6 +60,22 @@ test('an agent says which settings need a restart, and when its standby is idle'
   t.deepEqual(found.restart, { unit: 'KOI_SET_UNIT' });
   t.false(found.isIdleStandby);
   t.true((await read(t, 'agent: proxy\nunit: a\nmode: tcp\n', agents)).isIdleStandby);
+});
+
+test('what a database cannot do is refused with cause and remedy', async (t) => {
+  const agents = findAgentsFolder();
+  const redis = 'agent: redis\npassword-file: /password\nread-replicas: [d]\n';
+  const [delayed = '', delay = ''] = await refused(
+    t,
+    `${redis}delayed-replicas: [e]\ndelay: 1h\n`,
+    agents,
+  );
+  t.regex(delayed, /^4:1: delayed-replicas: cannot be used: Redis cannot .* Use read-replicas/);
+  t.regex(delay, /^5:1: delay: cannot be used: /);
+  const [both = ''] = await refused(t, `${redis}min-replicas-to-write: 1\n`, agents);
+  t.regex(both, /^3:1: read-replicas: cannot be used with min-replicas-to-write: .* Remove one/);
+  const { variables } = await read(t, `${redis}min-replicas-to-write: 0\n`, agents);
+  t.is(variables['KOI_SET_READ_REPLICAS'], 'd');
 });
 
 test('each setting is a text, and a missing one has its default', async (t) => {

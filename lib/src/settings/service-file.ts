@@ -10,7 +10,7 @@ import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
 import { duration, integer, optionalSection, section } from '../config/config-value.ts';
 import { type Agent, agentNames, readAgent } from './agent-file.ts';
-import { readTraits } from './agent-traits.ts';
+import { type AgentTraits, readTraits } from './agent-traits.ts';
 import { readChoice, valueSchema, variableOf } from './setting.ts';
 
 /** The name of this file in a service's directory. */
@@ -82,6 +82,8 @@ export async function parseServiceFile(written: string, file: string, agents: st
   const agent = await agentIn(source, agents);
   const { settings = [] } = agent ?? {};
   const folder = dirname(file);
+  const traits = agent && (await readTraits(agent.folder, settings));
+  checkRefusals(source, settings, traits?.refuses);
   const own = settings.map((setting) => {
     const schema = valueSchema(setting, folder);
     return [setting.name, setting.required ? v.optional(schema, '') : v.optional(schema)] as const;
@@ -103,15 +105,38 @@ export async function parseServiceFile(written: string, file: string, agents: st
   return {
     agent: agent?.folder ?? '',
     variables,
-    ...(agent && (await traitsOf(agent, variables))),
+    ...(agent && traits && traitsOf(agent, traits, variables)),
     status,
     timeouts: Object.fromEntries(timeouts.filter(([, time]) => time !== undefined)),
   };
 }
 
-async function traitsOf(agent: Agent, variables: ServiceSettings['variables']) {
+/** A setting with its default value counts as not set. */
+function checkRefusals(
+  source: ConfigSource,
+  known: Agent['settings'],
+  refusals: AgentTraits['refuses'] = [],
+): void {
+  const written: Readonly<Record<string, unknown>> = Object(source.content);
+  const isSet = (name: string) => {
+    if (written[name] === undefined) return false;
+    const setting = known.find((one) => one.name === name);
+    return (
+      !setting || v.safeParse(valueSchema(setting, '/'), written[name]).output !== setting.unset
+    );
+  };
+  const problems = refusals
+    .filter(({ settings }) => settings.every(isSet))
+    .map(({ settings: [name = '', ...others], why }) => {
+      const together = others.length === 0 ? '' : ` with ${others.join(' and ')}`;
+      return source.atKey([name], `cannot be used${together}: ${why}`);
+    });
+  if (problems.length > 0) throw new ConfigError(problems);
+}
+
+function traitsOf(agent: Agent, traits: AgentTraits, variables: ServiceSettings['variables']) {
   const textOf = (name: string) => variables[variableOf({ name })] ?? '';
-  const { restart, 'idle-standby': idle } = await readTraits(agent.folder, agent.settings);
+  const { restart, 'idle-standby': idle } = traits;
   const given = agent.settings.filter(({ name, unset }) => textOf(name) !== unset);
   const digests = given.map(({ name }) => `${name}=${digestOf(textOf(name))}`);
   const kept = agent.settings.filter(({ name }) => restart.includes(name));

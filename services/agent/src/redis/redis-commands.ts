@@ -38,6 +38,15 @@ export async function demote(
   await unlessAborted(connection.use(patience, work), signal);
 }
 
+export async function dropReplicas(
+  { connection }: RedisInstance,
+  addresses: readonly string[],
+): Promise<void> {
+  const list = String(await connection.send('CLIENT', 'LIST', 'TYPE', 'replica'));
+  for (const [, id = '', address = ''] of list.matchAll(/^id=(\d+) addr=\[?([^\s\]]+)\]?:\d+ /gm))
+    if (addresses.includes(address)) await connection.send('CLIENT', 'KILL', 'ID', id);
+}
+
 export async function givePassword(
   { connection, settings, run }: RedisInstance,
   task: Task,

@@ -7,7 +7,14 @@ import type { Agent, Database, Task } from '../io/database.ts';
 import type { Environment } from '../io/stub-link.ts';
 import { lastWarnings } from './data-files.ts';
 import { inspectDisk, inspectHost } from './inspect-redis-host.ts';
-import { demote, endScript, givePassword, promote, writeLog } from './redis-commands.ts';
+import {
+  demote,
+  dropReplicas,
+  endScript,
+  givePassword,
+  promote,
+  writeLog,
+} from './redis-commands.ts';
 import { configurationIn } from './redis-configuration.ts';
 import { RedisInstance } from './redis-instance.ts';
 import { RedisObserver } from './redis-observer.ts';
@@ -82,6 +89,8 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
         return await promote(instance, task);
       case 'demote':
         return await demote(instance, step.patience, task);
+      case 'drop-replicas':
+        return await dropReplicas(instance, step.addresses);
       case 'tell-errors':
         for (const line of lastWarnings(configurationIn(settings.configuration))) task.say(line);
         return;

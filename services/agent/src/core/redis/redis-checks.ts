@@ -2,6 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../facts/snapshot.ts';
 import { loginResult, resultOf } from '../rules/readiness.ts';
+import { hasUnboundedBuffer } from './read-replica-rules.ts';
 import { lastingMaster, type RedisSituation } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
 
@@ -64,6 +65,15 @@ const CHECKS: readonly RedisCheck[] = [
       return why === undefined
         ? undefined
         : { failure: `the server needs a restart for the new password: ${why}` };
+    },
+  },
+  {
+    name: 'limits-replica-buffers',
+    isWarning: true,
+    result: ({ server, assignment, settings }) => {
+      if (assignment.readReplicas.length === 0) return undefined;
+      const text = `a slow read replica can use up the master's memory: set client-output-buffer-limit replica in ${settings.configuration}`;
+      return { failure: hasUnboundedBuffer(server) ? text : undefined };
     },
   },
   {

@@ -150,7 +150,53 @@ const LEFT_BEHIND = {
   demote: { seen: { server: ALONE } },
 };
 
+const ONLY_B = { commits: 'off', members: ['b'], next: [] } as const;
+const READ_REPLICA = { readReplicas: ['a'], inSync: ONLY_B };
+
 const ROWS: Readonly<Record<string, Row>> = {
+  'D10: a read replica serves readers, and is no standby': {
+    given: READ_REPLICA,
+    ending: 'live',
+    reports: { readReplica: 'serving' },
+  },
+  'D10: it serves nobody while its master does not answer it': {
+    given: READ_REPLICA,
+    seen: {
+      probes: {
+        ...SNAPSHOT.probes,
+        logins: new Map([['b', { triedAt: 0, failure: { kind: 'silent', why: 'why', since: 0 } }]]),
+      },
+    },
+    ending: 'live',
+    reports: { readReplica: 'unready' },
+  },
+  'D10: nor after it has lost its data': {
+    given: { ...READ_REPLICA, ...SEALING },
+    seen: { server: { ...ALONE, hasKeys: false }, loaded: RESTARTED },
+    ending: 'live',
+    reports: { readReplica: 'unready', position: '0' },
+  },
+  'D10: its settings accept no loss': {
+    given: { ...READ_REPLICA, ...SEALING, acceptedLoss: 7 },
+    ending: 'live',
+    reports: { acceptsLoss: false, position: '7.500' },
+  },
+  'D10: it is a standby while it is in sync': { given: { readReplicas: ['a'] }, ending: 'standby' },
+  'D10: a master reports its lag, but never that it keeps up': {
+    given: { ...MASTER, readReplicas: ['b'] },
+    seen: { server: WRITABLE },
+    ending: 'promoted',
+    reports: {
+      replicas: { commits: 'off', hosts: [] },
+      lags: [{ host: 'b', unflushed: 20n, unreplayed: 20n }],
+      keep: '7 + a -b',
+    },
+  },
+  'D10: a master that cannot save does not give way to it': {
+    given: { ...MASTER, readReplicas: ['b'] },
+    seen: { server: { ...WRITABLE, refusal: 'MISCONF' } },
+    ending: 'promoted',
+  },
   'a replica that follows rests': { ending: 'standby', reports: { data: '500.0', rest: 10_000 } },
   'a replica follows a master that takes writes': {
     seen: { server: ALONE },
@@ -402,6 +448,22 @@ test('a correction that has failed is a failed check', (t) => {
   });
   const failed = reports?.checks?.filter(({ result }) => result !== 'passed');
   t.like(failed, [{ name: 'settings-in-force', text: 'koi cannot set replica-read-only: NOPERM' }]);
+});
+
+test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {
+  const resultWith = (limit: string) => {
+    const config = new Map([
+      ['client-output-buffer-limit', `normal 0 0 0 slave ${limit} pubsub 1 1 1`],
+    ]);
+    const { reports } = play({
+      given: READ_REPLICA,
+      seen: { server: { ...REPLICA, config } },
+      ending: 'live',
+    });
+    return reports?.checks?.find(({ name }) => name === 'limits-replica-buffers')?.result;
+  };
+  t.is(resultWith('0 0 0'), 'warning');
+  t.is(resultWith('268435456 0 0'), 'passed');
 });
 
 test('rights that cannot be tried are not reported as checked', (t) => {

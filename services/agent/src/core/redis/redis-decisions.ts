@@ -6,6 +6,8 @@ import type { Assignment } from '../facts/agent-assignment.ts';
 import { withOutcome } from '../facts/agent-memory.ts';
 import type { End } from '../facts/move.ts';
 import { end } from '../rules/agent-rule.ts';
+import { replicaChecks } from '../rules/replica-reports.ts';
+import { redisReplicaStateOf } from './read-replica-rules.ts';
 import { redisChecksOf } from './redis-checks.ts';
 import { REDIS_PROMOTE_RULES } from './redis-promote-rules.ts';
 import { holdingsOf, progressOf } from './redis-reports.ts';
@@ -79,8 +81,13 @@ export function decideRedis(
 
 /** Adds what every status reports, whichever rule has ended it. */
 function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): End {
-  const { server, password } = situation;
-  const common = { ...reports, checks: redisChecksOf(situation) };
+  const { server, password, assignment, now } = situation;
+  const readReplica = redisReplicaStateOf(situation);
+  const common = {
+    ...reports,
+    ...(readReplica && { readReplica }),
+    checks: [...redisChecksOf(situation), ...replicaChecks(assignment, now)],
+  };
   if (server.kind !== 'answering') return end(ending, say, common);
   const answered = { ...situation, server };
   const isSettled =

@@ -94,9 +94,11 @@ export function replicaOf(
   );
 }
 
-/** The members whose servers are at most a few seconds behind this one. */
+/** The members whose servers are at most a few seconds behind this one. Nothing waits for a read replica. */
 export function followersOf(situation: RedisSituation<Answering>): readonly Member[] {
-  return situation.assignment.members.filter((member) => {
+  const { members, readReplicas } = situation.assignment;
+  return members.filter((member) => {
+    if (readReplicas.includes(member.name)) return false;
     const replica = replicaOf(situation, member);
     return replica?.isOnline === true && replica.lag <= LAG_MAX;
   });

@@ -35,6 +35,8 @@ export type RedisStep =
       readonly pausesWrites: boolean;
       readonly patience: Duration;
     }
+  /** Closes the connections of the replicas at these addresses. */
+  | { readonly kind: 'drop-replicas'; readonly addresses: readonly string[] }
   /** Makes the server a replica without a master, and closes its clients' connections. */
   | { readonly kind: 'demote'; readonly patience: Duration }
   /** Copies the server's last warnings to koi's log. */

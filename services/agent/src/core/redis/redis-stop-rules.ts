@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { lastOutcome } from '../facts/agent-situation.ts';
 import type { End } from '../facts/move.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
+import { DROP_READ_REPLICAS } from './read-replica-rules.ts';
 import {
   followersOf,
   hasCopy,
@@ -152,7 +153,18 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
 export const REDIS_STOP_RULES: readonly RedisRule[] = [
   AFTER_THE_STOP,
   { name: 'wait-for-an-answer', move: (situation) => waitForAnswer(situation, answerMax) },
-  { name: 'stop', move: (situation) => once(situation, stopStepOf(situation)) },
+  ...ofRedis('answering', [DROP_READ_REPLICAS]),
+  {
+    name: 'stop',
+    move: (situation) => {
+      const why = lastOutcome(situation, 'drop-replicas')?.failure;
+      return once(
+        situation,
+        stopStepOf(situation),
+        why && `the server may wait for its read replicas: ${why}`,
+      );
+    },
+  },
 ];
 
 export const REDIS_FAILED_RULES: readonly RedisRule[] = [

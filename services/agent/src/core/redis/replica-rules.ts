@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../facts/agent-assignment.ts';
 import { lastOutcome, outcomeOf } from '../facts/agent-situation.ts';
 import type { End } from '../facts/move.ts';
+import { isReadReplica } from '../facts/read-replica.ts';
 import { end, once } from '../rules/agent-rule.ts';
 import { holdingsOf } from './redis-reports.ts';
 import {
@@ -76,19 +77,17 @@ function follow(
 /** Until there is a new master, the server may follow the old one: nothing is guaranteed, and its last writes help. */
 function standBy(situation: RedisSituation<Answering>): End {
   const { assignment, kept } = situation;
-  const reports = { acceptsLoss: acceptsLoss(situation) };
-  if (!assignment.isSealing || kept === undefined) return end('standby', undefined, reports);
+  // D10: a read replica is never ready to be promoted, so no leader of any release chooses it.
+  const ending = isReadReplica(assignment) ? 'live' : 'standby';
+  const reports = { acceptsLoss: acceptsLoss(situation) && ending === 'standby' };
+  if (!assignment.isSealing || kept === undefined) return end(ending, undefined, reports);
   const { position } = holdingsOf(situation);
   const listed = { commits: 'off', hosts: [kept.master, ...kept.close] } as const;
-  return end(
-    'standby',
-    position === '0' ? 'has no data, and the last master had some' : undefined,
-    {
-      ...reports,
-      position,
-      ...(assignment.inSync === undefined && { replicas: listed }),
-    },
-  );
+  return end(ending, position === '0' ? 'has no data, and the last master had some' : undefined, {
+    ...reports,
+    position,
+    ...(assignment.inSync === undefined && { replicas: listed }),
+  });
 }
 
 export const REPLICA_RULES: readonly RedisRule<Answering>[] = [

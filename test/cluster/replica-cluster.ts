@@ -1,0 +1,117 @@
+// Three hosts with koi and one database: a and b can be master, and c is a read replica.
+import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { type ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import type { Settings } from '../agents/trial-service.ts';
+import { writeAgentFolder } from './agent-folder.ts';
+import { TestCluster } from './test-cluster.ts';
+import { TestNetwork } from './test-network.ts';
+
+function runnerOf({ runners }: Cluster, host: string) {
+  return runners.find(({ name }) => name === host);
+}
+
+function isPromoted(now: Cluster, host: string): boolean {
+  return now.master === host && runnerOf(now, host)?.services[0]?.state === ServiceState.PROMOTED;
+}
+
+export class ReplicaCluster {
+  readonly network: TestNetwork;
+  readonly koi: TestCluster;
+  /** Changes the service's file on all hosts. */
+  readonly change: (settings: Settings) => void;
+
+  private constructor(
+    network: TestNetwork,
+    koi: TestCluster,
+    change: (settings: Settings) => void,
+  ) {
+    this.network = network;
+    this.koi = koi;
+    this.change = change;
+  }
+
+  static async open(
+    agent: string,
+    settingsOf: (host: string) => Settings,
+  ): Promise<ReplicaCluster> {
+    const network = await TestNetwork.open(['a', 'b', 'c']);
+    const directories = new Map<string, string>();
+    const koi = await TestCluster.start({
+      network,
+      patience: 60_000,
+      web: false,
+      addServices: (host, services) => {
+        rmSync(join(services, '10-store'), { recursive: true });
+        writeAgentFolder(services, agent, { ...settingsOf(host), 'read-replicas': ['c'] });
+        directories.set(host, services);
+      },
+    });
+    return new ReplicaCluster(network, koi, (settings) => {
+      for (const [host, services] of directories) {
+        const [draft, file] = [`${services}.new`, `50-${agent}/koi-service.yaml`];
+        mkdirSync(draft);
+        writeAgentFolder(draft, agent, { ...settingsOf(host), ...settings });
+        renameSync(join(draft, file), join(services, file));
+        rmSync(draft, { recursive: true });
+      }
+    });
+  }
+
+  /** Waits until this host is master, exactly a and b are in sync, and c has this state, if one is given. */
+  async untilReady(master: string, state?: ReadReplicaState): Promise<void> {
+    await this.koi.until(`${master} is master, and the state of c is ${state}`, (now) => {
+      const standby = runnerOf(now, master === 'a' ? 'b' : 'a');
+      const found = runnerOf(now, 'c')?.services[0]?.replication?.readReplica;
+      const isInSync = now.replicated[0]?.inSync.toSorted().join() === 'a,b';
+      return (
+        isPromoted(now, master) &&
+        standby?.state === RunnerState.STANDBY &&
+        isInSync &&
+        found === (state ?? found)
+      );
+    });
+  }
+
+  /** Waits until the master reports such a lag of c. */
+  async untilLag(isSo: (bytes: bigint) => boolean): Promise<void> {
+    await this.koi.until('c has the lag', (now) => {
+      const { lags = [] } = runnerOf(now, now.master)?.services[0] ?? {};
+      return lags.some(
+        ({ host, bytes, replayBytes }) => host === 'c' && isSo(replayBytes ?? bytes),
+      );
+    });
+  }
+
+  /** Waits until a check of c has such a text. */
+  async untilCheck(name: string, text: RegExp): Promise<void> {
+    await this.koi.until(`${name} of c says ${text}`, (now) => {
+      const { checks = [] } = runnerOf(now, 'c')?.services[0] ?? {};
+      return checks.some((one) => one.name === name && text.test(one.text));
+    });
+  }
+
+  async switchOver(to: string): Promise<void> {
+    await this.koi.admin.of(to).promoteRunner({ runner: to });
+    await this.untilReady(to);
+  }
+
+  /** The services of a and b die, and an administrator makes c the master. Their electors stay, for the majority. */
+  async loseMainSite(): Promise<void> {
+    for (const host of ['a', 'b']) this.koi.host(host).kill();
+    for (const host of ['a', 'b']) this.koi.host(host).start(false);
+    await this.koi.until('nobody is master', (now) => now.master === '');
+    await this.koi.admin.of('c').promoteRunner({ runner: 'c', acceptLoss: true });
+    await this.koi.until('c is master', (now) => isPromoted(now, 'c'));
+  }
+
+  async close(): Promise<void> {
+    await this.koi.close();
+    this.network.close();
+    for (const name of readdirSync('/run'))
+      if (name.startsWith(`koi-${this.koi.name}-`))
+        rmSync(join('/run', name), { recursive: true, force: true });
+  }
+}

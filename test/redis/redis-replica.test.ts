@@ -1,0 +1,59 @@
+// Tests a read replica of Redis with koi: a and b can be master, and c only follows. Each test continues the one before.
+import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import { ReplicaCluster } from '../cluster/replica-cluster.ts';
+import { ask, infoOf, missing, RedisFiles } from './redis-files.ts';
+
+const test = skipIfMissing(anyTest.serial, missing);
+
+let files: RedisFiles;
+let cluster: ReplicaCluster;
+
+anyTest.before('start', async () => {
+  files = new RedisFiles(['a', 'b', 'c']);
+  cluster = await ReplicaCluster.open('redis', (host) => files.settingsOf(host));
+});
+anyTest.after.always('remove', async () => {
+  await cluster?.close();
+  files?.remove();
+});
+
+async function untilHas(key: string): Promise<void> {
+  await cluster.koi.until(`c has ${key}`, () => ask(cluster.network, 'c', 'get', key) === '1');
+}
+
+test('D10: it follows with a known lag, and cannot be promoted', async (t) => {
+  const { master } = await cluster.koi.until(
+    'two hosts are in sync',
+    (now) => now.replicated[0]?.inSync.length === 2,
+  );
+  await cluster.untilReady(master, ReadReplicaState.SERVING);
+  await cluster.switchOver('a');
+  t.is(ask(cluster.network, 'a', 'set', 'first', '1'), 'OK');
+  await untilHas('first');
+  await cluster.untilLag((bytes) => bytes === 0n);
+  await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
+    message: /read replica/,
+  });
+});
+
+test('D10: neither a switchover nor a stop waits for it, and it finds the next master', async (t) => {
+  const { network, koi } = cluster;
+  network.unplug('c');
+  t.is(ask(network, 'a', 'set', 'second', '1'), 'OK');
+  await cluster.switchOver('b');
+  t.notRegex(koi.host('a').lines('runner').join('\n'), /c does not have all writes/);
+  await koi.admin.of('a').stopRunner({ runner: 'a' });
+  await koi.until('the server of a has ended', () => infoOf(network, 'a', 'role') === '');
+  t.notRegex(files.logOf('a'), /Lagging replica/);
+  network.plug('c');
+  await untilHas('second');
+  t.is(infoOf(network, 'c', 'master_host'), network.addressOf('b'));
+});
+
+test('D10: after an accepted loss it is the master', async (t) => {
+  await cluster.loseMainSite();
+  t.is(ask(cluster.network, 'c', 'incr', 'second'), '2');
+  t.deepEqual(cluster.koi.faults(), []);
+});
