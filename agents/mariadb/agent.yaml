@@ -20,6 +20,20 @@ settings:
     type: choice
     choices: [available, strict, "off"]
     default: available
+  read-replicas:
+    summary: hosts that follow the primary, but are never waited for and never take over; see [REPLICAS](REPLICAS.md)
+    type: text
+    many: true
+    example: d
+  delayed-replicas:
+    summary: read replicas that replay each commit only when it is as old as `delay`
+    type: text
+    many: true
+    example: e
+  delay:
+    summary: by how much `delayed-replicas` are late
+    type: duration
+    default: 1h
   port:
     summary: the server's port, the same on all hosts
     type: number

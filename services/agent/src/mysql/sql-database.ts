@@ -91,7 +91,7 @@ class SqlDatabase implements Database {
 
   async perform(step: Step, task: Task): Promise<Findings | undefined> {
     const { instance } = this.#assigned.server;
-    if (step.kind === 'compare') return await compare(instance, step.patience, task);
+    if (step.kind === 'compare') return await compare(this.#assigned.server, step.patience, task);
     if (step.kind === 'ask-master') {
       const { primary, ...findings } = await askPrimary(instance, 0, task);
       return findings;

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { isNamedReplica } from '../core/facts/read-replica.ts';
 import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/facts/snapshot.ts';
 import { MYSQL_TRAITS } from '../core/facts/traits.ts';
 import { markOf } from '../core/mysql/role-text.ts';
@@ -11,6 +12,7 @@ import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
+import { isPaused } from './server/replay-pause.ts';
 import { accountsOf, type Look, replicationOf, variablesOf } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 import { SqlProbes } from './sql-probes.ts';
@@ -218,7 +220,13 @@ export class SqlObserver {
       const note = () => instance.changeRole({ harmless: written.last });
       this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
     }
-    const isSealed = sourceOf(instance, look) === undefined;
+    // After an accepted loss it may have hours to execute, and a promotion cannot wait for so long.
+    const catchesUp =
+      isNamedReplica(instance.assignment) &&
+      !instance.isReplica &&
+      channel?.executes === true &&
+      !hasExecutedAll(instance, look);
+    const isSealed = sourceOf(instance, look) === undefined && !catchesUp;
     const hasFailed = channel?.executeError !== undefined;
     const server: Standby = {
       kind: 'standby',
@@ -228,9 +236,10 @@ export class SqlObserver {
       pending: [],
       receiver: channel?.receives === 'yes' && !hasFailed ? 1 : undefined,
       isSealed,
-      // Whoever needs the rest starts the execution again.
-      hasReplayedAll: isSealed && (hasExecutedAll(instance, look) || !channel?.executes),
-      isPaused: false,
+      // Whoever needs the rest starts the execution again. A read replica fetches it from the next primary.
+      hasReplayedAll:
+        isSealed && (instance.isReplica || hasExecutedAll(instance, look) || !channel?.executes),
+      isPaused: isPaused(instance, look),
       lackingSetting: undefined,
       archive: 'none',
       ...(!instance.isWhole && { mayLackFrom: instance.role?.source ?? '' }),

@@ -6,6 +6,7 @@ import type { Check, Follower } from '../core/facts/snapshot.ts';
 import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
 import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import { now } from '../io/waiting.ts';
+import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
 import {
   accountsOf,
   hasTemporaryTables,
@@ -95,6 +96,9 @@ export class SqlUpkeep {
     if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
     if (look.isReadOnly && look.channel !== undefined && values.get(waits) === '1')
       chores.set('waits-for-nobody', () => setWaiting(instance, false));
+    const pauses = isPaused(instance, look);
+    if (pauses !== isPauseNoted(instance))
+      chores.set('notes-the-pause', () => notePause(instance, pauses));
     const own = await this.#readDetails(`${settings.password} ${primary?.eventChanges}`, primary);
     if (
       this.#details.accounts !== instance.accounts &&
@@ -119,7 +123,10 @@ export class SqlUpkeep {
       applier: channel && {
         error: channel.executeError,
         isStopped:
-          !channel.executes && channel.executeError === undefined && channel.receives !== 'no',
+          !pauses &&
+          !channel.executes &&
+          channel.executeError === undefined &&
+          channel.receives !== 'no',
       },
       suspects: primary && suspectsIn(primary)?.users,
       shutOut: primary ? run.lines('shut-out') : [],

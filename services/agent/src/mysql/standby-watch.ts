@@ -11,6 +11,9 @@ import type { SqlInstance } from './server/sql-instance.ts';
 /** A look waits so long for hosts that have answered before. */
 const waitMax: Duration = 200;
 
+/** A read replica may be far away. If its answer comes later, its lag looks greater by the time between two looks. */
+const replicaWaitMax: Duration = 20;
+
 /** An older answer proves nothing. */
 const ageMax: Duration = 2_000;
 
@@ -42,7 +45,7 @@ export class StandbyWatch {
   }
 
   async refresh(): Promise<void> {
-    const { members, host } = this.#instance.assignment;
+    const { members, host, readReplicas } = this.#instance.assignment;
     const names = members.flatMap(({ name, address }) =>
       name === host || address === '' ? [] : [name],
     );
@@ -51,10 +54,11 @@ export class StandbyWatch {
       const peer = this.#peers.get(name) ?? {};
       this.#peers.set(name, peer);
       peer.asking ??= this.#ask(name, peer);
-      return peer.hasFailed ? undefined : peer.asking;
+      if (peer.hasFailed) return undefined;
+      return within(readReplicas.includes(name) ? replicaWaitMax : waitMax, peer.asking);
     });
     // A late answer counts at the next look.
-    await within(waitMax, Promise.all(expected)).catch(() => {});
+    await Promise.allSettled(expected);
   }
 
   /** Why a host does not answer is the matter of the check `logs-in-to-peers`. */

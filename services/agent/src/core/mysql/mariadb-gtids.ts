@@ -68,6 +68,11 @@ export function hasPassed(list: string): (gtid: Gtid) => boolean {
   return ({ domain, number }) => gtids.some((one) => one.domain === domain && one.number >= number);
 }
 
+/** The same for each transaction of `part`. */
+export function hasPassedAll(list: string, part: string): boolean {
+  return gtidsIn(part).every(hasPassed(list));
+}
+
 /** The entries of `part` that `whole` lacks, also those that are not the last of their domain. */
 export function lackedBy(whole: string, part: string): string {
   const has = hasGtid(whole);

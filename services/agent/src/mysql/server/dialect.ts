@@ -48,7 +48,7 @@ export const MARIADB: Dialect = {
     'set sql_log_bin = 0, sql_log_off = 1, slow_query_log = 0, max_statement_time = 0',
     "update performance_schema.threads set instrumented = 'NO' where processlist_id = connection_id()",
   ],
-  peerRights: 'replication slave, slave monitor, process',
+  peerRights: 'replication slave, slave monitor, binlog monitor, process',
   account: (name, password, rights) => [
     `grant ${rights} on *.* to ${name} identified by ${literal(password)}`,
   ],

@@ -39,6 +39,7 @@ const ChannelRow = v.looseObject({
   Last_SQL_Errno: Count,
   Last_SQL_Error: Text,
   SQL_Delay: Count,
+  Until_Condition: Text,
   Gtid_IO_Pos: Text,
   Retrieved_Gtid_Set: Text,
 });
@@ -55,8 +56,10 @@ export interface Channel {
   readonly receives: 'yes' | 'connecting' | 'no';
   readonly executes: boolean;
   readonly state: string;
-  /** Somebody has told it to execute transactions later. */
-  readonly isDelayed: boolean;
+  /** It executes transactions so many seconds late. */
+  readonly delay: number;
+  /** Somebody has told it to execute them only up to a certain one. */
+  readonly hasUntil: boolean;
   /** The complete transactions that it has received. */
   readonly retrieved: string;
   readonly readTo: LogPlace;
@@ -88,7 +91,8 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
     receives: ({ Yes: 'yes', No: 'no' } as const)[row.Slave_IO_Running] ?? 'connecting',
     executes: row.Slave_SQL_Running === 'Yes',
     state: row.Slave_SQL_Running_State,
-    isDelayed: row.SQL_Delay > 0n,
+    delay: Number(row.SQL_Delay),
+    hasUntil: row.Until_Condition !== 'None',
     retrieved: row.Gtid_IO_Pos || row.Retrieved_Gtid_Set,
     readTo: { file: row.Master_Log_File, offset: row.Read_Master_Log_Pos },
     executedTo: { file: row.Relay_Master_Log_File, offset: row.Exec_Master_Log_Pos },

@@ -5,6 +5,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment } from '../../core/facts/agent-assignment.ts';
 import type { Position } from '../../core/facts/position.ts';
+import { isReadReplica, wantedDelay } from '../../core/facts/read-replica.ts';
 import type { Confirmers } from '../../core/facts/snapshot.ts';
 import { STANDBY_IDS } from '../../core/mysql/mariadb-gtids.ts';
 import { type Role, roleIn, roleText } from '../../core/mysql/role-text.ts';
@@ -38,12 +39,17 @@ type RunFile =
   | 'received'
   /** The position at which the standby has failed to execute its relay log, and has fetched that again. */
   | 'refetched'
+  /** koi has stopped a read replica's threads to change its source. */
+  | 'changing'
   /** A line for each copy since the server last followed. */
   | 'copies'
   /** The accounts of foreign replicas that koi has shut out. */
   | 'shut-out';
 
 const peerAnswerMax: Duration = 1_500;
+
+/** A login with TLS takes five round trips, and a read replica may be on another continent. */
+const farConnectMax: Duration = 3_000;
 
 const PROCESS_NAMES = ['mariadbd', 'mysqld'];
 
@@ -151,6 +157,16 @@ export class SqlInstance {
     await this.writeRole({ ...role, ...changes });
   }
 
+  /** Whether this host only follows, so that no confirmed commit depends on it. */
+  get isReplica(): boolean {
+    return isReadReplica(this.assignment);
+  }
+
+  /** By how many seconds its server has to execute transactions late. */
+  get delay(): number {
+    return Math.ceil(wantedDelay(this.assignment) / 1_000);
+  }
+
   /** Whether it has every commit that it has confirmed. */
   get isWhole(): boolean {
     return !this.role?.source || this.run.has('whole');
@@ -180,7 +196,15 @@ export class SqlInstance {
    */
   async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
     const { port, password } = this.settings;
-    const plain = { host: this.addressOf(host), port, user, password };
+    const { readReplicas, host: own } = this.assignment;
+    const mayBeFar = readReplicas.includes(host) || readReplicas.includes(own);
+    const plain = {
+      host: this.addressOf(host),
+      port,
+      user,
+      password,
+      ...(mayBeFar && { connectTimeout: farConnectMax }),
+    };
     const secure = { ...plain, ssl: { rejectUnauthorized: false } };
     const lacksTls = (error: unknown) =>
       error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');

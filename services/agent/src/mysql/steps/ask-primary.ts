@@ -5,9 +5,12 @@ import type { Outcome } from '../../core/facts/step.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
+import { isPaused } from '../server/replay-pause.ts';
 import type { Look } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
+import { needsRelayLog } from './follow-as-replica.ts';
 import { hasExecutedAll } from './relay-log.ts';
+import type { SqlServer } from './sql-server.ts';
 
 export type Findings = Pick<Outcome, 'finding' | 'detail'>;
 
@@ -42,26 +45,41 @@ export function isBeyondRepair(instance: SqlInstance, look: Look): boolean {
 }
 
 export async function compare(
-  instance: SqlInstance,
+  server: SqlServer,
   patience: Duration,
   task: Task,
 ): Promise<Findings> {
+  const { instance } = server;
   // This one first: meanwhile both get further.
   const look = await instance.look();
   const { primary, ...findings } = await askPrimary(instance, patience, task);
   if (primary === undefined) return findings;
   const { channel } = look;
-  if (!instance.contains(primary.logged, instance.progressOf(look).received, primary.writer))
-    return { finding: 'diverged' };
+  const { isReplica } = instance;
+  const { executed, received } = instance.progressOf(look);
+  // A read replica deletes its relay log.
+  if (!instance.contains(primary.logged, isReplica ? executed : received, primary.writer)) {
+    // Somebody is rescuing rows from it, and a copy would replace them.
+    if (!isPaused(instance, look)) return { finding: 'diverged' };
+    return {
+      finding: 'follows',
+      detail: 'it has changes that the primary lacks, and is copied when its pause ends',
+    };
+  }
   if (isBeyondRepair(instance, look)) {
     task.say(`cannot execute a transaction of the primary: ${channel?.executeError}`);
     return { finding: 'diverged' };
   }
+  if (isReplica && (await needsRelayLog(server, look, instance.assignment.master?.name ?? ''))) {
+    const detail = "it first executes its relay log, since the primary's binary log begins later";
+    return { finding: 'follows', detail };
+  }
   const error = channel?.receiveError;
   if (error?.number === instance.dialect.lacksLog)
     return { finding: 'removed', detail: error.text };
-  const detail = hasExecutedAll(instance, look)
-    ? error?.text
-    : 'it first executes what it has received';
+  const detail =
+    isReplica || hasExecutedAll(instance, look)
+      ? error?.text
+      : 'it first executes what it has received';
   return { finding: 'follows', ...(detail !== undefined && { detail }) };
 }

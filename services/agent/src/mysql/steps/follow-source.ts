@@ -6,13 +6,15 @@ import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
+import { isPaused } from '../server/replay-pause.ts';
 import type { Look } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { ERRORS } from '../server/sql-session.ts';
 import { askPrimary, isBeyondRepair } from './ask-primary.ts';
 import { confirmerUser } from './confirming-accounts.ts';
+import { connectAsReplica, leaveSource } from './follow-as-replica.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
-import type { SqlServer } from './sql-server.ts';
+import { AT_ONCE, type SqlServer } from './sql-server.ts';
 
 /** Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal. */
 const briefly: Duration = 500;
@@ -20,10 +22,16 @@ const briefly: Duration = 500;
 const fetchMax: Duration = 5_000;
 
 /** Whom koi has told the server to follow. If it receives from anybody else, no epoch is known. */
-export function sourceOf({ run }: SqlInstance, look: Look | undefined): Source | undefined {
+export function sourceOf(
+  { run, isReplica }: SqlInstance,
+  look: Look | undefined,
+): Source | undefined {
   const [host = '', address, epoch = ''] = run.read('source').split(' ');
   const channel = look?.isReadOnly ? look.channel : undefined;
   if (channel !== undefined && channel.receives !== 'no' && channel.address !== address)
+    return { host: channel.address, epoch: undefined };
+  // A former read replica has not left its source as a standby does, which ends the delay.
+  if (host === '' && !isReplica && channel?.delay)
     return { host: channel.address, epoch: undefined };
   return host === '' ? undefined : { host, epoch: epoch === '' ? undefined : Number(epoch) };
 }
@@ -67,7 +75,7 @@ async function connectTo(
   const address = instance.addressOf(host);
   await server.forgetSource(task);
   run.write('source', `${host} ${address} ${epoch ?? ''}`);
-  await server.startFollowing({ address, user, hasTls: source.hasTls }, executed);
+  await server.startFollowing({ address, user, hasTls: source.hasTls }, executed, AT_ONCE);
   return true;
 }
 
@@ -93,10 +101,13 @@ export async function follow(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
-  if (source === undefined) return await stopReceiving(server, task);
+  const { isReplica } = instance;
+  if (source === undefined)
+    return await (isReplica ? leaveSource(instance) : stopReceiving(server, task));
   const patience = instance.assignment.action === 'master-changed' ? 2 * briefly : briefly;
   if ((await askPrimary(instance, patience, task)).primary === undefined) return;
-  if (await connectTo(server, source, wantedUser(instance), task))
+  if (isReplica) await connectAsReplica(server, source, wantedUser(instance), task);
+  else if (await connectTo(server, source, wantedUser(instance), task))
     await becomeWhole(instance, source.host, briefly, task);
 }
 
@@ -134,12 +145,16 @@ export async function catchUp(
 export function needsReconnection(instance: SqlInstance, look: Look, confirms: boolean): boolean {
   const { channel } = look;
   if (channel === undefined) return true;
+  if (instance.isReplica && instance.run.has('changing')) return true;
+  // The administrator may be changing its delay, to get to a certain transaction.
+  if (isPaused(instance, look)) return false;
   const error = channel.receiveError?.number;
   if (error === instance.dialect.lacksLog || isBeyondRepair(instance, look)) return false;
   const hasStopped = channel.receives === 'no' || channel.executeError !== undefined;
   const hasWrongLogin =
     channel.user !== wantedUser(instance) || confirms !== (channel.user !== 'koi');
-  return hasStopped || hasWrongLogin || channel.isDelayed || error === ERRORS.denied;
+  const hasWrongDelay = channel.delay !== instance.delay;
+  return hasStopped || hasWrongLogin || hasWrongDelay || error === ERRORS.denied;
 }
 
 /** Undefined if the primary does not let this host in. It creates the account of a confirmer a moment later. */
@@ -160,9 +175,11 @@ export async function reconnect(server: SqlServer, source: Source, task: Task): 
   const { instance } = server;
   const user = await admittedUser(instance, source.host);
   if (user === undefined || (await askPrimary(instance, 0, task)).primary === undefined) return;
+  if (instance.isReplica) return await connectAsReplica(server, source, user, task);
   const look = await instance.look();
   const { channel } = look;
-  const isSound = channel !== undefined && channel.executeError === undefined && !channel.isDelayed;
+  const isSound =
+    channel !== undefined && channel.executeError === undefined && channel.delay === 0;
   const keepsLogin = isSound && channel.user === user && channel.receiveError === undefined;
   if (keepsLogin && channel.receives !== 'no' && user !== wantedUser(instance)) return;
   if (keepsLogin && channel.executes) {

@@ -8,6 +8,7 @@ import {
   ANCHOR_DOMAIN,
   gtidText,
   hasPassed,
+  hasPassedAll,
   lackedBy,
   MARIADB_GTIDS,
   positionList,
@@ -22,12 +23,12 @@ import { relayLogsOf } from '../server/data-facts.ts';
 import { accountsOf, type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
-import { literal, Text } from '../server/sql-session.ts';
+import { literal, type SqlSession, Text } from '../server/sql-session.ts';
 import { accountName } from './accounts.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
-import type { Login, SqlServer, Work } from './sql-server.ts';
+import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 
 /** It changes nothing, but is logged. */
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
@@ -145,7 +146,7 @@ export class MariadbServer implements SqlServer {
     instance.run.write('received', rest.list);
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
-      `change master to master_use_gtid = no, master_user = 'nobody', master_delay = 0,
+      `change master to master_use_gtid = no, master_user = 'nobody', master_delay = ${instance.delay},
         relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
       'start slave sql_thread',
     ]);
@@ -166,7 +167,11 @@ export class MariadbServer implements SqlServer {
     this.instance.run.remove('received');
   }
 
-  async startFollowing({ address, user, hasTls }: Login, executed: string): Promise<void> {
+  async startFollowing(
+    { address, user, hasTls }: Login,
+    executed: string,
+    { delay, isPaused }: Pace,
+  ): Promise<void> {
     const { port, password } = this.instance.settings;
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
@@ -175,9 +180,17 @@ export class MariadbServer implements SqlServer {
       `set global gtid_slave_pos = '${positionList(executed)}'`,
       `change master to master_host = ${literal(address)}, master_port = ${port}, master_user = ${literal(user)},
         master_password = ${literal(password)}, master_ssl = ${Number(hasTls)}, master_ssl_verify_server_cert = 0,
-        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = 0`,
-      'start slave',
+        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = ${delay}`,
+      isPaused ? 'start slave io_thread' : 'start slave',
     ]);
+  }
+
+  /** Its oldest log begins with the list of what came before, such as "[0-1-8]". */
+  async hasLogAfter(peer: SqlSession, executed: string): Promise<boolean> {
+    const Event = v.object({ Event_type: Text, Info: Text });
+    const events = await peer.rows('show binlog events limit 3', Event);
+    const list = events.find(({ Event_type }) => Event_type === 'Gtid_list');
+    return list !== undefined && hasPassedAll(executed, list.Info.slice(1, -1));
   }
 
   async beginHistory(executed: string, isFirst: boolean): Promise<void> {

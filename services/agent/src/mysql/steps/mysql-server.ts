@@ -12,11 +12,11 @@ import { relayLogsOf } from '../server/data-facts.ts';
 import { type Connection, connectionsOf, type Look, variablesOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
-import { literal } from '../server/sql-session.ts';
+import { literal, type SqlSession } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { LoggedWrites, writeLogged } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
-import type { Login, SqlServer, Work } from './sql-server.ts';
+import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 import { waitsInVain } from './waiting-commits.ts';
 
 /** It changes nothing, but is logged. Each one locks another name. */
@@ -167,7 +167,7 @@ export class MysqlServer implements SqlServer {
       const { channel } = await instance.look();
       if (!channel?.executes) return true;
       if ((await variablesOf(session, ['gtid_owned'])).get('gtid_owned') === '')
-        return channel.state.includes('has read all relay log');
+        return /has read all relay log|until SOURCE_DELAY/.test(channel.state);
       for (const { id } of await connectionsOf(session, instance.dialect, "user = 'system user'"))
         await session.kill(`${id}`);
       return false;
@@ -177,7 +177,11 @@ export class MysqlServer implements SqlServer {
   }
 
   /** By default, MySQL gives up after ten attempts to connect. */
-  async startFollowing({ address, user }: Login): Promise<void> {
+  async startFollowing(
+    { address, user }: Login,
+    _executed: string,
+    { delay, isPaused }: Pace,
+  ): Promise<void> {
     const { instance } = this;
     const { port, password } = instance.settings;
     await instance.execute([
@@ -185,12 +189,17 @@ export class MysqlServer implements SqlServer {
       `change replication source to source_host = ${literal(address)}, source_port = ${port},
         source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1,
         source_ssl = 1, source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1,
-        source_delay = 0`,
+        source_delay = ${delay}`,
       'start replica io_thread',
     ]);
     // An old primary would wait for confirmations of what it executes.
     await setWaiting(instance, false);
-    await instance.execute(['start replica sql_thread']);
+    if (!isPaused) await instance.execute(['start replica sql_thread']);
+  }
+
+  async hasLogAfter(peer: SqlSession, executed: string): Promise<boolean> {
+    const purged = (await variablesOf(peer, ['gtid_purged'])).get('gtid_purged') ?? '';
+    return this.instance.contains(executed, purged);
   }
 
   async beginHistory(executed: string): Promise<void> {

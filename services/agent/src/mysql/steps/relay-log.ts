@@ -9,7 +9,7 @@ import { endBlockingClients } from './clients.ts';
 import type { SqlServer } from './sql-server.ts';
 
 /** MariaDB says goodbye to its source first, which may be dead. */
-const stopMax: Duration = 8_000;
+export const stopMax: Duration = 8_000;
 
 /** An execution that is not blocked reacts sooner. */
 const unblockEvery: Duration = 200;
@@ -23,7 +23,7 @@ export function hasExecutedAll(instance: SqlInstance, look: Look): boolean {
 export async function stopReceiving(server: SqlServer, task: Task): Promise<void> {
   const { instance } = server;
   const { replica } = instance.dialect;
-  if ((await instance.look()).channel?.isDelayed) {
+  if ((await instance.look()).channel?.delay) {
     task.say('ends the delay of its replication: a standby has to be able to take over');
     await server.endDelay(task);
   }

@@ -4,6 +4,7 @@ import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import type { Connection, Look } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
+import type { SqlSession } from '../server/sql-session.ts';
 
 /** How a standby logs in to its source. Only one with an account of its own confirms commits. */
 export interface Login {
@@ -11,6 +12,15 @@ export interface Login {
   readonly user: string;
   readonly hasTls: boolean;
 }
+
+/** How a server executes what it receives. Only a read replica does so late, or not at all. */
+export interface Pace {
+  /** In seconds. */
+  readonly delay: number;
+  readonly isPaused: boolean;
+}
+
+export const AT_ONCE: Pace = { delay: 0, isPaused: false };
 
 export interface SqlServer {
   readonly instance: SqlInstance;
@@ -41,7 +51,9 @@ export interface SqlServer {
   /** Forgets its source, and deletes the relay log. */
   forgetSource(task: Task): Promise<void>;
   /** Follows a source after `forgetSource`. */
-  startFollowing(login: Login, executed: string): Promise<void>;
+  startFollowing(login: Login, executed: string, pace: Pace): Promise<void>;
+  /** Whether another server still has its binary log from this position on. */
+  hasLogAfter(peer: SqlSession, executed: string): Promise<boolean>;
 
   /** Makes a standby's next transactions those of this epoch. Nobody else can write yet. */
   beginHistory(executed: string, isFirst: boolean): Promise<void>;

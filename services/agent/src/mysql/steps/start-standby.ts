@@ -4,6 +4,7 @@ import { newRole } from '../../core/mysql/role-text.ts';
 import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { pause } from '../../io/waiting.ts';
+import { isPauseNoted } from '../server/replay-pause.ts';
 import { askPrimary } from './ask-primary.ts';
 import { stopServer } from './end-server.ts';
 import { launchServer } from './launch-server.ts';
@@ -30,10 +31,12 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   await launchServer(server, takesBack, task);
   if (role === 'copied') await server.adoptData('copy');
   await instance.changeRole({ role: 'standby' });
+  const { isReplica } = instance;
   // It may have confirmed transactions that it has not executed yet.
-  await server.executeRelayLog(await instance.look(), task);
-  instance.run.remove('unprepared');
-  await awaitExecution(instance, executionMax, task);
+  if (!isReplica || !isPauseNoted(instance))
+    await server.executeRelayLog(await instance.look(), task);
+  instance.run.remove('unprepared', 'changing');
+  if (!isReplica) await awaitExecution(instance, executionMax, task);
 }
 
 /** Why the replica cannot continue under koi. */

@@ -1,0 +1,29 @@
+// Whether an administrator has stopped a read replica's SQL thread, perhaps just before a mistake. The server forgets
+// that when it restarts or changes its source, so a file in the data directory notes it.
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { replaceDurably } from '../../io/owned-files.ts';
+import type { Look } from './server-look.ts';
+import type { SqlInstance } from './sql-instance.ts';
+
+const FILE = 'koi.paused';
+
+export function isPauseNoted(instance: SqlInstance): boolean {
+  return existsSync(instance.inData(FILE));
+}
+
+/** A thread that runs up to a certain transaction counts as paused, too. */
+export function isPaused(instance: SqlInstance, { channel }: Look): boolean {
+  const { isReplica, run } = instance;
+  if (!isReplica) return false;
+  // koi itself has stopped the thread.
+  if (channel === undefined || run.has('changing') || run.has('unprepared'))
+    return isPauseNoted(instance);
+  return channel.executeError === undefined && (!channel.executes || channel.hasUntil);
+}
+
+export async function notePause(instance: SqlInstance, isSo: boolean): Promise<void> {
+  if (isSo === isPauseNoted(instance)) return;
+  const file = instance.inData(FILE);
+  await (isSo ? replaceDurably(file, '') : rm(file, { force: true }));
+}

@@ -1,0 +1,63 @@
+// Makes a read replica follow the primary. No commit depends on it, so it need not execute its relay log first, which
+// would end its delay or its pause: it deletes that log, and fetches the same transactions from the primary.
+import type { Source } from '../../core/facts/snapshot.ts';
+import type { Task } from '../../io/database.ts';
+import { isPaused, notePause } from '../server/replay-pause.ts';
+import type { Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { hasExecutedAll, stopMax } from './relay-log.ts';
+import type { SqlServer } from './sql-server.ts';
+
+/** Its SQL thread stays as it is. */
+export async function leaveSource(instance: SqlInstance): Promise<void> {
+  const { channel } = await instance.look();
+  if (channel !== undefined && channel.receives !== 'no')
+    await instance.execute([`stop ${instance.dialect.replica} io_thread`], stopMax);
+  instance.run.remove('source');
+}
+
+/** Whether only its relay log has what it executes next. A primary that was copied lately has no older log. */
+export async function needsRelayLog(server: SqlServer, look: Look, host: string): Promise<boolean> {
+  const { instance } = server;
+  if (hasExecutedAll(instance, look) || look.channel?.executeError !== undefined) return false;
+  const { executed } = instance.progressOf(look);
+  return !(await (await instance.openPeer(host)).use((peer) => server.hasLogAfter(peer, executed)));
+}
+
+/** It changes nothing while it needs its relay log, or has executed something that the primary lacks. */
+export async function connectAsReplica(
+  server: SqlServer,
+  { host, epoch }: Source,
+  user: string,
+  task: Task,
+): Promise<void> {
+  const { instance } = server;
+  const { run, dialect, delay } = instance;
+  const [look, primary] = [await instance.look(), await instance.lookAtPeer(host)];
+  const { executed } = instance.progressOf(look);
+  if (!instance.contains(primary.logged, executed, primary.writer)) return;
+  if (await needsRelayLog(server, look, host)) return;
+  const failure = look.channel?.executeError;
+  if (failure !== undefined) {
+    task.say(`cannot execute its relay log, and fetches it from ${host} again: ${failure}`);
+    run.write('refetched', executed);
+  }
+  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
+  // No other host has to give it anything back after a power cut.
+  await instance.changeRole({ own, source: '' });
+  // The primary may be far away, and somebody may have paused this server meanwhile.
+  const staysPaused = isPaused(instance, await instance.look());
+  await notePause(instance, staysPaused);
+  run.write('changing');
+  await leaveSource(instance);
+  await server.forgetSource(task);
+  const address = instance.addressOf(host);
+  run.write('source', `${host} ${address} ${epoch ?? ''}`);
+  await server.startFollowing(
+    { address, user, hasTls: primary.hasTls },
+    // It has continued until a moment ago.
+    instance.progressOf(await instance.look()).executed,
+    { delay, isPaused: staysPaused },
+  );
+  run.remove('changing');
+}
