@@ -62,17 +62,19 @@ export class ReplicaCluster {
 
   /** Waits until this host is master, exactly a and b are in sync, and c has this state, if one is given. */
   async untilReady(master: string, state?: ReadReplicaState): Promise<void> {
-    await this.koi.until(`${master} is master, and the state of c is ${state}`, (now) => {
+    await this.koi.until(`${master} is master, and has a standby`, (now) => {
       const standby = runnerOf(now, master === 'a' ? 'b' : 'a');
-      const found = runnerOf(now, 'c')?.services[0]?.replication?.readReplica;
       const isInSync = now.replicated[0]?.inSync.toSorted().join() === 'a,b';
-      return (
-        isPromoted(now, master) &&
-        standby?.state === RunnerState.STANDBY &&
-        isInSync &&
-        found === (state ?? found)
-      );
+      return isPromoted(now, master) && standby?.state === RunnerState.STANDBY && isInSync;
     });
+    if (state !== undefined) await this.untilState(state);
+  }
+
+  async untilState(state: ReadReplicaState): Promise<void> {
+    await this.koi.until(
+      `the state of c is ${state}`,
+      (now) => runnerOf(now, 'c')?.services[0]?.replication?.readReplica === state,
+    );
   }
 
   /** Waits until the master reports such a lag of c. */
@@ -98,11 +100,14 @@ export class ReplicaCluster {
     await this.untilReady(to);
   }
 
-  /** The services of a and b die, and an administrator makes c the master. Their electors stay, for the majority. */
+  /** The services of a and b die. Their electors stay, for the majority. */
   async loseMainSite(): Promise<void> {
     for (const host of ['a', 'b']) this.koi.host(host).kill();
     for (const host of ['a', 'b']) this.koi.host(host).start(false);
     await this.koi.until('nobody is master', (now) => now.master === '');
+  }
+
+  async acceptLoss(): Promise<void> {
     await this.koi.admin.of('c').promoteRunner({ runner: 'c', acceptLoss: true });
     await this.koi.until('c is master', (now) => isPromoted(now, 'c'));
   }

@@ -146,8 +146,17 @@ export function testReplica(kind: ServerKind): void {
   });
 
   test('D10: it keeps a relay log that the next primary cannot send again', async (t) => {
-    files.sql('a', 'create table shop.late (number int); insert into shop.late values (6)');
-    await untilReceived('a');
+    // It fills several relay logs.
+    for (const statement of [
+      'create table shop.late (number int)',
+      'insert into shop.late values (4)',
+      'update shop.late set number = 5',
+      'update shop.late set number = 6',
+    ]) {
+      files.sql('a', statement);
+      await untilReceived('a');
+      files.sql('c', 'flush local relay logs');
+    }
     await cluster.koi.until('b has the row', () => ask('b', 'select * from shop.late') === '6');
     files.sql('b', 'flush local binary logs');
     const logs = () => files.sql('b', 'show binary logs').split('\n');
@@ -161,9 +170,18 @@ export function testReplica(kind: ServerKind): void {
   });
 
   test('D10: after an accepted loss it executes all that it has, and is the primary', async (t) => {
+    files.sql('c', `stop ${kind.replica} sql_thread`);
     await cluster.loseMainSite();
+    await cluster.untilState(ReadReplicaState.PAUSED);
+    await t.throwsAsync(cluster.acceptLoss(), { message: /paused/ });
+    files.sql('c', `start ${kind.replica}`);
+    await cluster.untilState(ReadReplicaState.DELAYED);
+    await cluster.acceptLoss();
     t.is(rows('c'), '1,2,3,4,5');
-    t.is(files.sql('c', 'insert into shop.late values (7); select count(*) from shop.late'), '2');
+    t.is(
+      files.sql('c', 'insert into shop.late values (7); select sum(number) from shop.late'),
+      '13',
+    );
     t.is(
       cluster.koi
         .host('c')

@@ -54,6 +54,7 @@ test('D10: neither a switchover nor a stop waits for it, and it finds the next m
 
 test('D10: after an accepted loss it is the master', async (t) => {
   await cluster.loseMainSite();
+  await cluster.acceptLoss();
   t.is(ask(cluster.network, 'c', 'incr', 'second'), '2');
   t.deepEqual(cluster.koi.faults(), []);
 });

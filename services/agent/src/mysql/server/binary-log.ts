@@ -120,3 +120,26 @@ export async function* transactionsIn(files: readonly string[]): AsyncGenerator<
     }
   }
 }
+
+/** The same, but without those between the file in which `hasFound` becomes true and the last file that has any. */
+export async function* transactionsAtEnds(
+  files: readonly string[],
+  hasFound: () => boolean,
+): AsyncGenerator<LoggedTransaction> {
+  let [next, file] = [files.length, ''];
+  for await (const transaction of transactionsIn(files)) {
+    const isEnough = transaction.file !== file && hasFound();
+    file = transaction.file;
+    if (isEnough) {
+      next = files.indexOf(file);
+      break;
+    }
+    yield transaction;
+  }
+  for (let from = files.length - 1, hasAny = false; from >= next && !hasAny; from -= 1) {
+    for await (const transaction of transactionsIn(files.slice(from))) {
+      hasAny = true;
+      yield transaction;
+    }
+  }
+}

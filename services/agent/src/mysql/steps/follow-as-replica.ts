@@ -8,12 +8,26 @@ import type { SqlInstance } from '../server/sql-instance.ts';
 import { hasExecutedAll, stopMax } from './relay-log.ts';
 import type { SqlServer } from './sql-server.ts';
 
-/** Its SQL thread stays as it is. */
-export async function leaveSource(instance: SqlInstance): Promise<void> {
+async function stopReceiver(instance: SqlInstance): Promise<void> {
   const { channel } = await instance.look();
   if (channel !== undefined && channel.receives !== 'no')
     await instance.execute([`stop ${instance.dialect.replica} io_thread`], stopMax);
-  instance.run.remove('source');
+}
+
+/** Its SQL thread stays as it is. The relay log may be all that is left of the primary. */
+export async function leaveSource(server: SqlServer, task: Task): Promise<void> {
+  const { instance } = server;
+  await stopReceiver(instance);
+  const look = await instance.look();
+  const pauses = isPaused(instance, look);
+  if ((pauses || instance.delay > 0) && !hasExecutedAll(instance, look)) {
+    await notePause(instance, pauses);
+    instance.run.write('changing');
+    await server.keepRelayLog(task);
+  }
+  if (instance.run.has('changing') && !pauses && look.channel !== undefined)
+    await instance.execute([`start ${instance.dialect.replica} sql_thread`]);
+  instance.run.remove('source', 'changing');
 }
 
 /** Whether only its relay log has what it executes next. A primary that was copied lately has no older log. */
@@ -49,7 +63,8 @@ export async function connectAsReplica(
   const staysPaused = isPaused(instance, await instance.look());
   await notePause(instance, staysPaused);
   run.write('changing');
-  await leaveSource(instance);
+  run.remove('source', 'whole');
+  await stopReceiver(instance);
   await server.forgetSource(task);
   const address = instance.addressOf(host);
   run.write('source', `${host} ${address} ${epoch ?? ''}`);

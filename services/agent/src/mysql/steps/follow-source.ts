@@ -103,7 +103,7 @@ export async function follow(
   const { instance } = server;
   const { isReplica } = instance;
   if (source === undefined)
-    return await (isReplica ? leaveSource(instance) : stopReceiving(server, task));
+    return await (isReplica ? leaveSource(server, task) : stopReceiving(server, task));
   const patience = instance.assignment.action === 'master-changed' ? 2 * briefly : briefly;
   if ((await askPrimary(instance, patience, task)).primary === undefined) return;
   if (isReplica) await connectAsReplica(server, source, wantedUser(instance), task);

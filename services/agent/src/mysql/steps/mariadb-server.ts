@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
+import { isNamedReplica } from '../../core/facts/read-replica.ts';
 import {
   ANCHOR_DOMAIN,
   gtidText,
@@ -18,7 +19,12 @@ import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
-import { type LoggedTransaction, transactionsIn, Unreadable } from '../server/binary-log.ts';
+import {
+  type LoggedTransaction,
+  transactionsAtEnds,
+  transactionsIn,
+  Unreadable,
+} from '../server/binary-log.ts';
 import { relayLogsOf } from '../server/data-facts.ts';
 import { accountsOf, type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
@@ -34,6 +40,9 @@ import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
 
 const KEEP_POSITION = 'set global gtid_slave_pos = @@global.gtid_binlog_pos';
+
+/** A delayed replica may have hours of relay logs. koi reads only the first and the last, and those in seconds. */
+const REPLICA_LOG_BYTES = 32 * 2 ** 20;
 
 const stopMax: Duration = 8_000;
 
@@ -77,6 +86,7 @@ export class MariadbServer implements SqlServer {
       gtid_strict_mode: `${Number(isPrimary)}`,
       rpl_semi_sync_slave_kill_conn_timeout: '1',
       ...(!isPrimary && { server_id: `${this.instance.hostId}` }),
+      ...(this.instance.isReplica && { max_relay_log_size: `${REPLICA_LOG_BYTES}` }),
     };
   }
 
@@ -116,8 +126,12 @@ export class MariadbServer implements SqlServer {
     const isExecuted = hasPassed(executed);
     const last = new Map<string, string>();
     let first: LoggedTransaction | undefined;
+    const files = relayLogsOf(instance);
+    const transactions = isNamedReplica(instance.assignment)
+      ? transactionsAtEnds(files, () => first !== undefined)
+      : transactionsIn(files);
     try {
-      for await (const transaction of transactionsIn(relayLogsOf(instance))) {
+      for await (const transaction of transactions) {
         task.signal.throwIfAborted();
         const { gtid } = transaction;
         if (isExecuted(gtid) && first === undefined) continue;
@@ -139,17 +153,28 @@ export class MariadbServer implements SqlServer {
   }
 
   /** With GTIDs the server would delete the relay log first. By file and offset it does not. */
-  async executeRelayLog(look: Look, task: Task): Promise<void> {
+  async #pointAtRelayLog(look: Look, task: Task): Promise<boolean> {
     const { instance } = this;
     const rest = await this.#restOfRelayLog(instance.progressOf(look).executed, task);
-    if (rest === undefined) return await this.forgetSource();
+    if (rest === undefined) return false;
     instance.run.write('received', rest.list);
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
       `change master to master_use_gtid = no, master_user = 'nobody', master_delay = ${instance.delay},
         relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
-      'start slave sql_thread',
     ]);
+    return true;
+  }
+
+  async executeRelayLog(look: Look, task: Task): Promise<void> {
+    if (await this.#pointAtRelayLog(look, task))
+      await this.instance.execute(['start slave sql_thread']);
+    else await this.forgetSource();
+  }
+
+  async keepRelayLog(task: Task): Promise<void> {
+    await this.instance.execute(['stop slave'], stopMax);
+    await this.#pointAtRelayLog(await this.instance.look(), task);
   }
 
   async endDelay(task: Task): Promise<void> {

@@ -139,6 +139,8 @@ export class MysqlServer implements SqlServer {
     return cloneFrom(this.instance, host, directory, task);
   }
 
+  async keepRelayLog(): Promise<void> {}
+
   async executeRelayLog({ channel }: Look): Promise<void> {
     if (channel !== undefined) await this.instance.execute(['start replica sql_thread'], stopMax);
   }

@@ -42,6 +42,8 @@ export interface SqlServer {
   /** Puts a complete copy of the primary's data into an absent directory. */
   fetchCopy(host: string, directory: string, task: JobTask): Promise<void>;
 
+  /** Makes sure that no later start of its threads deletes the relay log. It may stop them for that. */
+  keepRelayLog(task: Task): Promise<void>;
   /** Starts to execute the relay log while nothing is received, and loses none of it. */
   executeRelayLog(look: Look, task: Task): Promise<void>;
   /** Makes it execute its relay log at once, and loses none of that. */

@@ -32,9 +32,9 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   if (role === 'copied') await server.adoptData('copy');
   await instance.changeRole({ role: 'standby' });
   const { isReplica } = instance;
+  if (isReplica && isPauseNoted(instance)) await server.keepRelayLog(task);
   // It may have confirmed transactions that it has not executed yet.
-  if (!isReplica || !isPauseNoted(instance))
-    await server.executeRelayLog(await instance.look(), task);
+  else await server.executeRelayLog(await instance.look(), task);
   instance.run.remove('unprepared', 'changing');
   if (!isReplica) await awaitExecution(instance, executionMax, task);
 }
