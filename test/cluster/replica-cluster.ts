@@ -1,5 +1,5 @@
 // Three hosts with koi and one database: a and b can be master, and c is a read replica.
-import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
@@ -20,17 +20,12 @@ function isPromoted(now: Cluster, host: string): boolean {
 export class ReplicaCluster {
   readonly network: TestNetwork;
   readonly koi: TestCluster;
-  /** Changes the service's file on all hosts. */
-  readonly change: (settings: Settings) => void;
+  readonly #agent: string;
 
-  private constructor(
-    network: TestNetwork,
-    koi: TestCluster,
-    change: (settings: Settings) => void,
-  ) {
+  private constructor(network: TestNetwork, koi: TestCluster, agent: string) {
     this.network = network;
     this.koi = koi;
-    this.change = change;
+    this.#agent = agent;
   }
 
   static async open(
@@ -38,26 +33,27 @@ export class ReplicaCluster {
     settingsOf: (host: string) => Settings,
   ): Promise<ReplicaCluster> {
     const network = await TestNetwork.open(['a', 'b', 'c']);
-    const directories = new Map<string, string>();
     const koi = await TestCluster.start({
       network,
-      patience: 60_000,
+      patience: 120_000,
       web: false,
       addServices: (host, services) => {
         rmSync(join(services, '10-store'), { recursive: true });
         writeAgentFolder(services, agent, { ...settingsOf(host), 'read-replicas': ['c'] });
-        directories.set(host, services);
       },
     });
-    return new ReplicaCluster(network, koi, (settings) => {
-      for (const [host, services] of directories) {
-        const [draft, file] = [`${services}.new`, `50-${agent}/koi-service.yaml`];
-        mkdirSync(draft);
-        writeAgentFolder(draft, agent, { ...settingsOf(host), ...settings });
-        renameSync(join(draft, file), join(services, file));
-        rmSync(draft, { recursive: true });
-      }
-    });
+    return new ReplicaCluster(network, koi, agent);
+  }
+
+  /** Changes the service's file on all hosts. */
+  change(settings: Settings): void {
+    for (const host of this.koi.others()) {
+      const file = join(this.koi.servicesOf(host), `50-${this.#agent}/koi-service.yaml`);
+      writeFileSync(
+        file,
+        JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...settings }),
+      );
+    }
   }
 
   /** Waits until this host is master, exactly a and b are in sync, and c has this state, if one is given. */

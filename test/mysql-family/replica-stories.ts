@@ -82,23 +82,24 @@ export function testReplica(kind: ServerKind): void {
     files?.remove();
   });
 
-  test('D10: it follows with a known lag, confirms nothing, and may come and go', async (t) => {
+  test('D10: it follows from afar with a known lag, confirms nothing, and may come and go', async (t) => {
     await cluster.untilReady('a', ReadReplicaState.SERVING);
+    await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
+      message: /read replica/,
+    });
+    cluster.network.slowDown('c', 50);
     files.sql('a', 'create database shop; create table shop.deed (number int primary key)');
     files.sql('a', 'insert into shop.deed values (1)');
     await cluster.koi.until('c has the row', () => rows('c') === '1');
     await cluster.untilLag((bytes) => bytes === 0n);
     t.regex(files.sql('a', `show status like 'rpl_semi_sync_${kind.source}_clients'`), /\t1$/);
     t.is(channel('Master_User'), 'koi');
-    cluster.network.unplug('c');
+    cluster.network.setCarrier('c', false);
     files.sql('a', 'insert into shop.deed values (2)');
     await cluster.switchOver('b');
     files.sql('b', 'insert into shop.deed values (3)');
-    cluster.network.plug('c');
+    cluster.network.setCarrier('c', true);
     await cluster.koi.until('c has all rows', () => rows('c') === '1,2,3');
-    await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
-      message: /read replica/,
-    });
   });
 
   test('D10: its delay outlasts a failover', async (t) => {

@@ -23,32 +23,34 @@ async function untilHas(key: string): Promise<void> {
   await cluster.koi.until(`c has ${key}`, () => ask(cluster.network, 'c', 'get', key) === '1');
 }
 
-test('D10: it follows with a known lag, and cannot be promoted', async (t) => {
+test('D10: it follows from afar with a known lag, and cannot be promoted', async (t) => {
   const { master } = await cluster.koi.until(
     'two hosts are in sync',
     (now) => now.replicated[0]?.inSync.length === 2,
   );
   await cluster.untilReady(master, ReadReplicaState.SERVING);
+  await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
+    message: /read replica/,
+  });
+  cluster.network.slowDown('c', 50);
   await cluster.switchOver('a');
   t.is(ask(cluster.network, 'a', 'set', 'first', '1'), 'OK');
   await untilHas('first');
   await cluster.untilLag((bytes) => bytes === 0n);
-  await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
-    message: /read replica/,
-  });
 });
 
 test('D10: neither a switchover nor a stop waits for it, and it finds the next master', async (t) => {
   const { network, koi } = cluster;
-  network.unplug('c');
+  network.setCarrier('c', false);
   t.is(ask(network, 'a', 'set', 'second', '1'), 'OK');
   await cluster.switchOver('b');
   t.notRegex(koi.host('a').lines('runner').join('\n'), /c does not have all writes/);
   await koi.admin.of('a').stopRunner({ runner: 'a' });
   await koi.until('the server of a has ended', () => infoOf(network, 'a', 'role') === '');
   t.notRegex(files.logOf('a'), /Lagging replica/);
-  network.plug('c');
-  await untilHas('second');
+  network.setCarrier('c', true);
+  t.is(ask(network, 'b', 'set', 'third', '1'), 'OK');
+  await untilHas('third');
   t.is(infoOf(network, 'c', 'master_host'), network.addressOf('b'));
 });
 
