@@ -4,10 +4,12 @@ import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
+import { isNamedReplica } from '../../core/facts/read-replica.ts';
 import {
   ANCHOR_DOMAIN,
   gtidText,
   hasPassed,
+  hasPassedAll,
   lackedBy,
   MARIADB_GTIDS,
   positionList,
@@ -17,22 +19,30 @@ import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
-import { type LoggedTransaction, transactionsIn, Unreadable } from '../server/binary-log.ts';
+import {
+  type LoggedTransaction,
+  transactionsAtEnds,
+  transactionsIn,
+  Unreadable,
+} from '../server/binary-log.ts';
 import { relayLogsOf } from '../server/data-facts.ts';
 import { accountsOf, type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
-import { literal, Text } from '../server/sql-session.ts';
+import { literal, type SqlSession, Text } from '../server/sql-session.ts';
 import { accountName } from './accounts.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
-import type { Login, SqlServer, Work } from './sql-server.ts';
+import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 
 /** It changes nothing, but is logged. */
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
 
 const KEEP_POSITION = 'set global gtid_slave_pos = @@global.gtid_binlog_pos';
+
+/** A delayed replica may have hours of relay logs. koi reads only the first and the last, and those in seconds. */
+const REPLICA_LOG_BYTES = 32 * 2 ** 20;
 
 const stopMax: Duration = 8_000;
 
@@ -76,6 +86,7 @@ export class MariadbServer implements SqlServer {
       gtid_strict_mode: `${Number(isPrimary)}`,
       rpl_semi_sync_slave_kill_conn_timeout: '1',
       ...(!isPrimary && { server_id: `${this.instance.hostId}` }),
+      ...(this.instance.isReplica && { max_relay_log_size: `${REPLICA_LOG_BYTES}` }),
     };
   }
 
@@ -115,8 +126,12 @@ export class MariadbServer implements SqlServer {
     const isExecuted = hasPassed(executed);
     const last = new Map<string, string>();
     let first: LoggedTransaction | undefined;
+    const files = relayLogsOf(instance);
+    const transactions = isNamedReplica(instance.assignment)
+      ? transactionsAtEnds(files, () => first !== undefined)
+      : transactionsIn(files);
     try {
-      for await (const transaction of transactionsIn(relayLogsOf(instance))) {
+      for await (const transaction of transactions) {
         task.signal.throwIfAborted();
         const { gtid } = transaction;
         if (isExecuted(gtid) && first === undefined) continue;
@@ -138,17 +153,28 @@ export class MariadbServer implements SqlServer {
   }
 
   /** With GTIDs the server would delete the relay log first. By file and offset it does not. */
-  async executeRelayLog(look: Look, task: Task): Promise<void> {
+  async #pointAtRelayLog(look: Look, task: Task): Promise<boolean> {
     const { instance } = this;
     const rest = await this.#restOfRelayLog(instance.progressOf(look).executed, task);
-    if (rest === undefined) return await this.forgetSource();
+    if (rest === undefined) return false;
     instance.run.write('received', rest.list);
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
-      `change master to master_use_gtid = no, master_user = 'nobody', master_delay = 0,
+      `change master to master_use_gtid = no, master_user = 'nobody', master_delay = ${instance.delay},
         relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
-      'start slave sql_thread',
     ]);
+    return true;
+  }
+
+  async executeRelayLog(look: Look, task: Task): Promise<void> {
+    if (await this.#pointAtRelayLog(look, task))
+      await this.instance.execute(['start slave sql_thread']);
+    else await this.forgetSource();
+  }
+
+  async keepRelayLog(task: Task): Promise<void> {
+    await this.instance.execute(['stop slave'], stopMax);
+    await this.#pointAtRelayLog(await this.instance.look(), task);
   }
 
   async endDelay(task: Task): Promise<void> {
@@ -166,7 +192,11 @@ export class MariadbServer implements SqlServer {
     this.instance.run.remove('received');
   }
 
-  async startFollowing({ address, user, hasTls }: Login, executed: string): Promise<void> {
+  async startFollowing(
+    { address, user, hasTls }: Login,
+    executed: string,
+    { delay, isPaused }: Pace,
+  ): Promise<void> {
     const { port, password } = this.instance.settings;
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
@@ -175,9 +205,17 @@ export class MariadbServer implements SqlServer {
       `set global gtid_slave_pos = '${positionList(executed)}'`,
       `change master to master_host = ${literal(address)}, master_port = ${port}, master_user = ${literal(user)},
         master_password = ${literal(password)}, master_ssl = ${Number(hasTls)}, master_ssl_verify_server_cert = 0,
-        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = 0`,
-      'start slave',
+        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = ${delay}`,
+      isPaused ? 'start slave io_thread' : 'start slave',
     ]);
+  }
+
+  /** Its oldest log begins with the list of what came before, such as "[0-1-8]". */
+  async hasLogAfter(peer: SqlSession, executed: string): Promise<boolean> {
+    const Event = v.object({ Event_type: Text, Info: Text });
+    const events = await peer.rows('show binlog events limit 3', Event);
+    const list = events.find(({ Event_type }) => Event_type === 'Gtid_list');
+    return list !== undefined && hasPassedAll(executed, list.Info.slice(1, -1));
   }
 
   async beginHistory(executed: string, isFirst: boolean): Promise<void> {
