@@ -82,7 +82,7 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   const before = await traces('b');
   const link = `/usr/lib/postgresql/${cluster.version}`;
   await on('c', `mv ${link} ${link}.away`);
-  await on('a', `install -d -o postgres ${newData()} && touch ${newData()}/theirs`);
+  await on('a', `runuser -u postgres -- mkdir -p ${newData()} && touch ${newData()}/theirs`);
   // pg_upgrade --check accepts this view, and the conversion would fail on it.
   await cluster.sql('b', 'create view old as select checkpoints_timed from pg_stat_bgwriter');
   const { code, err } = await cluster.attempt('Checking');

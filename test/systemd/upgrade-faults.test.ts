@@ -91,13 +91,16 @@ async function interrupt(
   return said();
 }
 
-async function stageOn(host: string): Promise<string> {
+async function standingOn(host: string): Promise<string> {
   const { out } = await cluster.guests.guest(host).attempt('cat /etc/koi/postgresql-upgrade.json');
-  return /"stage": "([\w-]+)"/.exec(out)?.[1] ?? 'gone-back';
+  const { number = 0, stage = 'gone-back' } = JSON.parse(out || '{}');
+  return `${number} ${stage}`;
 }
 
+/** A host that was away may still have the end of the round before. */
 async function hasGoneBack(): Promise<boolean> {
-  return (await Promise.all(guestNames.map(stageOn))).every((stage) => stage === 'gone-back');
+  const standings = await Promise.all(guestNames.map(standingOn));
+  return standings.every((one) => one === standings[0] && one.endsWith('gone-back'));
 }
 
 /** The rows since `since` are on these hosts, and clients write again. */
