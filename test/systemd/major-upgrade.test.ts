@@ -208,33 +208,46 @@ here('the end links the last standby, and removes the old version', async (t) =>
   t.deepEqual(cluster.guests.faults(), []);
 });
 
-here('a later upgrade keeps a logical slot, and needs no way back', async (t) => {
-  t.timeout(900_000);
-  cluster.writer.end();
-  const primary = await cluster.untilInSync();
-  cluster.version = newest;
-  const receive = `${cluster.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot changes`;
-  await on(
-    primary,
-    `cd / && runuser -u postgres -- ${receive} --create-slot --plugin test_decoding`,
-  );
-  await on(
-    primary,
-    `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
-  );
-  t.regex(
-    await cluster.type('Upgrading', 'a', '--way-back none'),
-    /logical slots are kept.*: changes/,
-  );
-  t.is(await cluster.untilInSync(), primary);
-  await cluster.sql(primary, 'insert into row values (-1)');
-  t.regex(
-    await cluster.sql(
+here(
+  'a later upgrade keeps a logical slot, copies a delayed replica, and needs no way back',
+  async (t) => {
+    t.timeout(900_000);
+    cluster.writer.end();
+    const primary = await cluster.untilInSync();
+    const inSync = ['a', 'b', 'c'];
+    const [replica = ''] = inSync.splice(primary === 'a' ? 1 : 0, 1);
+    await cluster.guests.typeEverywhere(
+      () =>
+        `echo 'delayed-replicas: ${replica}' >>/etc/koi/services/50-postgresql/koi-service.yaml`,
+    );
+    await on(primary, 'koi-admin reconfigure --all');
+    await cluster.untilInSync(inSync);
+    cluster.version = newest;
+    const receive = `${cluster.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot changes`;
+    await on(
       primary,
-      "select data from pg_logical_slot_get_changes('changes', null, null)",
-    ),
-    /INSERT: number\[bigint\]:-1/,
-  );
-  for (const host of ['a', 'b', 'c']) t.is(await contentOn(host), content);
-  t.regex((await cluster.attempt('Going back')).err, /no host has kept the old data/);
-});
+      `cd / && runuser -u postgres -- ${receive} --create-slot --plugin test_decoding`,
+    );
+    await on(
+      primary,
+      `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
+    );
+    t.regex(
+      await cluster.type('Upgrading', 'a', '--way-back none'),
+      /logical slots are kept.*: changes/,
+    );
+    t.is(await cluster.untilInSync(inSync), primary);
+    t.is(await cluster.versionOn(replica), newest);
+    t.is(await cluster.sql(replica, 'show recovery_min_apply_delay'), '1h');
+    await cluster.sql(primary, 'insert into row values (-1)');
+    t.regex(
+      await cluster.sql(
+        primary,
+        "select data from pg_logical_slot_get_changes('changes', null, null)",
+      ),
+      /INSERT: number\[bigint\]:-1/,
+    );
+    for (const host of ['a', 'b', 'c']) t.is(await contentOn(host), content);
+    t.regex((await cluster.attempt('Going back')).err, /no host has kept the old data/);
+  },
+);

@@ -1,6 +1,6 @@
 // Judges from the leader's view whether a host is back, or has come to harm.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { askCluster, groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
@@ -49,9 +49,10 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
     const behind = replicated.find(({ service, inSync, number }) => {
       const isInForce =
         promoted.find((one) => one.name === service)?.replication?.inForce === number;
-      return (
-        runner.services.some((one) => one.name === service) && !(isInForce && inSync.includes(name))
-      );
+      // D10: a passive host does not join while another standby is in sync.
+      const isSpared = runner.mode === RunnerMode.PASSIVE && inSync.length > 1;
+      const isDone = isInForce && (inSync.includes(name) || isSpared);
+      return runner.services.some((one) => one.name === service) && !isDone;
     });
     return behind && `${behind.service} on ${name} is not in sync yet`;
   });

@@ -124,10 +124,11 @@ export function describePlan(
   return [
     ...describeMoves(moves),
     `${primary}: converts its data by links, and is the primary again`,
-    ...standbys.map(
-      (name) => `${name}: links its own data if they are identical, and else copies ${primary}`,
+    ...standbys.map((name) =>
+      replicas.includes(name)
+        ? `${name}: is not in sync, so it copies ${primary}. If it is delayed, it loses the past that it holds`
+        : `${name}: links its own data if they are identical, and else copies ${primary}`,
     ),
-    ...replicas.map((name) => `risk: if ${name} is delayed, it loses the past that it holds`),
     ...(standbys.length === replicas.length
       ? [`risk: no standby can take over from ${primary} at first`]
       : []),

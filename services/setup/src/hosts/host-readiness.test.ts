@@ -1,0 +1,28 @@
+// Which hosts the commands of koi-setup wait for.
+import { create } from '@bufbuild/protobuf';
+import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import test from 'ava';
+import { whyNotReady } from './host-readiness.ts';
+
+function clusterWith(mode: RunnerMode, inSync: string[]) {
+  const services = [{ name: 'db', replication: { inForce: 4n } }];
+  return create(ClusterSchema, {
+    master: 'a',
+    replicated: [{ service: 'db', number: 4n, inSync }],
+    runners: [
+      { name: 'a', state: RunnerState.MASTER, services },
+      { name: 'c', state: RunnerState.STANDBY, mode, services },
+    ],
+  });
+}
+
+test('a standby has to be in sync', (t) => {
+  t.is(whyNotReady(clusterWith(RunnerMode.ACTIVE, ['a', 'b']), 'c'), 'db on c is not in sync yet');
+  t.is(whyNotReady(clusterWith(RunnerMode.ACTIVE, ['a', 'c']), 'c'), undefined);
+});
+
+test('a passive host has to be in sync only if no other standby is', (t) => {
+  t.is(whyNotReady(clusterWith(RunnerMode.PASSIVE, ['a', 'b']), 'c'), undefined);
+  t.is(whyNotReady(clusterWith(RunnerMode.PASSIVE, ['a']), 'c'), 'db on c is not in sync yet');
+});
