@@ -19,6 +19,7 @@ archive_command = 'test ! -e /srv/archive/%f && cp %p /srv/archive/%f'
 work_mem = 7MB
 force_parallel_mode = off
 wal_level = logical
+max_prepared_transactions = 1
 END`;
 
 const TABLES = `create extension amcheck;
@@ -26,6 +27,12 @@ const TABLES = `create extension amcheck;
   create index on large (md5);
   create unlogged table scratch as select 1 as number;
   select lo_from_bytea(7000, 'object')`;
+
+/** conda-forge's ICU is newer than Debian's. In the order of names, an owner outside of ASCII follows LATIN1. */
+const ODD_DATABASES = `create database icu locale_provider icu icu_locale 'de-DE' template template0;
+  create database legacy encoding 'LATIN1' locale 'C' template template0;
+  create role "jürgen";
+  create database "my db=1" owner "jürgen"`;
 
 const CONTENT = `select md5(string_agg(md5, '' order by number)), convert_from(lo_get(7000), 'UTF8') from large;
   select count(bt_index_check(indexrelid, true)) from pg_index where indrelid = 'large'::regclass`;
@@ -93,7 +100,13 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   await on('c', `mv ${link}.away ${link}`);
   await on('a', `rm ${newData()}/theirs`);
   await cluster.sql('b', "drop view old; select pg_create_physical_replication_slot('barman')");
+  await cluster.sql('b', "begin; prepare transaction 'open'");
+  t.regex((await cluster.attempt('Checking')).err, /prepared transactions .*'open' in postgres/);
+  await cluster.sql('b', "rollback prepared 'open'");
+  await cluster.sql('b', ODD_DATABASES);
   const plan = await cluster.type('Checking');
+  await cluster.sql('b', 'drop database icu; drop database legacy');
+  t.regex(plan, /another version of the collation.* in: icu\n/);
   t.regex(plan, /c: keeps the old data as the way back/);
   t.regex(
     plan,

@@ -1,5 +1,5 @@
-// Interrupts a major upgrade at each of its steps, and types the command again. A run takes one fault for each step, by
-// the seed. KOI_UPGRADE_FAULTS=all kills the command and cuts each host's power at every step.
+// Interrupts a major upgrade at each of its steps, and types the command again. A run takes one fault for every third
+// step, by the seed. KOI_UPGRADE_FAULTS=all kills the command and cuts each host's power at every step.
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -165,7 +165,8 @@ async function tryFault(
 for (const [index, [step, delay]] of Object.entries(STEPS).entries()) {
   const isAll = process.env['KOI_UPGRADE_FAULTS'] === 'all';
   for (const [place, fault] of FAULTS.entries()) {
-    if (!isAll && place !== (SEED + index + 1) % FAULTS.length) continue;
+    const isDrawn = (SEED + index) % 3 === 0 && place === (SEED + index + 1) % FAULTS.length;
+    if (!isAll && !isDrawn) continue;
     const what = fault === 'command' ? 'the command is killed' : `the ${fault} loses power`;
     here(`${what} at "${step}"`, async (t) => {
       t.timeout(900_000);

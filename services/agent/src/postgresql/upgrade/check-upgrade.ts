@@ -1,10 +1,7 @@
 // Tries on this host everything that can be tried while clients work. pg_upgrade --check sees only one host, and misses
 // what fails later, such as a view of a column that the new version no longer has. So each host restores the schema
 // into a server of the new version.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { freeBytesIn } from '../../io/data-directory.ts';
@@ -14,7 +11,8 @@ import { type LocalAddress, openLocal } from '../server/local-session.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
 import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
-import { UNLIMITED, withPrivateServer } from './private-server.ts';
+import { withPrivateServer } from './private-server.ts';
+import { restoreSchema } from './trial-schema.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
 const answerMax: Duration = 30_000;
@@ -27,6 +25,7 @@ const SLOTS = textsFrom(
   `select slot_name from pg_replication_slots where slot_type = $1 and slot_name !~ '^koi_' and not temporary`,
 );
 const SUBSCRIPTIONS = textsFrom('select subname from pg_subscription');
+const PREPARED = textsFrom(`select format('%L in %I', gid, database) from pg_prepared_xacts`);
 const EXTENSIONS = textsFrom('select extname from pg_extension');
 const AVAILABLE = textsFrom('select name from pg_available_extensions');
 const HAS_UNLOGGED = whether(
@@ -58,35 +57,14 @@ async function requireExtensions(host: UpgradedHost, address: LocalAddress): Pro
   }
 }
 
-async function restoreSchema(host: UpgradedHost, { sockets, port }: LocalAddress): Promise<void> {
-  const { bin, version } = host.next;
-  const env = { ...process.env, ...UNLIMITED, LC_MESSAGES: 'C' };
-  // A migration that holds a lock must not make the command hang without a word.
-  const schema = [
-    '--binary-upgrade',
-    '--schema-only',
-    '--no-tablespaces',
-    '--lock-wait-timeout=30s',
-  ];
-  const dump = spawn(join(bin, 'pg_dumpall'), [...host.connection, ...schema], { env });
-  const target = ['--host', sockets, '--port', `${port}`, '--username=postgres', '--no-password'];
-  const quiet = ['-Xq', '--output=/dev/null', '--set=ON_ERROR_STOP=1', '--dbname=postgres'];
-  const restore = spawn(join(bin, 'psql'), [...target, ...quiet], { env });
-  // After an error psql reads no more.
-  dump.stdout.pipe(restore.stdin).on('error', () => {});
-  restore.once('exit', () => dump.kill());
-  const [dumpErrors, restoreErrors, [dumpCode], [restoreCode]] = await Promise.all([
-    text(dump.stderr),
-    text(restore.stderr),
-    once(dump, 'exit'),
-    once(restore, 'exit'),
-  ]);
-  if (restoreCode !== 0) {
-    const remedy = 'Change or drop that object, or install what it needs';
-    const why = restoreErrors.trim().split('\n').slice(-8).join('\n');
-    throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
-  }
-  if (dumpCode !== 0) throw new Error(`the schema cannot be read: ${dumpErrors.trim()}`);
+/** pg_upgrade refuses these without naming them. */
+async function requireNoPrepared(host: UpgradedHost): Promise<void> {
+  const names = await host.withServer(host.old, answerMax, (one) => one.ask(PREPARED));
+  if (names.length === 0) return;
+  throw new Error(
+    `prepared transactions cannot be upgraded: ${names.join(', ')}. ` +
+      'End them with COMMIT PREPARED or ROLLBACK PREPARED, and stop the clients that make them',
+  );
 }
 
 /** What the conversion loses besides, as sentences. */
@@ -124,6 +102,7 @@ async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
 /** Rejects with the cause and its remedy. Nothing of the trial is left. */
 export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Promise<UpgradeAnswer> {
   const { old, next } = host;
+  if (isPrimary) await requireNoPrepared(host);
   await claimNext(host);
   try {
     requireRoom(host, ROOM_LEAST);
@@ -131,7 +110,7 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
     await withPrivateServer(host, (address) => requireExtensions(host, address));
     if (isPrimary) await runPgUpgrade(host, 'check');
     const began = now();
-    await withPrivateServer(host, (address) => restoreSchema(host, address));
+    const risks = await withPrivateServer(host, (address) => restoreSchema(host, address));
     const rehearsal = Math.round(now() - began);
     // pg_upgrade copies these two. The primary has everything twice, with the patch for the standbys.
     const bytes = await bytesIn(
@@ -141,7 +120,7 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
     );
     await emptyNext(host);
     requireRoom(host, ROOM_LEAST + 2 * bytes);
-    return { notes: [...notes, ...(isPrimary ? await lossesOf(host) : [])], rehearsal };
+    return { notes: [...notes, ...risks, ...(isPrimary ? await lossesOf(host) : [])], rehearsal };
   } finally {
     await removeNext(host);
   }

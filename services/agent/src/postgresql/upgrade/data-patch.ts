@@ -50,7 +50,9 @@ export async function writePatch(host: UpgradedHost): Promise<void> {
   const packed: string[] = [];
   const relations = new Set<string>();
   for (const path of entriesIn(host, '')) {
-    const [, number] = RELATION_FILE.exec(basename(path)) ?? [];
+    // The link to a tablespace is a number too, and leads to the same directory in both versions.
+    const isTablespace = dirname(path) === 'pg_tblspc';
+    const [, number] = (isTablespace ? null : RELATION_FILE.exec(basename(path))) ?? [];
     const relation = join(dirname(path), number ?? '');
     if (number === undefined || !isSameFile(join(data, path), oldPathOf(path, host)))
       packed.push(path);

@@ -12,6 +12,7 @@ const PROGRAMS = [
   'postgres',
   'initdb',
   'pg_upgrade',
+  'pg_dump',
   'pg_dumpall',
   'pg_resetwal',
   'pg_rewind',

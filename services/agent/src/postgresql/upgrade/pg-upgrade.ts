@@ -10,6 +10,9 @@ import type { UpgradedHost } from './upgraded-host.ts';
 
 const LINES_MAX = 12;
 
+/** pg_upgrade learns that the old server runs by starting another one, which fails on its lock file. */
+const IS_FINDING = /(ERROR|FATAL)(?!.*"postmaster\.pid" already exists)/;
+
 async function optionsOf(host: UpgradedHost, layout: Layout): Promise<string> {
   const settings = await privateSettings(host, layout);
   return [...settings].map(([name, value]) => `-c ${name}=${value}`).join(' ');
@@ -22,7 +25,7 @@ function findingsIn(data: string): readonly string[] {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     if (!/\.(txt|log)$/.test(name)) return [];
     const lines = (textOf(join(directory, name)) ?? '').split('\n').filter(Boolean);
-    const told = name.endsWith('.txt') ? lines : lines.filter((one) => /ERROR|FATAL/.test(one));
+    const told = name.endsWith('.txt') ? lines : lines.filter((one) => IS_FINDING.test(one));
     return told.slice(0, LINES_MAX);
   });
 }

@@ -83,13 +83,17 @@ export class UpgradedHost {
     return await (await openLocal({ sockets, port, version, database })).use(limit, work);
   }
 
+  databases(layout: Layout): Promise<readonly string[]> {
+    return this.withServer(layout, answerMax, (one) => one.ask(DATABASES));
+  }
+
   /** The answer of each database. */
   async askDatabases<Answer>(
     layout: Layout,
     question: Question<Answer>,
   ): Promise<ReadonlyMap<string, Answer>> {
     const answers = new Map<string, Answer>();
-    for (const name of await this.withServer(layout, answerMax, (one) => one.ask(DATABASES)))
+    for (const name of await this.databases(layout))
       answers.set(name, await this.withServer(layout, answerMax, (one) => one.ask(question), name));
     return answers;
   }

@@ -1,0 +1,70 @@
+// Restores the running server's schema into a trial server of the new version, in the same parts as pg_upgrade does.
+// One dump of everything would create each database in the encoding of the one before, and not find its owner.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { type LocalAddress, openLocal } from '../server/local-session.ts';
+import { textsFrom } from '../server/server-questions.ts';
+import { UNLIMITED } from './private-server.ts';
+import type { UpgradedHost } from './upgraded-host.ts';
+
+/** A migration that holds a lock must not make the command hang without a word. */
+const SCHEMA = ['--binary-upgrade', '--no-tablespaces', '--lock-wait-timeout=30s'];
+
+/** initdb has made these, so their dumps drop them first. */
+const BUILT_IN = ['postgres', 'template1'];
+
+const OTHER_COLLATIONS = textsFrom(
+  'select datname from pg_database where datallowconn and datcollversion <> pg_database_collation_actual_version(oid)',
+);
+
+async function restorePart(
+  host: UpgradedHost,
+  { sockets, port }: LocalAddress,
+  [program = '', ...words]: readonly string[],
+  database: string,
+): Promise<void> {
+  const { bin, version } = host.next;
+  // As an argument, a name with `=` would be read as a connection string.
+  const env = { ...process.env, ...UNLIMITED, LC_MESSAGES: 'C', PGDATABASE: database };
+  const dump = spawn(join(bin, program), [...host.connection, ...SCHEMA, ...words], { env });
+  const target = ['--host', sockets, '--port', `${port}`, '--username=postgres', '--no-password'];
+  const other = database === 'template1' ? 'postgres' : 'template1';
+  const quiet = ['-Xq', '--output=/dev/null', '--set=ON_ERROR_STOP=1', `--dbname=${other}`];
+  const restore = spawn(join(bin, 'psql'), [...target, ...quiet], { env });
+  // After an error psql reads no more.
+  dump.stdout.pipe(restore.stdin).on('error', () => {});
+  restore.once('exit', () => dump.kill());
+  const [dumpErrors, restoreErrors, [dumpCode], [restoreCode]] = await Promise.all([
+    text(dump.stderr),
+    text(restore.stderr),
+    once(dump, 'exit'),
+    once(restore, 'exit'),
+  ]);
+  if (restoreCode !== 0) {
+    // Warnings may precede the error.
+    const why = restoreErrors.slice(Math.max(0, restoreErrors.lastIndexOf('ERROR:'))).trim();
+    const remedy = `Change or drop that object in the database ${database}, or install what it needs`;
+    throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
+  }
+  if (dumpCode !== 0) throw new Error(`the schema cannot be read: ${dumpErrors.trim()}`);
+}
+
+/** Resolves with the risks that the trial server shows, as sentences. */
+export async function restoreSchema(
+  host: UpgradedHost,
+  address: LocalAddress,
+): Promise<readonly string[]> {
+  await restorePart(host, address, ['pg_dumpall', '--globals-only'], 'postgres');
+  for (const database of await host.databases(host.old)) {
+    const clean = BUILT_IN.includes(database) ? ['--clean'] : [];
+    await restorePart(host, address, ['pg_dump', '--schema-only', '--create', ...clean], database);
+  }
+  const session = await openLocal(address);
+  const names = await session.use(30_000, () => session.ask(OTHER_COLLATIONS));
+  const risk =
+    `PostgreSQL ${host.next.version} has another version of the collation, so indexes on text may miss rows. ` +
+    `Afterwards type REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in: ${names.join(', ')}`;
+  return names.length === 0 ? [] : [risk];
+}
