@@ -72,7 +72,9 @@ const CHECKS: readonly RedisCheck[] = [
     isWarning: true,
     result: ({ server, assignment, settings }) => {
       if (assignment.readReplicas.length === 0) return undefined;
-      const text = `a slow read replica can use up the master's memory: set client-output-buffer-limit replica in ${settings.configuration}`;
+      const text =
+        "a slow read replica can use up the master's memory: " +
+        `set client-output-buffer-limit replica in ${settings.configuration}`;
       return { failure: hasUnboundedBuffer(server) ? text : undefined };
     },
   },
