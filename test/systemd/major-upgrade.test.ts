@@ -197,16 +197,16 @@ here('a standby that is behind is not linked', async (t) => {
 
 here('the end links the last standby, and removes the old version', async (t) => {
   t.timeout(900_000);
-  // The command loses its host in the middle.
-  const command = cluster.attempt('Finishing', 'c', '>finish.log');
+  // The command loses its host in the middle. That is a standby: after its copy it lacks the WAL that b needs.
+  const command = cluster.attempt('Finishing', 'a', '>finish.log');
   await on(
-    'c',
+    'a',
     "timeout 300 sh -c 'until grep -qs removes.the.data finish.log; do sleep 0.05; done'",
   );
-  await cluster.guests.cutPower('c');
+  await cluster.guests.cutPower('a');
   await command;
-  await cluster.guests.switchOn('c');
-  t.regex(await on('c', 'cat finish.log'), /b has linked its data/);
+  await cluster.guests.switchOn('a');
+  t.regex(await on('a', 'cat finish.log'), /b has linked its data/);
   await cluster.guests.until('there is a leader', ({ leader }) => leader !== '');
   t.regex((await cluster.attempt('Going back')).err, /has given up the way back/);
   await cluster.untilInSync();
