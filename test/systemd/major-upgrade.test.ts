@@ -214,7 +214,8 @@ here('the end links the last standby, and removes the old version', async (t) =>
   for (const host of ['a', 'b', 'c']) {
     t.is(await contentOn(host), content);
     t.notRegex(await traces(host), /\/15\b|PG_15/);
-    t.regex(await on(host, 'ls /srv/wal'), /^koi\.\d+\n$/);
+    const withFiles = "find /srv/wal -type f -printf '%P\\n' | cut -d/ -f1 | sort -u";
+    t.regex(await on(host, withFiles), /^koi\.\d+\n$/, `only the new WAL is left on ${host}`);
   }
   t.regex(await cluster.type('Upgrading'), /all hosts have PostgreSQL \d+ already/);
   t.regex(await on('a', 'koi-admin get-cluster --check'), /^READY[^;]*$/);

@@ -129,6 +129,8 @@ export async function removeOld(host: UpgradedHost): Promise<void> {
   await removeFromTablespaces(old);
   const wal = linkedWal(old);
   if (wal !== undefined) await empty(wal, /^(koi\.\d+|lost\+found)$/);
+  // A copy has made that directory.
+  if (wal !== undefined && /\/koi\.\d+$/.test(wal)) await removeIfEmpty(wal);
   await removeTree(host.work);
   await removeDirectories(old);
 }
