@@ -1,6 +1,5 @@
 // `npm run docs`: writes the parts of docs/ that come from the code: whole pages, and marked parts of others.
-import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { DescService } from '@bufbuild/protobuf';
@@ -9,28 +8,53 @@ import { ServerReflectionAlpha } from '@koi/lib/server/reflection';
 import { RIGHTS, rolesFor } from '@koi/lib/server/rights';
 import { type Agent, agentNames, readAgent } from '@koi/lib/settings/agent-file';
 import type { Setting } from '@koi/lib/settings/setting';
+import { METRICS } from '../services/elector/src/io/http/metric-list.ts';
 import { ROOT } from './bundles.ts';
+import { manualMarkdown, withPageLinks } from './manual-markdown.ts';
 
 /** Each page as it is, and as it should be. */
 export async function writtenPages() {
-  const agents = 'docs/AGENTS.md';
-  const contract = 'docs/KOI-SERVICE.md';
   return [
-    { path: agents, present: read(agents), wanted: await agentsPage() },
-    pageWith('docs/SECURITY.md', 'rights', rightsTable(await knownServices())),
+    referencePage('agents', withPageLinks(await agentsPage())),
+    referencePage('metrics', metricsPage()),
+    ...readdirSync(join(ROOT, 'docs/man')).map(manualPage),
+    pageWith('docs/reference/security.md', 'rights', rightsTable(await knownServices())),
     pageWith('docs/development/BOUNDS.md', 'bounds', boundsTable()),
-    { path: contract, present: read(contract), wanted: contractPage() ?? read(contract) },
   ];
 }
 
-/** The manual page koi-service(7) as Markdown; undefined: mandoc is not installed here. */
-function contractPage(): string | undefined {
-  const page = join(ROOT, 'docs/man/koi-service.7');
-  const { stdout, error } = spawnSync('mandoc', ['-T', 'markdown', page], { encoding: 'utf8' });
-  if (error !== undefined) return undefined;
-  const [, ...lines] = stdout.trimEnd().split('\n');
-  const text = lines.slice(0, -2).join('\n').replaceAll(/^#/gm, '##').trim();
-  return `# koi-service(7)\nWritten by \`npm run docs\` from [the manual page](man/koi-service.7).\n\n${text}\n`;
+/** `text` is undefined if this machine cannot make it. */
+function referencePage(name: string, text: string | undefined) {
+  const path = `docs/reference/${name}.md`;
+  const present = existsSync(join(ROOT, path)) ? read(path) : '';
+  return { path, present, wanted: text ?? present };
+}
+
+function manualPage(file: string) {
+  const [, name = '', section = ''] = /^(.*)\.(\d)$/.exec(file) ?? [];
+  const text = manualMarkdown(join(ROOT, 'docs/man', file));
+  const head = `# ${name}(${section})\n${origin(`docs/man/${file}`)}`;
+  return referencePage(name, text && `${head}\n\n${text}\n`);
+}
+
+function origin(source: string): string {
+  return `<!-- \`npm run docs\` writes this page from ${source}. -->`;
+}
+
+function metricsPage(): string {
+  const rows = Object.entries(METRICS).map(([name, { type, labels, help }]) => {
+    return `| \`koi_${name}\` | ${type} | ${labels.map((one) => `\`${one}\``).join(', ')} | ${help} |`;
+  });
+  return `# Metrics
+${origin('services/elector/src/io/http/metric-list.ts')}
+Each elector serves these [to Prometheus](../operation/monitoring.md#prometheus). All have the labels \`cluster\` and
+\`host\`, and those of a group of services \`group\`. "Whether" means 1 or 0. An unknown value has no sample: passed
+checks, replication lags and progress are left out 90 s after the last status.
+
+| metric | type | labels | meaning |
+|---|---|---|---|
+${rows.join('\n')}
+`;
 }
 
 function pageWith(path: string, part: string, text: string) {
@@ -52,11 +76,12 @@ function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
 }
 
-/** docs/AGENTS.md: the purpose and the settings of each agent, from its agent.yaml. */
+/** The purpose and the settings of each agent, from its agent.yaml. */
 async function agentsPage(): Promise<string> {
   const folder = join(ROOT, 'agents');
   const agents = await Promise.all((await agentNames(folder)).map((one) => readAgent(folder, one)));
   return `# Agents
+${origin('agents/NAME/agent.yaml')}
 An agent is a set of scripts that koi ships, for services that need no scripts of their own. The directory of such a
 service contains one file, \`koi-service.yaml\`, the same on every host:
 \`\`\`yaml
@@ -66,8 +91,8 @@ unit: nginx.service
 \`\`\`
 Then \`koi-admin try web\` starts, promotes, demotes and stops the service as koi would, and reports problems.
 
-A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](KOI-SERVICE.md)
-describes the file. \`npm run docs\` writes this page from \`agents/NAME/agent.yaml\`.
+A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](koi-service.md)
+describes the file.
 
 ${agents.map(agentSection).join('\n')}`;
 }

@@ -14,11 +14,11 @@ KOI_EXIT_OK=0
 KOI_EXIT_FAILED=1
 # status: the service runs and is promoted.
 KOI_EXIT_PROMOTED=90
-# status: the service runs as a backup and can be promoted.
+# status: the service runs as a standby and can be promoted.
 KOI_EXIT_STANDBY=91
 # status: the service does not run.
 KOI_EXIT_STOPPED=92
-# status: the service runs as a backup and cannot be promoted, for example while it catches up.
+# status: the service runs as a standby and cannot be promoted, for example while it catches up.
 KOI_EXIT_LIVE=93
 # promote: another host should become master. See koi_decline.
 KOI_EXIT_DECLINED=94
@@ -98,7 +98,7 @@ koi_confirm_set() {
   koi_tell_replication koi_confirm_set "in-force $KOI_IN_SYNC_NUMBER"
 }
 
-# In `status` on a backup: allows this host to become master without commits that only other hosts have.
+# In `status` on a standby: allows this host to become master without commits that only other hosts have.
 koi_accept_loss() {
   koi_tell_replication koi_accept_loss accept-loss
 }

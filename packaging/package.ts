@@ -51,10 +51,9 @@ const FILES: readonly (readonly [string, string])[] = [
   ['systemd/koi-units.target', 'debian/koi.koi-units.target'],
   ['docs/man', 'man'],
   ['README.md', 'doc/'],
-  ...readdirSync(join(ROOT, 'docs'))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => [`docs/${name}`, 'doc/'] as const),
-  ['docs/development', 'doc/development'],
+  ...['guides', 'operation', 'reference', 'development', 'pictures'].map(
+    (name) => [`docs/${name}`, `doc/docs/${name}`] as const,
+  ),
   ['dist/third-party-licenses.txt', 'doc/'],
   ...['forking-daemon', 'monitoring', 'notify'].map(
     (name) => [`examples/${name}`, `examples/${name}`] as const,

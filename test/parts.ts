@@ -45,6 +45,7 @@ export const PARTS: readonly Part[] = [
       'test/setup',
       'test/cluster',
       'test/man',
+      'test/pictures',
       'test/sim',
       'test/tls',
     ],

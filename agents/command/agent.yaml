@@ -6,7 +6,7 @@ description: |
 
   The program must not go into the background: all its work must end with it. koi runs it without a shell, with exactly
   the given arguments, in a session of its own. To stop the program, koi sends `stop-signal`. After half of the script's
-  time, koi kills the program and everything that it has started; if the lease is lost, that is after about 0.35 s. If
+  time, koi kills the program and everything that it has started; if the lease is lost, that is after about 0.35 s by default. If
   the program needs a minute to stop, write `demote: { timeout: 2m }` in koi-service.yaml. Its start may take any time,
   since koi does not wait for it.
 

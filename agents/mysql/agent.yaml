@@ -1,7 +1,8 @@
 summary: MySQL with replication, with the only writable server on the master
 description: |
   The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
-  [MYSQL](MYSQL.md) explains the installation, and [MYSQL-FAMILY](MYSQL-FAMILY.md) the guarantees and the limits.
+  In the manual, guides/mysql.md explains the installation,
+  and reference/mysql.md the guarantees and the limits.
 settings:
   first-host:
     summary: the host that is the first primary, and whose data all others copy
@@ -21,7 +22,7 @@ settings:
     choices: [available, strict, "off"]
     default: available
   read-replicas:
-    summary: hosts that follow the primary, but are never waited for and never take over; see [REPLICAS](REPLICAS.md)
+    summary: hosts that follow the primary, but are never waited for and never take over; see guides/replicas.md
     type: text
     many: true
     example: d

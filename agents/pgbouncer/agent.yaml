@@ -1,7 +1,7 @@
 summary: PgBouncer on every host, which sends clients to the primary and holds them during a switchover
 description: |
   koi runs PgBouncer with your `pgbouncer.ini`, instead of systemd. Each database without `host=` in that file follows the
-  primary. [PGBOUNCER](PGBOUNCER.md) explains the installation and the limits.
+  primary. In the manual, guides/pgbouncer.md explains the installation and the limits.
 settings:
   service:
     summary: the name of PostgreSQL's service, without its priority; it must be in the same group

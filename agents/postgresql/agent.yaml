@@ -1,7 +1,8 @@
 summary: PostgreSQL with streaming replication, with the primary on the master
 description: |
   The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
-  [POSTGRESQL](POSTGRESQL.md) explains the installation, the guarantees and the limits.
+  In the manual, guides/postgresql.md explains the installation,
+  and reference/postgresql.md the guarantees and the limits.
 
   koi uses the server's own configuration, admits the role koi in its pg_hba.conf from the cluster's hosts only, and
   starts the server instead of the distribution.
@@ -24,7 +25,7 @@ settings:
     choices: [available, strict, "off"]
     default: available
   read-replicas:
-    summary: hosts that follow the primary, but are never waited for and never take over; see [REPLICAS](REPLICAS.md)
+    summary: hosts that follow the primary, but are never waited for and never take over; see guides/replicas.md
     type: text
     many: true
     example: d

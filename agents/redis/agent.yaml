@@ -1,7 +1,8 @@
 summary: Redis or Valkey with replicas, with the only writable server on the master
 description: |
   The servers on the other hosts are replicas, and the one with the most data takes over if the master fails.
-  [REDIS](REDIS.md) explains the installation, the guarantees, and which writes a failure can lose.
+  In the manual, guides/redis.md explains the installation,
+  and reference/redis.md which writes a failure can lose.
 
   koi uses the server's own configuration, and starts the server instead of systemd.
 settings:
@@ -28,7 +29,7 @@ settings:
     type: number
     default: 0
   read-replicas:
-    summary: hosts that follow the master, but are never waited for and never take over; see [REPLICAS](REPLICAS.md)
+    summary: hosts that follow the master, but are never waited for and never take over; see guides/replicas.md
     type: text
     many: true
     example: d

@@ -9,7 +9,7 @@ description: |
 
   A start and a planned demotion may take as long as the unit's TimeoutStartSec and TimeoutStopSec allow, and up to 6
   minutes if these are infinity. `promote: { timeout: 20s }` in koi-service.yaml sets another limit. If the lease is
-  lost, the unit has half of the remaining time to stop, about 0.35 s, and is then killed: it must survive a SIGKILL, as
+  lost, the unit has half of the remaining time to stop, about 0.35 s by default, and is then killed: it must survive a SIGKILL, as
   databases do.
 
   The unit must be a service that works only through its own processes. That includes the units of init scripts, but not

@@ -1,5 +1,5 @@
 # Prints who is master and why, sends a request that is refused, and waits for the next event. Arguments: an elector's
-# address and, with certificates, its URI and the files ca.pem, host.pem and host.key. docs/API.md describes the API.
+# address and, with certificates, its URI and the files ca.pem, host.pem and host.key. See docs/reference/api.md.
 import sys
 
 import grpc

@@ -1,11 +1,12 @@
-// Reads the settings in docs/APPLICATIONS.md, so that tests use exactly what the page recommends.
-import { readFileSync } from 'node:fs';
+// Reads the settings in docs/guides/applications.md, so that tests use exactly what the page recommends.
+import { MarkedPage } from '../man/marked-page.ts';
 
-const page = readFileSync(new URL('../../docs/APPLICATIONS.md', import.meta.url), 'utf8');
+const page = new MarkedPage('guides/applications.md').text;
 
 function find(pattern: string): string {
   const [found] = new RegExp(pattern, 'm').exec(page) ?? [];
-  if (found === undefined) throw new Error(`docs/APPLICATIONS.md has nothing like ${pattern}`);
+  if (found === undefined)
+    throw new Error(`docs/guides/applications.md has nothing like ${pattern}`);
   return found;
 }
 

@@ -1,4 +1,4 @@
-// The clients that docs/APPLICATIONS.md names: how each is started, and its settings.
+// The clients that docs/guides/applications.md names: how each is started, and its settings.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';

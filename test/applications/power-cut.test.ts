@@ -1,9 +1,10 @@
-// Tests the settings of docs/APPLICATIONS.md with real clients. `npm run bench -- clients` checks the exact times.
-import { readFileSync } from 'node:fs';
+// Tests the settings of docs/guides/applications.md with real clients. `npm run bench -- clients` checks the exact times.
+
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import test from 'ava';
 import { assertWithin } from '../deadline.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
 import { recommendedUrl } from './applications-page.ts';
 import { playPowerCut } from './power-cut.ts';
@@ -33,6 +34,6 @@ for (const database of SERVED_DATABASES) {
 }
 
 test('the guide to PostgreSQL has the tested connection string', (t) => {
-  const guide = readFileSync(new URL('../../docs/POSTGRESQL.md', import.meta.url), 'utf8');
+  const guide = new MarkedPage('guides/postgresql.md').text;
   t.true(guide.split('\n').includes(recommendedUrl('postgresql')));
 });

@@ -1,4 +1,4 @@
-// Measures how much later than the server each client of docs/APPLICATIONS.md writes again after a power cut.
+// Measures how much later than the server each client of docs/guides/applications.md writes again after a power cut.
 import type { Duration } from '@koi/lib/base/time';
 import type { Way } from '../applications/application-fleet.ts';
 import { ApplicationSite } from '../applications/application-site.ts';

@@ -1,7 +1,8 @@
-// Tests a Python client with real daemons: it is generated with the commands in docs/API.md and Debian's
+// Tests a Python client with real daemons: it is generated with the commands in docs/reference/api.md and Debian's
 // protoc, and runs the program in examples/python.
+
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +11,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { TESTER } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 
 const run = promisify(execFile);
 
@@ -20,14 +22,6 @@ const PYTHON = '/usr/bin/python3';
 
 /** The limit of a program on a busy machine, in milliseconds. */
 const RUN_MAX = 60_000;
-
-/** The code block after a mark in docs/API.md. */
-function documented(mark: string): string {
-  const page = readFileSync(join(ROOT, 'docs/API.md'), 'utf8');
-  const found = new RegExp(`<!-- ${mark} -->\n\`\`\`[a-z]+\n(.*?)\n\`\`\``, 's').exec(page)?.[1];
-  if (found === undefined) throw new Error(`docs/API.md has no block marked ${mark}`);
-  return found;
-}
 
 /** The Debian packages that are missing. */
 async function missing(): Promise<readonly string[]> {
@@ -49,7 +43,7 @@ const program = skipIfMissing(test, lacking ? `Python's gRPC (apt install ${lack
 program('a Python client made by the documented commands does what the page says', async (t) => {
   const out = mkdtempSync(join(tmpdir(), 'koi-client-'));
   t.teardown(() => rmSync(out, { recursive: true, force: true }));
-  await run('sh', ['-euc', documented('generate')], {
+  await run('sh', ['-euc', new MarkedPage('reference/api.md').block('generate')], {
     cwd: ROOT,
     env: { ...process.env, OUT: out },
   });

@@ -19,7 +19,7 @@ const STANDING = ['master', 'epoch', 'maintenance', 'manual'] as const;
 
 /**
  * This must not change either, unless hostile runners send messages: a runner can make a leader resign once a
- * minute (docs/SECURITY.md).
+ * minute (docs/reference/security.md).
  */
 const LEADERSHIP = ['leader', 'term'] as const;
 

@@ -1,4 +1,4 @@
-// Tests the examples of docs/MONITORING.md: koi, HAProxy and Prometheus accept them.
+// Tests the examples of docs/operation/monitoring.md: koi, HAProxy and Prometheus accept them.
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import test, { type ExecutionContext } from 'ava';
 import { noticeOf } from '../../services/elector/src/io/notify/notice.ts';
 
-const page = readFileSync(new URL('../../docs/MONITORING.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/operation/monitoring.md', import.meta.url), 'utf8');
 
 /** The code blocks of the page that contain a word. */
 function blocksWith(word: string): readonly string[] {

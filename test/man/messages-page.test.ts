@@ -1,24 +1,29 @@
-// Compares docs/MESSAGES.md with the code: people search the page for a message that they see. So each quoted message
-// must exist in the code, and each warning in the code must be on the page.
+// Compares the pages of messages with the code: people search them for a message that they see. So each quoted
+// message must exist in the code, and each warning of the daemons must be on a page.
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const page = readFileSync(`${root}docs/MESSAGES.md`, 'utf8');
+const pageOf = (name: string) => readFileSync(`${root}docs/reference/${name}.md`, 'utf8');
+const [ofDatabases = ''] = pageOf('database-messages').split('\n## Checks\n');
+const page = pageOf('messages') + ofDatabases;
 
 /** Stands for a variable part of a message. */
 const HOLE = '…';
 
 /** The source files. In `text`, strings are joined, and variable parts are replaced by `HOLE`. */
-const sources = ['lib/src', 'services/elector/src', 'services/runner/src'].flatMap((folder) =>
-  readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
+function sourcesIn(folder: string) {
+  return readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts') && !/\.(test|fixture)\.ts$/.test(file))
     .map((file) => {
       const source = readFileSync(`${root}${folder}/${file}`, 'utf8');
       return { file: `${folder}/${file}`, source, text: sentencesOf(source) };
-    }),
-);
+    });
+}
+
+const ofDaemons = ['lib/src', 'services/elector/src', 'services/runner/src'].flatMap(sourcesIn);
+const sources = [...ofDaemons, ...sourcesIn('services/agent/src')];
 
 function sentencesOf(source: string): string {
   let text = source.replace(/(['"`])\s*\+\s*(['"`])/g, '');
@@ -49,10 +54,7 @@ test('every message on the page is in the code', (t) => {
       // A variable part may contain a message too.
       pieces.every((piece) => text.includes(piece) || source.includes(piece)),
     );
-    t.true(
-      said,
-      `"${sentence}" is no longer in the code: correct or remove it in docs/MESSAGES.md`,
-    );
+    t.true(said, `"${sentence}" is no longer in the code: correct or remove it in docs/reference`);
   }
 });
 
@@ -90,7 +92,7 @@ test('warnings are found in each way to log them', (t) => {
 });
 
 test('every warning in the code is on the page', (t) => {
-  const found = sources.flatMap(({ file, text }) =>
+  const found = ofDaemons.flatMap(({ file, text }) =>
     alarmsIn(text).map((sentence) => ({ file, sentence })),
   );
   t.true(found.length > 35);
@@ -99,7 +101,7 @@ test('every warning in the code is on the page', (t) => {
     const mark = pieces.find(({ length }) => length >= MARK_LENGTH) ?? pieces[0] ?? '';
     t.true(
       told.includes(mark),
-      `${file}: "${sentence}" is missing: explain it in docs/MESSAGES.md`,
+      `${file}: "${sentence}" is missing: explain it in docs/reference/messages.md`,
     );
   }
 });

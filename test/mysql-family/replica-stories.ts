@@ -1,15 +1,15 @@
 // Tests a read replica of MariaDB or MySQL with koi: a and b can be the primary, and c only follows. Each test
 // continues the one before.
+
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { ReplicaCluster } from '../cluster/replica-cluster.ts';
+import { MarkedPage, type TypedLine } from '../man/marked-page.ts';
 import type { ServerKind } from './server-kind.ts';
 import { SqlFiles } from './sql-files.ts';
 
@@ -57,8 +57,7 @@ async function untilReceived(primary: string): Promise<void> {
 }
 
 /** Types a line of a page, in which e is the replica. All hosts share their files. */
-function type(typed: string, gtid = ''): string {
-  const [, host = '', line = ''] = /^(\w)# (.*)/.exec(typed) ?? [];
+function type({ host, line }: TypedLine, gtid = ''): string {
   if (line.startsWith('scp ')) return '';
   const place = join(files.folder, host === 'e' ? 'c' : host);
   const command = line
@@ -118,9 +117,9 @@ export function testReplica(kind: ServerKind): void {
   });
 
   test("D10: the page's commands get rows back, and the pause outlasts a restart", async (t) => {
-    const page = readFileSync(join(ROOT, `docs/${kind.agent.toUpperCase()}.md`), 'utf8');
-    const [section = ''] = /^## Getting rows back\n.*?\n## /ms.exec(page) ?? [];
-    const [pause = '', list = '', ...rest] = section.match(/^\w# .*/gm) ?? [];
+    const page = new MarkedPage('operation/restoring.md');
+    const [pause, list, ...rest] = page.lines(`rows-${kind.agent}`);
+    if (pause === undefined || list === undefined) throw new Error('the page has too few commands');
     files.sql('a', 'drop table shop.deed');
     await untilReceived('a');
     type(pause);
@@ -136,10 +135,10 @@ export function testReplica(kind: ServerKind): void {
     t.is(channel('Slave_SQL_Running'), 'No');
     const [before = ''] = type(list).split(/^drop table/im);
     const gtid = before.match(/(?<=GTID |GTID_NEXT= ')[0-9a-f:-]{5,}/g)?.at(-2);
-    for (const line of rest) {
+    for (const typed of rest) {
       // koi has time to interfere.
-      if (line.includes('dump')) await sleep(2_000);
-      type(line, gtid);
+      if (typed.line.includes('dump')) await sleep(2_000);
+      type(typed, gtid);
     }
     t.is(rows('a'), '1,2,3,4,5');
     await cluster.koi.until('c is delayed again', () => channel('SQL_Delay') === '3600');

@@ -1,12 +1,11 @@
 // Tests PostgreSQL on three hosts with koi, from nothing, and a client that writes all the time. After each failure
 // of the primary, the client finds the next one, and every confirmed row is there.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { ExecutionContext } from 'ava';
-import { ROOT } from '../agents/trial-service.ts';
 import { koiAdmin } from '../cli/koi-admin.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { test } from './namespaced-test.ts';
 import {
   cluster,
@@ -63,14 +62,6 @@ test('its host dies, and comes back', async (t) => {
   await cluster.untilSettled();
 });
 
-/** The arguments of koi-admin in the numbered steps of the section "Total outage". */
-function outageCommands(): readonly (readonly string[])[] {
-  const page = readFileSync(join(ROOT, 'docs/OPERATIONS.md'), 'utf8');
-  const [section = ''] = /^## Total outage\n[\s\S]*?^## /m.exec(page) ?? [];
-  const steps = section.match(/^\d\. .*(?:\n {3}.*)*/gm)?.join('\n') ?? '';
-  return [...steps.matchAll(/`koi-admin ([^`]+)`/g)].map(([, words = '']) => words.split(' '));
-}
-
 /** Cuts the power of all hosts while the client writes. Returns the last master. */
 async function cutAllPower(): Promise<string> {
   await cluster.untilSettled();
@@ -92,12 +83,13 @@ test('after a total outage koi waits for enough hosts, and then continues by its
   t.deepEqual(missingRows(master), []);
 });
 
-test('the steps of OPERATIONS after a total outage make the last master master again', async (t) => {
+test('the steps in the manual after a total outage make the last master master again', async (t) => {
   const last = await cutAllPower();
-  const [demote = [], events = [], getCluster = [], promote = []] = outageCommands();
-  const type = async (words: readonly string[]) => {
+  const page = new MarkedPage('operation/troubleshooting.md');
+  const [demote = '', events = ''] = page.lines('after-outage').map(({ line }) => line);
+  const type = async (line: string) => {
     const elector = `unix:${cluster.socket('a', 'elector')}`;
-    const filled = words.map((word) => (word === 'HOST' ? last : word));
+    const [, ...filled] = line.split(' ').map((word) => (word === 'c' ? last : word));
     const { exit, out, err } = await koiAdmin(['--elector', elector, ...filled]);
     t.is(exit, 0, `${filled.join(' ')}: ${out}${err}`);
     return out;
@@ -111,8 +103,7 @@ test('the steps of OPERATIONS after a total outage make the last master master a
   await cluster.until('all hosts stand by', ({ runners }) => {
     return runners.every(({ state }) => state === RunnerState.STANDBY);
   });
-  await type(getCluster);
-  await type(promote);
+  await type(page.line('last-master'));
   await cluster.untilSettled(last);
   await writer.untilWrites(performance.now(), patience);
   t.deepEqual(missingRows(last), []);

@@ -41,7 +41,7 @@ anyTest.after.always('remove', async () => {
   if (cluster !== undefined) forget(`koi-${cluster.name}-`);
 });
 
-/** Starts HAProxy on the client's host with the configuration in docs/APPLICATIONS.md. */
+/** Starts HAProxy on the client's host with the configuration in docs/guides/applications.md. */
 function startProxy(): void {
   const text = recommendedProxy('redis');
   const file = join(files.folder, 'haproxy.cfg');

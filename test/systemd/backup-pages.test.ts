@@ -1,22 +1,19 @@
-// Tests docs/PGBACKREST.md, docs/BARMAN.md and docs/RESTORING.md by typing their commands on three hosts with koi and a
-// database: backups whoever is primary, a moment in the past that becomes the cluster again, and standbys from a
-// backup.
+// Tests the manual's backups of PostgreSQL by typing its commands on three hosts with koi: backups whoever is primary,
+// a moment in the past that becomes the cluster again, and standbys from a backup.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { stepCommands, typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
-const readPage = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
-const postgresql = readPage('POSTGRESQL.md');
+const postgresql = new MarkedPage('guides/postgresql.md');
+const page = new MarkedPage('guides/backups.md');
+const restoring = new MarkedPage('operation/restoring.md');
 const SERVICE = '/etc/koi/services/50-postgresql/koi-service.yaml';
 let cluster: GuestCluster;
 
@@ -26,20 +23,18 @@ test.before('install', async (t) => {
   // Standbys that replay a backup fetch each file of the archive over ssh.
   cluster.untilMax = 180_000;
   await fetchPackages(cluster, 'postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync');
-  await typeSection(postgresql, 'From nothing');
-  const [, settings = ''] = /koi-service\.yaml\n([\s\S]*?)^```$/m.exec(postgresql) ?? [];
-  await cluster.addService('50-postgresql', settings);
+  await cluster.typeLines(postgresql.lines('install'));
+  await cluster.typeLines(page.lines('ssh'));
+  await cluster.addService(...postgresql.service('service'));
   await cluster.untilSettled();
 });
 test.after.always('remove', async () => await cluster?.close());
 
-async function typeSection(page: string, title: string): Promise<void> {
-  for (const { host, line } of typedLines(page, title)) await cluster.guest(host).type(line);
-}
+type Tool = 'pgbackrest' | 'barman';
 
-/** Writes the files of a page, such as "# /etc/pgbackrest.conf on a and b". */
-async function writeFiles(page: string): Promise<void> {
-  for (const [, file, hosts, text] of page.matchAll(/^[#;] (\/\S+) on (.+)\n([\s\S]*?)^```$/gm)) {
+/** Writes the files of a block. Each starts with a line such as "# /etc/pgbackrest.conf on a and b". */
+async function writeFiles(block: string): Promise<void> {
+  for (const [, file, hosts, text] of block.matchAll(/^[#;] (\/\S+) on (.+)\n((?:.+\n)+)/gm)) {
     for (const host of hosts?.match(/\b[abc]\b/g) ?? []) {
       await cluster.guest(host).type(`cat >${file} <<'END'\n${text}END`);
     }
@@ -47,10 +42,10 @@ async function writeFiles(page: string): Promise<void> {
 }
 
 /** Waits until each host could take over. Returns the primary. */
-async function untilReady(command = 'koi-admin get-cluster --check'): Promise<string> {
+async function untilReady(): Promise<string> {
   await cluster.untilSettled();
   return await cluster.untilTrue('automatic failover is ready', async () => {
-    const { out } = await cluster.guest('a').attempt(command);
+    const { out } = await cluster.guest('a').attempt('koi-admin get-cluster --check');
     return /^READY: (\w) is master/.exec(out)?.[1];
   });
 }
@@ -60,37 +55,32 @@ async function ask(host: string, statement: string): Promise<string> {
   return (await cluster.guest(host).type(line)).trim();
 }
 
-/** Types the steps of docs/RESTORING.md. `restore` is the command of the third one, and the host that types it. */
-async function restoreCluster(restore: readonly [string, string]): Promise<void> {
-  const step = (number: number) => stepCommands(readPage('RESTORING.md'), number);
+async function restoreCluster(tool: Tool, moment: string): Promise<void> {
   const a = cluster.guest('a');
-  const [demote = '', stop = ''] = step(1);
-  await a.type(demote);
-  await cluster.typeEverywhere(() => `rm -rf /var/lib/postgresql/15/main.before-restore; ${stop}`);
-  await cluster.typeEverywhere(() => step(2).at(-1) ?? '');
-  await cluster.guest(restore[0]).type(restore[1]);
-  for (const number of [4, 5]) await a.type(step(number).join('\n'));
-  const [start = '', , promote = ''] = step(6);
-  await a.type(start);
+  await cluster.typeEverywhere(() => 'rm -rf /var/lib/postgresql/15/main.before-restore');
+  await cluster.typeLines(restoring.lines('stop'));
+  for (const { host, line } of restoring.lines('restore')) {
+    if (line.includes(tool)) await cluster.guest(host).type(line.replace(/2026-[^']+/, moment));
+  }
+  await cluster.typeLines([...restoring.lines('replay'), ...restoring.lines('hand-over')]);
   await cluster.until('a stands by', ({ runners }) =>
     runners.some(({ name, state }) => name === a.name && state === RunnerState.STANDBY),
   );
   // The command asks only on a terminal. The first promotion may fail, and koi repeats it.
-  await a.attempt(`echo a | script -qec '${promote}' /dev/null`);
+  await a.attempt(`echo a | script -qec '${restoring.line('accept-loss')}' /dev/null`);
   await cluster.until('a is the primary', ({ runners }) =>
     runners.some(({ name, promoted }) => name === a.name && promoted),
   );
-  const [startOthers = '', ready = ''] = step(7);
-  await Promise.all(cluster.others('a').map((guest) => guest.type(startOthers)));
-  await untilReady(ready);
+  await cluster.typeLines(restoring.lines('start-others'));
+  await untilReady();
 }
 
-/** Follows a page from the first backup to new standbys. a is the primary before and after. */
-async function followPage(t: ExecutionContext, page: string, host: string): Promise<void> {
-  await typeSection(page, 'Setup');
-  await writeFiles(page);
+/** Follows the guide from the first backup to new standbys. a is the primary before and after. */
+async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
+  await cluster.typeLines(page.lines(`install-${tool}`));
+  await writeFiles(page.block(`files-${tool}`));
   await untilReady();
-  await typeSection(page, 'The first backup');
+  await cluster.typeLines(page.lines(`first-${tool}`));
 
   // The archive continues on the next primary.
   const before = await untilReady();
@@ -102,10 +92,10 @@ async function followPage(t: ExecutionContext, page: string, host: string): Prom
   await ask(primary, 'select pg_sleep(1)');
   await ask(primary, 'drop table deed');
 
-  const [, setting = ''] = /^```yaml\n(restore: .+\n)/m.exec(page) ?? [];
-  await cluster.typeEverywhere(() => `cat >>${SERVICE} <<'END'\n${setting}END`);
-  const [, command = ''] = /^## Restoring\n[\s\S]*?^```sh\n([\s\S]*?)^```$/m.exec(page) ?? [];
-  await restoreCluster([host, command.replace(/'2026-[^']+'/, `'${moment}'`)]);
+  const settings = page.block('restore-setting').split('\n');
+  const setting = settings.find((line) => line.includes(tool));
+  await cluster.typeEverywhere(() => `cat >>${SERVICE} <<'END'\n${setting}\nEND`);
+  await restoreCluster(tool, moment);
 
   for (const { name } of cluster.others()) {
     t.is(await ask(name, 'table deed'), '1', name);
@@ -139,14 +129,13 @@ async function promote(host: string): Promise<void> {
 }
 
 here('pgBackRest', async (t) => {
-  await followPage(t, readPage('PGBACKREST.md'), 'a');
+  await followPage(t, 'pgbackrest');
   await cluster.guest('c').type('runuser -u postgres -- pgbackrest --stanza=main check');
 });
 
 here('Barman', async (t) => {
   await cluster.typeEverywhere(
-    () =>
-      `rm -r /var/lib/postgresql/.ssh; sed -i /^restore:/d ${SERVICE}; journalctl --rotate --vacuum-size=1`,
+    () => `sed -i /^restore:/d ${SERVICE}; journalctl --rotate --vacuum-size=1`,
   );
-  await followPage(t, readPage('BARMAN.md'), 'c');
+  await followPage(t, 'barman');
 });

@@ -1,19 +1,18 @@
 // Tests koi-setup on booted hosts. A client writes to PostgreSQL all the time, while the cluster grows from three hosts
 // to five, shrinks to three others, is rebooted, and loses its CA and its majority.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
 import { REBOOTED } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
+const hostsPage = new MarkedPage('operation/hosts.md');
+const troubleshooting = new MarkedPage('operation/troubleshooting.md');
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f'];
 const PASSWORD = 'never-in-a-report';
 const DATABASE =
@@ -164,7 +163,7 @@ here('two hosts are added, also after an interruption, and the master stays', as
   t.regex(lines, /^# restarts koi-elector on b\nssh root@b 'systemctl restart koi-elector'$/m);
   t.is((await attempt('d', 'test -e /etc/koi')).code, 1);
   await type('a', 'koi-setup add-host d --vote --package koi.deb');
-  await type('b', 'koi-setup add-host e --package koi.deb');
+  await type('b', hostsPage.line('add-host').replace(' d ', ' e '));
   t.deepEqual(await view(), { ...before, electors: 'abcd', runners: 'abcde' });
   // Its output ends when one elector has restarted with the new list, and so does the command.
   await attempt('a', "koi-setup add-host e --vote | sed '/restarts koi-elector on c/q'");
@@ -190,7 +189,7 @@ here(
     await type('d', 'koi-admin promote d --wait');
     await loseNothing(t, since);
     await cluster.cutPower('c');
-    t.regex(await type('d', 'koi-setup remove-host c'), /c is removed: it did not answer/);
+    t.regex(await type('d', hostsPage.line('remove-host')), /c is removed: it did not answer/);
     t.like(await view(), { master: 'd', maintenance: false, electors: 'def', runners: 'def' });
     t.is(
       await type('a', 'ls /etc/koi/tls; ls -d /etc/koi/pki 2>/dev/null; pgrep -c koi-; true'),
@@ -202,22 +201,22 @@ here(
 
 here("PgBouncer's page gives a host without a database a pooler", async (t) => {
   t.timeout(600_000);
-  const page = readFileSync(join(ROOT, 'docs/PGBOUNCER.md'), 'utf8');
+  const page = new MarkedPage('guides/pgbouncer.md');
   await sql("create role shop login password 'change me'");
   await sql('create database shop owner shop');
   await type('b', 'apt-get purge -y koi && rm -rf /etc/koi');
-  for (const { line } of typedLines(page, 'Installation'))
+  for (const { line } of page.lines('install').filter(({ host }) => host === 'a'))
     await Promise.all([...'bdef'].map((host) => type(host, line)));
   const admit = `echo 'host shop shop all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
     cd / && runuser -u postgres -- psql -c 'select pg_reload_conf()'`;
   for (const host of 'def') await type(host, admit);
-  const [, file, service] = /^# (\S+koi-service\.yaml)\n(.*)$/m.exec(page) ?? [];
+  const [name, service] = page.service('service');
+  const file = `/etc/koi/services/${name}/koi-service.yaml`;
   await type(
     'd',
     `echo '${service}' | install -D -m 644 /dev/stdin ${file} && koi-setup copy-services`,
   );
-  for (const { line } of typedLines(page, 'Hosts without a database'))
-    await type('d', line.replace('app', 'b'));
+  await type('d', page.line('add-host').replace('app', 'b'));
   t.is(
     await type(
       'b',
@@ -226,7 +225,7 @@ here("PgBouncer's page gives a host without a database a pooler", async (t) => {
     'pgbouncer\ndisabled\n',
   );
   t.regex((await attempt('b', 'koi-setup reboot --dry-run')).err, /b does not vote.*\n.*--via d/);
-  pooled = `PGPASSWORD='change me' exec pgbench ${/^postgresql:\S+$/m.exec(page)?.[0]}`;
+  pooled = `PGPASSWORD='change me' exec pgbench ${/^postgresql:\S+$/m.exec(page.text)?.[0]}`;
   await type('b', `${pooled} --initialize`);
 });
 
@@ -279,7 +278,7 @@ here('a report has all hosts, and no secret', async (t) => {
   );
   await type(
     'd',
-    'koi-setup report --to report.tar.gz && mkdir unpacked && tar -xzf report.tar.gz -C unpacked',
+    `${troubleshooting.line('report')} && mkdir unpacked && tar -xzf report.tar.gz -C unpacked`,
   );
   await type('e', "sed -i '/^notify/d' /etc/koi/koi.yaml");
   const files = await type('d', 'cd unpacked/* && find . -type f -size +0');
@@ -318,12 +317,11 @@ here(
       (await attempt('e', 'koi-setup add-host d --package koi.deb')).err,
       /no host that answers has the cluster's CA/,
     );
-    const page = readFileSync(join(ROOT, 'docs/HOSTS.md'), 'utf8');
+    const page = new MarkedPage('operation/certificates.md');
     // The page has the hosts a, b and c, of which c is the new one.
     const renamed = (text: string) =>
       text.replace(/\b[abc]\b/g, (name) => ({ a: 'e', b: 'f', c: 'd' })[name] ?? name);
-    for (const { host, line } of typedLines(page, 'The CA is lost'))
-      await type(renamed(host), renamed(line));
+    for (const { host, line } of page.lines('lost-ca')) await type(renamed(host), renamed(line));
     await type('e', 'koi-setup add-host d --package koi.deb');
     t.deepEqual(await view(), before);
     await loseNothing(t, since);
@@ -351,7 +349,7 @@ here('one host goes on without the others, which cannot lead when they come back
   t.regex(question, /needs --yes\n.*two masters[\s\S]*commits of postgresql/);
   t.regex((await attempt('d', 'koi-setup continue-without e f --yes')).err, /maintenance was on/);
   await type('d', 'koi-admin maintenance off --no-wait');
-  await type('d', 'koi-setup continue-without e f --yes');
+  await type('d', troubleshooting.line('continue-without').replace(' a b', ' e f --yes'));
   const after = await view();
   t.like(after, { master: 'd', electors: 'd', runners: 'd' });
   t.true(after.epoch > before.epoch + 1_000n);

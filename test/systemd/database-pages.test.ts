@@ -1,20 +1,17 @@
-// Tests docs/POSTGRESQL.md and docs/REDIS.md by typing their commands on three hosts with koi: new databases, their
+// Tests the guides to PostgreSQL and Redis by typing their commands on three hosts with koi: new databases, their
 // clients and daily administration.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
-import { recommendedProxy } from '../applications/applications-page.ts';
+import { recommendedProxy, recommendedUrl } from '../applications/applications-page.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
-const page = readFileSync(join(ROOT, 'docs/POSTGRESQL.md'), 'utf8');
+const page = new MarkedPage('guides/postgresql.md');
 let cluster: GuestCluster;
 
 test.before('install', async (t) => {
@@ -24,19 +21,8 @@ test.before('install', async (t) => {
 });
 test.after.always('remove', async () => await cluster?.close());
 
-/** The first group of a pattern in the page. */
-function find(pattern: RegExp): string {
-  const [, found] = pattern.exec(page) ?? [];
-  if (found === undefined) throw new Error(`docs/POSTGRESQL.md has nothing like ${pattern}`);
-  return found;
-}
-
-async function typeSection(title: string): Promise<void> {
-  for (const { host, line } of typedLines(page, title)) await cluster.guest(host).type(line);
-}
-
 here('its lines make a primary with two standbys, which clients find wherever it is', async (t) => {
-  await typeSection('From nothing');
+  await cluster.typeLines(page.lines('install'));
   // When Debian's server has ended, its unit runs a stop command. On a busy host that comes late.
   const late = '/run/systemd/system/postgresql@.service.d';
   const stop =
@@ -45,19 +31,17 @@ here('its lines make a primary with two standbys, which clients find wherever it
     () => `mkdir ${late} && printf '[Service]\\nExecStop=\\n${stop}\\n' >${late}/late.conf
       systemctl daemon-reload`,
   );
-  const [, name = '', settings = ''] =
-    /^# \/etc\/koi\/services\/(\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/m.exec(page) ?? [];
-  await cluster.addService(name, settings);
+  await cluster.addService(...page.service('service'));
   await cluster.untilSettled();
-  await typeSection('How clients find the primary');
-  const string = find(/^(postgresql:\/\/\S+)$/m);
+  await cluster.typeLines(page.lines('database'));
+  const string = recommendedUrl('postgresql');
   const ask = async (host: string, statement: string) => {
     const line = `PGPASSWORD='change me' psql -XAtq '${string}' -c "${statement}"`;
     return (await cluster.guest(host).type(line)).trim();
   };
   await ask('b', 'create table deed (number int)');
   await ask('c', 'insert into deed values (1)');
-  await cluster.guest('c').type(find(/^\| make b the primary \| `([^`]+)` \|$/m));
+  await cluster.typeLines(page.lines('switchover'));
   await ask('a', 'insert into deed values (2)');
   await cluster.untilSettled();
   t.is(await ask('a', 'select count(*) from deed'), '2');
@@ -69,8 +53,7 @@ here('its lines make a primary with two standbys, which clients find wherever it
 });
 
 here('clients that know one host only come to the primary as well', async (t) => {
-  const [, name = '', settings = ''] =
-    /^# \/etc\/koi\/services\/(60-\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/m.exec(page) ?? [];
+  const [name, settings] = new MarkedPage('guides/applications.md').service('address');
   await cluster.addService(name, settings);
   const client = cluster.guest('c');
   await client.type('apt install -y haproxy');
@@ -81,7 +64,7 @@ here('clients that know one host only come to the primary as well', async (t) =>
     const listen = `http: { listen: "${cluster.network.addressOf(guest.name)}:42080" }`;
     await guest.type(`echo '${listen}' >>/etc/koi/koi.yaml && systemctl restart koi-elector`);
   }
-  const address = find(/^addresses: ([\d.]+)/m);
+  const [, address = ''] = /^addresses: ([\d.]+)/m.exec(settings) ?? [];
   const places = [`host=${address}`, 'host=127.0.0.1 port=5000'];
   const untilServed = async (primary: string) => {
     for (const place of places) {
@@ -126,19 +109,15 @@ here('all servers restart with a single switchover', async (t) => {
     Promise.all(cluster.others().map((guest) => guest.type(`head -n 1 ${file}`)));
   const { master, epoch } = await cluster.untilSettled();
   const before = await servers();
-  await cluster.guest(master).type(find(/^\| restart the servers[^|]*\| `([^`]+)`/m));
+  await cluster.guest(master).type(new MarkedPage('operation/routine.md').line('restart'));
   t.is((await cluster.untilSettled()).epoch, epoch + 1n);
   for (const [index, server] of (await servers()).entries()) t.not(server, before[index]);
 });
 
 here("Debian's Redis takes writes on the master, and the others copy them", async (t) => {
-  const redis = readFileSync(join(ROOT, 'docs/REDIS.md'), 'utf8');
-  for (const { host, line } of typedLines(redis, 'From nothing')) {
-    await cluster.guest(host).type(line);
-  }
-  const [, name = '', settings = ''] =
-    /^# \/etc\/koi\/services\/(\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/m.exec(redis) ?? [];
-  await cluster.addService(name, settings);
+  const redis = new MarkedPage('guides/redis.md');
+  await cluster.typeLines(redis.lines('install'));
+  await cluster.addService(...redis.service('service'));
   const ask = async (host: string, command: string) => {
     const line = `REDISCLI_AUTH=$(cat /etc/koi/redis.password) timeout 5 redis-cli ${command}`;
     return (await cluster.guest(host).attempt(line)).out.trim();

@@ -22,11 +22,11 @@ import { writeServiceFolder } from '../cluster/service-folder.ts';
 import { TestAdmin } from '../cluster/test-admin.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { timeoutError } from '../deadline.ts';
+import { MarkedPage, type TypedLine } from '../man/marked-page.ts';
 import { Guest } from './guest.ts';
 import { guestBase } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
 import { makeCommonLayer, writeHostNames } from './guest-layer.ts';
-import { threeHostsLines } from './page-lines.ts';
 
 export const guestNames = ['a', 'b', 'c'] as const;
 
@@ -117,7 +117,7 @@ export class GuestCluster {
     const cluster = await GuestCluster.open(deb);
     const timing = `timing: { ${times}, initialPromotion: 1s }`;
     try {
-      const lines = threeHostsLines();
+      const lines = new MarkedPage('guides/install.md').lines('by-hand');
       // All hosts do each part at the same time: the package, the certificates, the daemons.
       for (const part of new Set(lines.map(({ line }) => line.split(' ', 1)[0]))) {
         // koi-runner finds services that exist at its start at once.
@@ -180,6 +180,13 @@ export class GuestCluster {
   /** Types a line on all guests. */
   async typeEverywhere(lineFor: (guest: Guest) => string): Promise<void> {
     await Promise.all(this.others().map((guest) => guest.type(lineFor(guest))));
+  }
+
+  /** Types lines of the manual, one after the other. Returns the output of each. */
+  async typeLines(lines: readonly TypedLine[]): Promise<readonly string[]> {
+    const said: string[] = [];
+    for (const { host, line } of lines) said.push(await this.guest(host).type(line));
+    return said;
   }
 
   /** Cuts a guest's power and its network cable. Returns the time just before. */

@@ -1,4 +1,4 @@
-// Tests docs/POSTGRESQL-UPGRADE.md by typing its commands: refusals, an upgrade under clients, the way back, a second
+// Tests docs/operation/postgresql-upgrade.md by typing its commands: refusals, an upgrade under clients, the way back, a second
 // upgrade with a standby that is behind, its end, and a third one.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
@@ -92,7 +92,7 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   await on('a', `runuser -u postgres -- mkdir -p ${newData()} && touch ${newData()}/theirs`);
   // pg_upgrade --check accepts this view, and the conversion would fail on it.
   await cluster.sql('b', 'create view old as select checkpoints_timed from pg_stat_bgwriter');
-  const { code, err } = await cluster.attempt('Checking');
+  const { code, err } = await cluster.attempt('check');
   t.is(code, 1);
   t.regex(err, /on a: the new version needs \S+main: move away .* pg_dropcluster/);
   t.regex(err, /on b: PostgreSQL \d+ refuses a part of the schema: .*checkpoints_timed/);
@@ -101,10 +101,10 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   await on('a', `rm ${newData()}/theirs`);
   await cluster.sql('b', "drop view old; select pg_create_physical_replication_slot('barman')");
   await cluster.sql('b', "begin; prepare transaction 'open'");
-  t.regex((await cluster.attempt('Checking')).err, /prepared transactions .*'open' in postgres/);
+  t.regex((await cluster.attempt('check')).err, /prepared transactions .*'open' in postgres/);
   await cluster.sql('b', "rollback prepared 'open'");
   await cluster.sql('b', ODD_DATABASES);
-  const plan = await cluster.type('Checking');
+  const plan = await cluster.type('check');
   await cluster.sql('b', 'drop database icu; drop database legacy');
   t.regex(plan, /another version of the collation.* in: icu\n/);
   t.regex(plan, /c: keeps the old data as the way back/);
@@ -125,7 +125,7 @@ here('clients of a pooler only wait, and an identical standby copies no table', 
   await cluster.writer.untilWrites(since, 30_000);
   const pooled = cluster.pooledClients('c');
   t.teardown(() => pooled.kill());
-  const said = await cluster.type('Upgrading');
+  const said = await cluster.type('upgrade');
   const { committed, errors } = await pooled.finish();
   t.deepEqual(errors, [], said);
   t.true(committed > 0);
@@ -160,10 +160,10 @@ here('the way back has everything from before the upgrade, and says what it lose
   await cluster.sql('a', 'create table later ()');
   const unasked = await cluster.guests
     .guest('a')
-    .attempt(cluster.command('Going back').replace(' --yes', ''));
+    .attempt(cluster.command('go-back').replace(' --yes', ''));
   t.is(unasked.code, 2);
   t.regex(unasked.out, /risk: all writes since \d{4}-.* UTC are lost/);
-  t.regex(await cluster.type('Going back', 'b'), /a, b: koi copies only .* empty \/srv\/space/);
+  t.regex(await cluster.type('go-back', 'b'), /a, b: koi copies only .* empty \/srv\/space/);
   for (const host of ['a', 'b']) await on(host, 'rm -r /srv/space/*');
   t.is(await cluster.untilInSync(), 'c');
   for (const host of ['a', 'b', 'c']) {
@@ -180,7 +180,7 @@ here('a standby that is behind is not linked', async (t) => {
   await cluster.guests.typeEverywhere(() => `rm -rf /{var/lib,etc}/postgresql/${cluster.version}`);
   [newest, cluster.version] = [cluster.version, 17];
   // It confirms all commits, and its files keep their sizes. Only its last checkpoint shows that it is behind.
-  const command = cluster.attempt('Upgrading', 'c', '--way-back b >upgrade.log');
+  const command = cluster.attempt('upgrade', 'c', '--way-back b >upgrade.log');
   await on('c', "timeout 300 sh -c 'until grep -qs prepares upgrade.log; do sleep 0.1; done'");
   await cluster.sql('a', 'select pg_wal_replay_pause()');
   await cluster.sql('c', "update large set md5 = 'changed' where number = 1", "'the shop'");
@@ -197,8 +197,11 @@ here('a standby that is behind is not linked', async (t) => {
 
 here('the end links the last standby, and removes the old version', async (t) => {
   t.timeout(900_000);
+  const oldWal = new Map<string, string>();
+  for (const host of ['a', 'b', 'c'])
+    oldWal.set(host, (await on(host, `readlink -f ${OLD_DATA}/pg_wal`)).trim());
   // The command loses its host in the middle. That is a standby: after its copy it lacks the WAL that b needs.
-  const command = cluster.attempt('Finishing', 'a', '>finish.log');
+  const command = cluster.attempt('finish', 'a', '>finish.log');
   await on(
     'a',
     "timeout 300 sh -c 'until grep -qs removes.the.data finish.log; do sleep 0.05; done'",
@@ -208,16 +211,19 @@ here('the end links the last standby, and removes the old version', async (t) =>
   await cluster.guests.switchOn('a');
   t.regex(await on('a', 'cat finish.log'), /b has linked its data/);
   await cluster.guests.until('there is a leader', ({ leader }) => leader !== '');
-  t.regex((await cluster.attempt('Going back')).err, /has given up the way back/);
+  t.regex((await cluster.attempt('go-back')).err, /has given up the way back/);
   await cluster.untilInSync();
-  await cluster.type('Finishing');
+  await cluster.type('finish');
   for (const host of ['a', 'b', 'c']) {
     t.is(await contentOn(host), content);
-    t.notRegex(await traces(host), /\/15\b|PG_15/);
-    const withFiles = "find /srv/wal -type f -printf '%P\\n' | cut -d/ -f1 | sort -u";
-    t.regex(await on(host, withFiles), /^koi\.\d+\n$/, `only the new WAL is left on ${host}`);
+    // What a standby had before koi's first copy is not koi's to remove.
+    t.notRegex(await traces(host), /\/15\/main(?!\.before-koi)|PG_15/);
+    const left = await cluster.guests
+      .guest(host)
+      .attempt(`find ${oldWal.get(host)} -maxdepth 1 -type f`);
+    t.is(left.out, '', `the old WAL on ${host}`);
   }
-  t.regex(await cluster.type('Upgrading'), /all hosts have PostgreSQL \d+ already/);
+  t.regex(await cluster.type('upgrade'), /all hosts have PostgreSQL \d+ already/);
   t.regex(await on('a', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
   t.deepEqual(cluster.guests.faults(), []);
 });
@@ -247,7 +253,7 @@ here(
       `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
     );
     t.regex(
-      await cluster.type('Upgrading', 'a', '--way-back none'),
+      await cluster.type('upgrade', 'a', '--way-back none'),
       /logical slots are kept.*: changes/,
     );
     t.is(await cluster.untilInSync(inSync), primary);
@@ -262,6 +268,6 @@ here(
       /INSERT: number\[bigint\]:-1/,
     );
     for (const host of ['a', 'b', 'c']) t.is(await contentOn(host), content);
-    t.regex((await cluster.attempt('Going back')).err, /no host has kept the old data/);
+    t.regex((await cluster.attempt('go-back')).err, /no host has kept the old data/);
   },
 );

@@ -1,4 +1,4 @@
-// Tests docs/MARIADB.md with Debian's packages.
+// Tests docs/guides/mysql.md with Debian's packages.
 import { fetchPackages } from './guest-packages.ts';
 import { testSqlPage } from './sql-page.ts';
 

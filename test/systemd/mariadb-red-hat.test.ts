@@ -1,4 +1,4 @@
-// Tests docs/MARIADB.md on hosts with the places of Red Hat's family: the server is not in the PATH, its socket is in
+// Tests docs/guides/mysql.md on hosts with the places of Red Hat's family: the server is not in the PATH, its socket is in
 // the data directory, and only the first host has data. The programs are Debian's.
 import { fetchPackages } from './guest-packages.ts';
 import { testSqlPage } from './sql-page.ts';

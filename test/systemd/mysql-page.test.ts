@@ -1,4 +1,4 @@
-// Tests docs/MYSQL.md. Debian has no MySQL, so the hosts get this machine's, with a unit and the usual places.
+// Tests docs/guides/mysql.md. Debian has no MySQL, so the hosts get this machine's, with a unit and the usual places.
 import { cpSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { MYSQL, MYSQL_PROGRAMS } from '../mysql-family/server-kind.ts';

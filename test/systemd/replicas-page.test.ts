@@ -1,19 +1,17 @@
-// Tests docs/REPLICAS.md by typing its commands on booted hosts: new replicas, rows that come back after a mistake, the
-// loss of the main site, and the way back. To save time there is no host c: its lines are those of b.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+// Tests the guide to replicas by typing its commands on booted hosts: new replicas, rows that come back after a
+// mistake, the loss of the main site, and the way back.
+// To save time there is no host c: its lines are those of b.
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
-const page = readFileSync(join(ROOT, 'docs/REPLICAS.md'), 'utf8');
+const page = new MarkedPage('guides/replicas.md');
 const DATABASE =
   'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
 const MAIN_SITE = ['a', 'b', 'e'];
@@ -27,8 +25,9 @@ async function sql(host: string, statement: string, database = 'shop'): Promise<
   return (await type(host, line)).trim();
 }
 
-function linesWithoutC(title: string) {
-  return typedLines(page, title)
+function linesWithoutC(mark: string) {
+  return page
+    .lines(mark)
     .filter(({ line }) => !line.includes('add-host c'))
     .map(({ host, line }) => ({ host, line: line.replace(' c ', ' ') }));
 }
@@ -81,7 +80,7 @@ test.after.always('remove', async () => await cluster?.close());
 
 here('its lines add a read replica and a delayed one', async (t) => {
   t.timeout(600_000);
-  for (const { host, line } of typedLines(page, 'Adding replicas')) await type(host, line);
+  await cluster.typeLines(page.lines('add'));
   await untilAsPlanned();
   t.regex(await type('a', 'koi-admin get-cluster'), / e +live +read replica, delayed /);
   const { err } = await cluster.guest('a').attempt('koi-admin promote d');
@@ -104,11 +103,17 @@ here('its lines bring back the rows of the moment before a mistake', async (t) =
     async () =>
       (await sql('e', `select pg_last_wal_receive_lsn() >= '${end}'`)) === 't' || undefined,
   );
-  for (const { host, line } of typedLines(page, 'Getting rows back after a mistake'))
+  for (const { host, line } of new MarkedPage('operation/restoring.md').lines('rows-postgresql'))
     await type(host, line.replace('2030-01-31 14:00:00+00', moment));
   t.is(await ordersOn('a'), '1 2');
   await untilAsPlanned();
   t.is(await ordersOn('e'), '1', 'it is still late');
+});
+
+here('the lines for changed services keep the replicas', async (t) => {
+  await type('a', 'rm -r /root/services');
+  await cluster.typeLines(new MarkedPage('operation/routine.md').lines('copy-services'));
+  t.is((await untilAsPlanned()).master, 'a');
 });
 
 here('the others reboot while a read replica is away', async (t) => {
@@ -125,7 +130,7 @@ here('its lines promote the second site, and lead back to the first', async (t) 
   await sql('a', 'insert into orders values (3)');
   await Promise.all(MAIN_SITE.map((host) => cluster.cutPower(host)));
   cluster.network.plug('d');
-  for (const { host, line } of linesWithoutC('When the main site is gone')) {
+  for (const { host, line } of linesWithoutC('site-gone')) {
     const question = await cluster.untilTrue('the main site is not heard', async () => {
       const { err } = await cluster.guest(host).attempt(line);
       return err.includes('needs --yes') ? err : undefined;
@@ -134,7 +139,7 @@ here('its lines promote the second site, and lead back to the first', async (t) 
     await type(host, `${line} --yes`);
   }
   await sql('d', 'insert into orders values (4)');
-  for (const { host, line } of linesWithoutC('The way back')) {
+  for (const { host, line } of linesWithoutC('way-back')) {
     const returning = MAIN_SITE.find((name) => line.includes(`add-host ${name}`));
     if (returning !== undefined) await cluster.switchOn(returning);
     await type(host, line);

@@ -1,14 +1,11 @@
-// Tests docs/SYSTEMD-UNIT.md and docs/GATEWAYS.md by typing their commands on three hosts with koi.
+// Tests the guides to a systemd unit and to gateways by typing their commands on three hosts with koi.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -20,28 +17,6 @@ test.before('install', async (t) => {
   await fetchPackages(cluster, 'nginx-light', 'haproxy');
 });
 test.after.always('remove', async () => await cluster?.close());
-
-function readPage(name: string): string {
-  return readFileSync(join(ROOT, 'docs', name), 'utf8');
-}
-
-async function typeLines(page: string, title = 'From nothing'): Promise<void> {
-  for (const { host, line } of typedLines(page, title)) {
-    await cluster.guest(host).type(line);
-  }
-}
-
-/** The services in a page, by their directories: only those in groups, or only the others. */
-function servicesOn(page: string, inGroups = false) {
-  const services = /^# \/etc\/koi\/services\/(\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/gm;
-  return [...page.matchAll(services)]
-    .map(([, name = '', settings = '']) => ({ name, settings }))
-    .filter(({ name }) => name.includes('/') === inGroups);
-}
-
-async function writeServices(page: string): Promise<void> {
-  for (const { name, settings } of servicesOn(page)) await cluster.addService(name, settings);
-}
 
 /** The hosts on which nginx runs. */
 async function hostsWithNginx(): Promise<readonly string[]> {
@@ -64,9 +39,9 @@ async function untilNginxMoves(t: ExecutionContext, from: string): Promise<strin
 
 here('a unit runs on the master alone, and elsewhere when it has failed', async (t) => {
   t.timeout(300_000);
-  const page = readPage('SYSTEMD-UNIT.md');
-  await typeLines(page);
-  await writeServices(page);
+  const page = new MarkedPage('guides/systemd-unit.md');
+  await cluster.typeLines(page.lines('install'));
+  await cluster.addService(...page.service('service'));
   const master = await untilNginxMoves(t, '');
   await cluster.guest(master).type('systemctl kill --signal=KILL nginx');
   const next = await untilNginxMoves(t, master);
@@ -86,15 +61,16 @@ here('two gateways have one address, and a dead one is followed', async (t) => {
   await cluster.typeEverywhere(
     () => `echo '${cluster.network.addressOf('c')} app1 app2' >>/etc/hosts`,
   );
-  const page = readPage('GATEWAYS.md');
-  await typeLines(page);
-  const [, proxy = ''] = /^# \/etc\/haproxy\/haproxy\.cfg\n([\s\S]*?)^```$/m.exec(page) ?? [];
+  const page = new MarkedPage('guides/gateways.md');
+  await cluster.typeLines(page.lines('install'));
+  const proxy = page.block('haproxy');
   for (const guest of cluster.others('c')) {
     await guest.type(
       `cat >>/etc/haproxy/haproxy.cfg <<'END'\n${proxy.replace(':80\n', ':81\n')}END`,
     );
   }
-  await writeServices(page);
+  await cluster.addService(...page.service('service'));
+  await cluster.addService(...new MarkedPage('guides/applications.md').service('address'));
   const ask = `fetch("http://192.0.2.10:81").then((got) => got.text()).then(console.log)`;
   const untilServed = async () =>
     await cluster.untilTrue('a client is served', async () => {
@@ -124,19 +100,18 @@ here('both gateways are active, and one takes over the address of the other', as
   const dead = gateways.find(({ runs }) => !runs);
   if (dead === undefined) throw new Error('the test before has cut the power of one');
   await cluster.switchOn(dead.name);
-  const page = readPage('GATEWAYS.md');
-  await typeLines(page, 'Both gateways active');
+  const page = new MarkedPage('guides/gateways.md');
+  await cluster.typeLines(page.lines('both-active'));
   // As long as the default. Before that, hosts may not have found the new group yet.
   await cluster.typeEverywhere(
     () =>
       "sed -i 's/initialPromotion: 1s/initialPromotion: 10s/' /etc/koi/koi.yaml && " +
       'koi-admin reconfigure --daemon elector',
   );
-  for (const { name, settings } of servicesOn(page, true)) {
-    const folder = `/etc/koi/services/${name}`;
-    const line = `mkdir -p ${folder} && cat >${folder}/koi-service.yaml <<'END'\n${settings}END`;
-    await Promise.all(gateways.map((gateway) => gateway.type(line)));
-  }
+  const [directory, settings] = page.service('second-address');
+  const folder = `/etc/koi/services/${directory}`;
+  const line = `mkdir -p ${folder} && cat >${folder}/koi-service.yaml <<'END'\n${settings}END`;
+  await Promise.all(gateways.map((gateway) => gateway.type(line)));
   const { master } = await cluster.until('there is a master', (now) => now.master !== '');
   const [other = ''] = gateways.map(({ name }) => name).filter((name) => name !== master);
   await untilAddresses(other, '192.0.2.11');

@@ -1,22 +1,17 @@
-// Tests docs/MARIADB.md or docs/MYSQL.md, and the page that they share, by typing their commands on three hosts with
-// koi. The first host has a database already, as the package has made it.
+// Tests the manual's commands for MariaDB or MySQL by typing them on three hosts with koi. The first host has a
+// database already, as the package has made it.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Missing, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
-let page: string;
+const page = new MarkedPage('guides/mysql.md');
+const routine = new MarkedPage('operation/routine.md');
+const addressService = new MarkedPage('guides/applications.md').service('address');
 let cluster: GuestCluster;
-
-async function typeSection(title: string): Promise<void> {
-  for (const { host, line } of typedLines(page, title)) await cluster.guest(host).type(line);
-}
 
 /** Waits until both standbys have every confirmed commit. Returns the primary's host. */
 async function untilReady(): Promise<string> {
@@ -29,23 +24,6 @@ async function untilReady(): Promise<string> {
   return master;
 }
 
-/** Adds the page's services, the database first. */
-async function addServices(): Promise<void> {
-  const files = page.matchAll(
-    /^# \/etc\/koi\/services\/(\S+)\/koi-service\.yaml\n([\s\S]*?)^```$/gm,
-  );
-  for (const [, name = '', settings = ''] of files) {
-    await cluster.addService(name, settings);
-    await cluster.untilSettled();
-  }
-}
-
-/** The commands in a row of the table "Day to day". */
-function commandsTo(task: string): readonly string[] {
-  const [row = ''] = new RegExp(`^\\| ${task}.*`, 'm').exec(page) ?? [];
-  return [...row.matchAll(/`([^`]+)`/g)].map(([, command = '']) => command);
-}
-
 /** `prepare` does what the page asks for before its first command. `missing`: what this machine lacks for that. */
 export function testSqlPage(
   agent: 'mariadb' | 'mysql',
@@ -53,8 +31,6 @@ export function testSqlPage(
   missing: Missing = undefined,
 ): void {
   const here = skipIfMissing(test.serial, missingForGuests(), missing);
-  const pages = [agent.toUpperCase(), 'MYSQL-FAMILY'];
-  page = pages.map((name) => readFileSync(join(ROOT, `docs/${name}.md`), 'utf8')).join('\n');
 
   test.before('install', async (t) => {
     t.timeout(600_000);
@@ -66,14 +42,18 @@ export function testSqlPage(
   here(
     'its lines make a primary with two standbys, which clients find wherever it is',
     async (t) => {
-      await typeSection('From nothing');
+      await cluster.typeLines(page.lines(`install-${agent}`));
       await cluster
         .guest('a')
         .type(`${agent} -e "create database old; create table old.deed (n int)"`);
-      await addServices();
-      await typeSection('The first database');
-      const [, address = ''] = /^addresses: ([\d.]+)/m.exec(page) ?? [];
-      const [, password = ''] = /identified by '([^']+)'/.exec(page) ?? [];
+      for (const service of [page.service(`service-${agent}`), addressService]) {
+        await cluster.addService(...service);
+        await cluster.untilSettled();
+      }
+      await cluster.typeLines(page.lines(`database-${agent}`));
+      const [, address = ''] = /^addresses: ([\d.]+)/m.exec(addressService[1]) ?? [];
+      const [, password = ''] =
+        /identified by '([^']+)'/.exec(page.block(`database-${agent}`)) ?? [];
       const ask = async (statement: string) => {
         const line = `MYSQL_PWD='${password}' ${agent} -h ${address} -u shop -N shop -e "${statement}"`;
         return await cluster.untilTrue(`${address} answers`, async () => {
@@ -83,9 +63,8 @@ export function testSqlPage(
       };
       await ask('create table deed (number int primary key)');
       await ask('insert into deed values (1)');
-      const [order = ''] = commandsTo('make b the primary');
       await untilReady();
-      await cluster.guest('c').type(order);
+      await cluster.guest('c').type('koi-admin promote b --wait');
       t.is(await untilReady(), 'b');
       await ask('insert ignore into deed values (2)');
       t.is(await ask('select count(*) from deed'), '2');
@@ -118,11 +97,10 @@ export function testSqlPage(
   here('a dump from a standby is restored on the primary', async (t) => {
     await cluster.guest('a').type('koi-admin promote a --wait');
     await untilReady();
-    const lines = typedLines(page, 'Backups');
-    for (const { host, line } of agent === 'mariadb' ? lines.slice(0, 3) : lines.slice(3)) {
-      if (host === 'a') await cluster.guest(host).type(`${agent} -e "drop database shop"`);
-      await cluster.guest(host).type(line);
-    }
+    const dumps = new MarkedPage('guides/backups.md').lines('dump');
+    await cluster.typeLines(dumps.filter(({ line }) => line.startsWith(agent)));
+    const restore = `${agent} -e "drop database shop" && ssh root@b cat shop.sql | ${agent}`;
+    await cluster.guest('a').type(restore);
     await cluster.untilTrue('c has the rows again', async () => {
       const { out } = await cluster
         .guest('c')
@@ -146,11 +124,11 @@ export function testSqlPage(
 
   here('the commands for an upgrade keep all hosts in sync', async (t) => {
     const since = Date.now();
-    const [restart = '', ...onEachHost] = commandsTo('upgrade');
-    await cluster.guest(await untilReady()).type(restart);
+    await cluster.guest(await untilReady()).type(routine.line('restart'));
     await untilReady();
     // Without --force, the program finds that it has nothing to do.
-    for (const line of onEachHost) await cluster.typeEverywhere(() => `${line} --force`);
+    if (agent === 'mariadb')
+      await cluster.typeEverywhere(() => `${routine.line('mariadb-upgrade')} --force`);
     await cluster.guest(await untilReady()).type(`${agent} -e "insert into shop.deed values (4)"`);
     for (const guest of cluster.others()) {
       await cluster.untilTrue(`${guest.name} follows`, async () => {

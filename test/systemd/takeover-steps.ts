@@ -1,12 +1,12 @@
-// Types docs/POSTGRESQL-TAKEOVER.md on three hosts, and checks what clients and disks notice.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+// Types docs/guides/postgresql-takeover.md on three hosts, and checks what clients and disks notice.
+
 import type { ExecutionContext } from 'ava';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import type { GuestCluster } from './guest-cluster.ts';
 import { sql } from './old-clusters.ts';
 
-const page = readFileSync(join(ROOT, 'docs/POSTGRESQL-TAKEOVER.md'), 'utf8');
+const page = new MarkedPage('guides/postgresql-takeover.md');
+const newCluster = new MarkedPage('guides/postgresql.md');
 const DATA = '/var/lib/postgresql/15/main';
 
 /** Long enough for the restart of a server on a busy machine. */
@@ -34,19 +34,23 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   const traffic = await Promise.all(hosts.map((host) => receivedBy(cluster, host)));
   const rows = Number(await sql(cluster, 'a', 'select count(*) from deed'));
   await watchClients(cluster);
-  await typeBlock(cluster, takeover, 'Prepare');
-  const [, yaml = ''] = /^# \/etc\/koi\/\S+\n([\s\S]*?)^```$/m.exec(page) ?? [];
+  await typeBlock(cluster, takeover, 'prepare');
+  await cluster.typeLines(
+    newCluster.lines('install').filter(({ line }) => !line.startsWith('apt ')),
+  );
+  const [, yaml] = newCluster.service('service');
   await cluster.addService(`50-${service}`, yaml);
   if (section !== 'No manager') {
     const { code, out } = await cluster.guest('b').attempt(`koi-admin try ${service} --dry-run`);
     t.is(code, 1);
     t.regex(out, /^kept: [\s\S]*^refused: not yet: (patroni|repmgrd) manages /m);
-    await typeBlock(cluster, takeover, section);
+    await typeBlock(cluster, takeover, `stop-${section.toLowerCase()}`);
   }
-  const answers = await typeBlock(cluster, takeover, 'Dry run');
+  const answers = await typeBlock(cluster, takeover, 'dry-run');
   for (const answer of answers) t.regex(answer, /^kept: /m);
   t.notRegex(answers.join(''), /will lose/);
-  await typeBlock(cluster, takeover, 'Take over');
+  await typeBlock(cluster, takeover, 'take-over');
+  await typeBlock(cluster, takeover, 'slots');
   await cluster.untilSettled();
   await cluster.untilTrue('the old slots are gone', async () => {
     const count = 'select count(*) from pg_replication_slots';
@@ -77,18 +81,18 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
   await cluster.guest('a').type('koi-admin promote b --wait');
   await cluster.untilSettled();
   await delayNextStart(cluster, takeover);
-  await typeBlock(cluster, takeover, 'Go back');
+  await typeBlock(cluster, takeover, 'go-back');
   if (section === 'Patroni') {
-    await typeBlock(cluster, takeover, section, 1);
+    await typeBlock(cluster, takeover, 'start-patroni');
   } else {
-    await typeBlock(cluster, takeover, 'No manager');
+    await typeBlock(cluster, takeover, 'restart-servers');
     const slots = section === 'repmgr' ? ['repmgr_slot_2', 'repmgr_slot_3'] : ['b', 'c'];
     for (const slot of slots) {
       await sql(cluster, 'a', `select pg_create_physical_replication_slot('${slot}')`);
     }
-    if (section === 'repmgr') await typeBlock(cluster, takeover, section, 1);
+    if (section === 'repmgr') await typeBlock(cluster, takeover, 'start-repmgr');
   }
-  await typeBlock(cluster, takeover, 'Go back', 1);
+  await typeBlock(cluster, takeover, 'remove-service');
   await cluster.removeService(`50-${takeover.service}`);
   await cluster.untilSettled();
   await cluster.untilTrue('both standbys follow again', async () => {
@@ -108,33 +112,10 @@ END
 koi-admin reconfigure`);
 }
 
-/**
- * Types a code block of a section, and returns the output of each line. A block without hosts is typed on all hosts, on
- * the standbys first. koi remembers each service, so that every takeover has its own.
- */
-async function typeBlock(
-  cluster: GuestCluster,
-  { service }: Takeover,
-  title: string,
-  number = 0,
-): Promise<readonly string[]> {
-  const [, section = ''] = page.split(`\n## ${title}\n`);
-  const [text = ''] = section.split('\n## ');
-  const blocks = [...text.matchAll(/^```(?:sh)?\n([\s\S]*?)^```$/gm)].map(
-    ([, block = '']) => block,
-  );
-  const block = blocks[number]
-    ?.replaceAll('try postgresql', `try ${service}`)
-    .replaceAll('50-postgresql', `50-${service}`);
-  if (block === undefined) throw new Error(`the section "${title}" has no block ${number}`);
-  const lines = [...block.matchAll(/^([abc])# (.+)$/gm)];
-  const typed =
-    lines.length > 0
-      ? lines.map(([, host = '', line = '']) => [host, line] as const)
-      : ['c', 'b', 'a'].map((host) => [host, block] as const);
-  const said: string[] = [];
-  for (const [host, line] of typed) said.push(await cluster.guest(host).type(line));
-  return said;
+/** Types a block of the page. koi remembers each service, so that every takeover has its own. */
+function typeBlock(cluster: GuestCluster, { service }: Takeover, mark: string) {
+  const named = (line: string) => line.replace(/(?<=try |50-)postgresql/, service);
+  return cluster.typeLines(page.lines(mark).map(({ host, line }) => ({ host, line: named(line) })));
 }
 
 /**

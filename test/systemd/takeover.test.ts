@@ -1,4 +1,4 @@
-// Tests docs/POSTGRESQL-TAKEOVER.md by typing its commands on three hosts with a running PostgreSQL cluster: koi takes
+// Tests docs/guides/postgresql-takeover.md by typing its commands on three hosts with a running PostgreSQL cluster: koi takes
 // it over without a copy, while clients read and write, and gives it back.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';

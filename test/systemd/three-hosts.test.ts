@@ -1,12 +1,12 @@
-// Tests an installation from its start to its removal: types the section "By hand" of docs/HOSTS.md on three
-// new hosts, checks the units with systemd, and removes the package, which must leave nothing.
+// Tests an installation from its start to its removal: types the section "By hand" of the guide on three new
+// hosts, checks the units with systemd, and removes the package, which must leave nothing.
 
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { assertWithin } from '../deadline.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { CLEAN_GAP_MAX, GuestCluster, guestNames } from './guest-cluster.ts';
-import { threeHostsLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -52,10 +52,8 @@ const OTHERS = new RegExp(
   ].join(''),
 );
 
-here('the nine lines typed by hand make three hosts a cluster', async (t) => {
-  const lines = threeHostsLines();
-  t.is(lines.length, 9);
-  for (const { host, line } of lines) await cluster.guest(host).type(line);
+here('the lines typed by hand make three hosts a cluster', async (t) => {
+  await cluster.typeLines(new MarkedPage('guides/install.md').lines('by-hand'));
   await cluster.until('somebody leads', (now) => {
     return now.leader !== '' && now.electors.every(({ heard }) => heard);
   });
@@ -99,6 +97,15 @@ here('a program is told of a switchover, and HTTP answered, as the units allow i
   });
   const ask = `/usr/lib/koi/node -e 'fetch("http://127.0.0.1:42080/ui").then((got) => console.log(got.status))'`;
   t.is(await cluster.guest(leader).type(ask), '200\n');
+});
+
+here('the lines for new certificates move no role', async (t) => {
+  const { epoch } = await cluster.untilSettled();
+  const certificate = () => cluster.guest('c').type('cat /etc/koi/tls/host.pem');
+  const before = await certificate();
+  await cluster.typeLines(new MarkedPage('operation/certificates.md').lines('renew'));
+  t.not(await certificate(), before);
+  t.is((await cluster.untilSettled()).epoch, epoch);
 });
 
 here('systemd has nothing against the units', async (t) => {

@@ -1,8 +1,8 @@
 // Three booted hosts with Debian's PostgreSQL under koi, and the programs of newer versions next to it.
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Missing } from '@koi/lib/base/needs.fixture';
-import { ROOT } from '../../packaging/bundles.ts';
+import { MarkedPage } from '../man/marked-page.ts';
 import { NEWEST_POSTGRESQL } from '../parts.ts';
 import { PooledClient } from '../pgbouncer/pooled-client.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
@@ -10,12 +10,11 @@ import type { Spoken } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, guestNames, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
-import { typedLines } from './page-lines.ts';
 import { trialPackage } from './trial-package.ts';
 
 export const ADMIT = 'host all app all trust';
 
-const PAGE = readFileSync(join(ROOT, 'docs/POSTGRESQL-UPGRADE.md'), 'utf8');
+const PAGE = new MarkedPage('operation/postgresql-upgrade.md');
 
 /** Version 17 is the first whose logical slots an upgrade keeps. */
 const HOMES = [`${dirname(NEWEST_POSTGRESQL)}-17`, dirname(NEWEST_POSTGRESQL)];
@@ -24,6 +23,8 @@ export function missingForUpgrades(): Missing {
   const absent = HOMES.find((home) => !existsSync(join(home, 'bin/pg_upgrade')));
   return missingForGuests() ?? (absent && `PostgreSQL in ${absent}`);
 }
+
+type Mark = 'check' | 'upgrade' | 'finish' | 'go-back' | 'adopt';
 
 interface Setup {
   /** Typed on each host before koi gets its server. */
@@ -100,19 +101,18 @@ export class UpgradeCluster {
     );
   }
 
-  /** The command of a section of the page, for this version and without its question. */
-  command(section: string): string {
-    const [first] = typedLines(PAGE, section);
-    return `${first?.line.replace(' 18', ` ${this.version}`)} --yes`;
+  /** A marked command of the page, for this version and without its question. */
+  command(mark: Mark): string {
+    return `${PAGE.line(mark).replace(' 18', ` ${this.version}`)} --yes`;
   }
 
   /** Types that on a host. */
-  attempt(section: string, host = 'a', more = ''): Promise<Spoken> {
-    return this.guests.guest(host).attempt(`${this.command(section)} ${more}`);
+  attempt(mark: Mark, host = 'a', more = ''): Promise<Spoken> {
+    return this.guests.guest(host).attempt(`${this.command(mark)} ${more}`);
   }
 
-  type(section: string, host = 'a', more = ''): Promise<string> {
-    return this.guests.guest(host).type(`${this.command(section)} ${more}`);
+  type(mark: Mark, host = 'a', more = ''): Promise<string> {
+    return this.guests.guest(host).type(`${this.command(mark)} ${more}`);
   }
 
   async sql(host: string, statement: string, database = 'postgres'): Promise<string> {

@@ -127,8 +127,8 @@ async function goBack(
 ) {
   const step = round % 2 === 0 ? 'goes back to' : 'waits for a primary';
   const delay = round % 2 === 0 ? 1_000 * (1 + (round % 3)) : 300;
-  const log = await interrupt(host, cluster.command('Going back'), step, delay, victim);
-  await cluster.type('Going back', host);
+  const log = await interrupt(host, cluster.command('go-back'), step, delay, victim);
+  await cluster.type('go-back', host);
   await cluster.writer.untilWrites(performance.now(), 120_000);
   await lostNothing(t, performance.now(), guestNames, log);
   await cluster.guests.typeEverywhere(() => `rm -rf ${DATA}-${cluster.version}`);
@@ -147,10 +147,10 @@ async function tryFault(
   const host = round % 2 === 0 ? primary : standby;
   const since = performance.now();
   await cluster.writer.untilWrites(since, 60_000);
-  const command = `${cluster.command('Upgrading')} --way-back ${wayBack}`;
+  const command = `${cluster.command('upgrade')} --way-back ${wayBack}`;
   let log = await interrupt(host, command, step, delay, victim);
   if (!(await hasGoneBack())) {
-    const { code, out, err } = await cluster.attempt('Upgrading', wayBack);
+    const { code, out, err } = await cluster.attempt('upgrade', wayBack);
     log += `--- typed again\n${out}${err}`;
     t.true(code === 0 || err.includes('the interrupted upgrade has gone back'), log);
   }
@@ -182,7 +182,7 @@ here('a conversion that fails goes back by itself, also without a terminal', asy
   const guest = cluster.guests.guest(primary);
   // pg_upgrade refuses this type, which arrives after the checks. The reader of the output ends at the same time.
   const running = guest.attempt(
-    `${cluster.command('Upgrading')} 2>errors | sed '/^prepares/q' >seen`,
+    `${cluster.command('upgrade')} 2>errors | sed '/^prepares/q' >seen`,
   );
   await guest.type("timeout 300 sh -c 'until grep -qs prepares seen; do sleep 0.05; done'");
   await cluster.sql(primary, 'create table late (one regproc)');
@@ -201,7 +201,7 @@ here('data that were converted by hand are handed to koi', async (t) => {
   const { bin, version } = cluster;
   const data = `${DATA}-${version}`;
   const guest = cluster.guests.guest(primary);
-  const adopt = cluster.command('An upgrade by hand').replace('--adopt a', `--adopt ${primary}`);
+  const adopt = cluster.command('adopt').replace('--adopt a', `--adopt ${primary}`);
   const since = performance.now();
   await cluster.writer.untilWrites(since, 60_000);
   t.regex((await guest.attempt(adopt)).err, /is the primary, and may have taken writes/);

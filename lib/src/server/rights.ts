@@ -1,5 +1,5 @@
 // The table of rights: which roles, by the caller's certificate, may call which service. Nobody may call a service
-// that is not listed. The table in SECURITY.md is generated from this one.
+// that is not listed. The table in docs/reference/security.md is generated from this one.
 import { type IdentityRole, ROLES, writeIdentity } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
 import { type Caller, mayBe } from './caller.ts';

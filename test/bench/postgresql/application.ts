@@ -10,7 +10,7 @@ import { BIN } from './server-hosts.ts';
 /** A host without power closes no connection, so the client needs timeouts of its own. */
 export const TIMEOUTS =
   'connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1';
-/** As docs/APPLICATIONS.md recommends. */
+/** As docs/guides/applications.md recommends. */
 export const CONNECTION_SETTINGS = `target_session_attrs=read-write ${TIMEOUTS}`;
 
 const reconnectAfter: Duration = 50;

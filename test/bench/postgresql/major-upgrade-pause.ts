@@ -16,13 +16,13 @@ async function upgradeOnce(cluster: UpgradeCluster) {
   await cluster.sql(primary, 'truncate pooled');
   const clients = cluster.pooledClients(primary);
   await sleep(2_000);
-  await cluster.type('Upgrading', primary).catch((error) => {
+  await cluster.type('upgrade', primary).catch((error) => {
     clients.kill();
     throw error;
   });
   const { errors } = await clients.finish();
   const pause: Duration = Number(await cluster.sql(primary, LONGEST_PAUSE));
-  await cluster.type('Going back');
+  await cluster.type('go-back');
   await cluster.untilInSync();
   await cluster.guests.typeEverywhere(
     () => `rm -rf /{var/lib,etc}/postgresql/${cluster.version}; sync`,

@@ -191,7 +191,7 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
   if (holder === undefined) {
     throw refused(
       `no host that answers has the cluster's CA in ${PKI}`,
-      'restore it from your backup. Without one, see "The CA is lost" in HOSTS.md',
+      'restore it from your backup. Without one, see "The CA is lost" in the manual, operation/certificates.md',
     );
   }
   const node = `${PKI}/nodes/${name}`;

@@ -81,7 +81,8 @@ function membership(host: Host, first: Host): Step {
   const why = [
     `${host.name} belongs to a cluster already, and ${first.name} does not have its CA.`,
     'To bring back a host that was installed anew, type on a host that works: koi-setup add-host NAME',
-    'If another host has /etc/koi/pki, name it first. If that is lost, see "The CA is lost" in HOSTS.md.',
+    'If another host has /etc/koi/pki, name it first. ' +
+      'If that is lost, see "The CA is lost" in the manual, operation/certificates.md.',
   ];
   // The second line of a certificate has its serial number, which is random.
   const compare = `trusted=$(${trusted} | sed -n 2p); [ -z "$trusted" ] || ${own} | grep -qxF -- "$trusted"`;

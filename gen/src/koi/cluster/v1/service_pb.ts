@@ -534,7 +534,7 @@ export const ServiceState = {
   STARTING: 5,
 
   /**
-   * It runs as a backup.
+   * It runs as a standby.
    *
    * @generated from enum value: SERVICE_STATE_STARTED = 6;
    */

@@ -948,7 +948,7 @@ export const Target = {
   STOPPED: 1,
 
   /**
-   * Running as a backup.
+   * Running as a standby.
    *
    * @generated from enum value: TARGET_STANDBY = 2;
    */

@@ -10,6 +10,7 @@ import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import type { CertificateDates } from '../admin/certificate-dates.ts';
 import type { Identity } from '../wire/wire.ts';
+import { METRICS, type MetricName } from './metric-list.ts';
 
 export interface MetricsSource {
   readonly self: Identity;
@@ -25,8 +26,7 @@ type Value = number | boolean;
 type Sample = readonly [value: Value, labels?: Labels, suffix?: string];
 
 interface HealthGauge {
-  readonly name: string;
-  readonly help: string;
+  readonly name: MetricName;
   /** A value that is not known has no sample. */
   readonly samples: (service: ServiceView) => readonly (readonly [Value | undefined, Labels?])[];
 }
@@ -36,7 +36,6 @@ const secondsOf = (age: Duration | undefined) => age && age / 1_000;
 const HEALTH_GAUGES: readonly HealthGauge[] = [
   {
     name: 'check_result',
-    help: 'The result of a check of a service: 1 for the current result, 0 for all others.',
     samples: ({ checks = [] }) =>
       checks.flatMap(({ name: check, result }) =>
         CHECK_RESULTS.map((one) => [one === result, { check, result: one }] as const),
@@ -44,39 +43,32 @@ const HEALTH_GAUGES: readonly HealthGauge[] = [
   },
   {
     name: 'check_age_seconds',
-    help: 'How long ago a check of a service was tried.',
     samples: ({ checks = [] }) => checks.map(({ name: check, age }) => [secondsOf(age), { check }]),
   },
   {
     name: 'status_age_seconds',
-    help: 'How long ago the status ended from which the checks, lags and progress of a service are.',
     samples: ({ statusAge }) => [[secondsOf(statusAge)]],
   },
   {
     name: 'standby_lag_bytes',
-    help: 'How much of the data of this master a standby does not have on disk yet.',
     samples: ({ lags = [] }) => lags.map(({ host, bytes }) => [bytes, { standby: host }]),
   },
   {
     name: 'standby_replay_lag_bytes',
-    help: 'How much of the data of this master a standby has not replayed yet.',
     samples: ({ lags = [] }) =>
       lags.map(({ host, replayBytes }) => [replayBytes, { standby: host }]),
   },
   {
     name: 'progress_active',
-    help: 'Whether a service does long work, such as a copy of the data.',
     samples: ({ statusAge, progress }) =>
       statusAge === undefined ? [] : [[progress !== undefined]],
   },
   {
     name: 'progress_done_bytes',
-    help: 'How much of the long work of a service is done.',
     samples: ({ progress }) => [[progress?.doneBytes]],
   },
   {
     name: 'progress_expected_bytes',
-    help: 'The whole size of the long work of a service.',
     samples: ({ progress }) => [[progress?.totalBytes]],
   },
 ];
@@ -107,15 +99,15 @@ function metricsText(
   const { cluster, name: host } = source.self;
   const lines: string[] = [];
   /** Adds a metric with one value, or with samples. Without samples it is left out. */
-  const add = (type: string, name: string, help: string, value: Value | readonly Sample[]) => {
+  const add = (metric: MetricName, value: Value | readonly Sample[]) => {
+    const { type, help } = METRICS[metric];
+    const name = `koi_${metric}`;
     const samples: readonly Sample[] = typeof value === 'object' ? value : [[value]];
     if (samples.length > 0) lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`);
     for (const [own, labels = {}, suffix = ''] of samples) {
       lines.push(`${name}${suffix}${labelsText({ cluster, host, ...labels })} ${Number(own)}`);
     }
   };
-  const gauge = (name: string, help: string, value: Value | readonly Sample[]) =>
-    add('gauge', `koi_${name}`, help, value);
 
   /** The services in no group, and each group, with the last report of this host's runner if it is heard. */
   const groups = [{ ...view, name: '' }, ...(view.groups ?? [])].map((group) => {
@@ -128,86 +120,72 @@ function metricsText(
     groups.map((group): Sample => [read(group), group.labels]);
   const report = groups[0]?.report;
 
-  gauge('build_info', 'The version of koi-elector.', [[1, { version: VERSION }]]);
+  add('build_info', [[1, { version: VERSION }]]);
   // M12: the charter alone does not show that a host is still master.
   const now = source.clock.now();
   const masters = each(({ name }) => source.core.publicRolesOf(name).master(now) === host);
-  gauge('master', 'Whether this host is the master.', masters);
-  gauge('leader', 'Whether the elector of this host is the leader.', view.leader === host);
-  gauge('electors', 'The number of electors in the cluster.', view.electors.length);
+  add('master', masters);
+  add('leader', view.leader === host);
+  add('electors', view.electors.length);
   const heard = view.electors.filter((elector) => elector.heard).length;
-  gauge('electors_heard', 'The number of electors that this one hears, including itself.', heard);
+  add('electors_heard', heard);
   const epochs = each(({ epoch }) => epoch);
-  gauge('epoch', 'The number of the last promotion.', epochs);
-  gauge('maintenance', 'Whether the cluster is in maintenance.', view.maintenance);
+  add('epoch', epochs);
+  add('maintenance', view.maintenance);
   const ready = each(({ blocked }) => blocked.length === 0);
-  gauge('failover_possible', 'Whether another host would take over if the master failed.', ready);
-  const inSyncHelp =
-    'How many hosts together have every confirmed commit of a service, the master included.';
+  add('failover_possible', ready);
   const inSyncHosts = groups.flatMap(({ replicated, labels }) =>
     replicated.map(({ service, inSync }): Sample => [inSync.length, { ...labels, service }]),
   );
-  gauge('in_sync_hosts', inSyncHelp, inSyncHosts);
-  const heardHelp = 'Whether this elector hears the koi-runner of this host.';
-  gauge('runner_heard', heardHelp, report !== undefined);
-  const leaseHelp = 'The remaining lease of this host at the last report of its koi-runner.';
+  add('in_sync_hosts', inSyncHosts);
+  add('runner_heard', report !== undefined);
   const leases = groups.flatMap(({ labels, report: { leaseLeft } = {} }): Sample[] =>
     leaseLeft === undefined ? [] : [[leaseLeft / 1_000, labels]],
   );
-  gauge('lease_left_seconds', leaseHelp, leases);
-  const marginHelp =
-    'The time between the last demotion after a lost lease and the next possible promotion.';
+  add('lease_left_seconds', leases);
   const margins = failoversOf(view).flatMap(({ lostLease }) => {
     if (lostLease?.margin === undefined) return [];
     return lostLease.late ? -lostLease.margin : lostLease.margin;
   });
   const lastMargin = margins.slice(-1).map((margin): Sample => [margin / 1_000]);
-  gauge('lost_lease_margin_seconds', marginHelp, lastMargin);
+  add('lost_lease_margin_seconds', lastMargin);
   const planned = changes.filter((one) => one).length;
-  const changesHelp = 'Changes of the master since this koi-elector started.';
-  add('counter', 'koi_failovers_total', changesHelp, [
+  add('failovers_total', [
     [changes.length - planned, { planned: 'false' }],
     [planned, { planned: 'true' }],
   ]);
-  const failedHelp = 'Notifications that were given up.';
-  add('counter', 'koi_notifications_failed_total', failedHelp, source.notificationsFailed());
-  const stateHelp = 'The state of a service: 1 for the current state, 0 for all others.';
+  add('notifications_failed_total', source.notificationsFailed());
   const services = groups.flatMap(({ labels, report: { services: own = [] } = {} }) =>
     own.map((service) => ({ service, labels: { ...labels, service: service.name } })),
   );
   const states = services.flatMap(({ service, labels }) =>
     SERVICE_STATES.map((state): Sample => [state === service.state, { ...labels, state }]),
   );
-  gauge('service_state', stateHelp, states);
+  add('service_state', states);
   // Of all hosts: a read replica need not have an elector that Prometheus could ask.
-  const replicaHelp =
-    'The state of a read replica: 1 for the current state, 0 for all if it is not heard.';
   const replicas = groups.flatMap(({ runners, labels }) =>
     runners.flatMap((runner) => replicaSamples(runner, labels)),
   );
-  gauge('read_replica_state', replicaHelp, replicas);
-  for (const { name, help, samples } of HEALTH_GAUGES) {
+  add('read_replica_state', replicas);
+  for (const { name, samples } of HEALTH_GAUGES) {
     const known = services.flatMap(({ service, labels }) =>
       samples(service).flatMap(([value, own]): Sample[] =>
         value === undefined ? [] : [[value, { ...labels, ...own }]],
       ),
     );
-    gauge(name, help, known);
+    add(name, known);
   }
   const times = groups.flatMap(({ labels, scriptTimes }) =>
     scriptTimes.flatMap((script) => histogramOf(script, labels)),
   );
-  add('histogram', 'koi_script_duration_seconds', 'How long scripts of services take.', times);
-  const lagHelp =
-    'The longest recent delay of a daemon, as on a busy host; for koi-runner within ten minutes.';
-  gauge('loop_lag_seconds', lagHelp, [
+  add('script_duration_seconds', times);
+  add('loop_lag_seconds', [
     [source.lag() / 1_000, { daemon: 'koi-elector' }],
     [(report?.standstill?.longest ?? 0) / 1_000, { daemon: 'koi-runner' }],
   ]);
   const certificateEnd = source.certificates.expiryOf({ role: 'elector', name: host });
   if (certificateEnd !== undefined) {
-    const help = 'When the certificate of this host expires.';
-    gauge('certificate_expiry_timestamp_seconds', help, certificateEnd / 1_000);
+    add('certificate_expiry_timestamp_seconds', certificateEnd / 1_000);
   }
   return `${lines.join('\n')}\n`;
 }

@@ -61,7 +61,7 @@ const FOUND: Row = {
     promotable: true,
     begun: true,
     ceiling: 'promoted',
-    reason: 'its status says that it runs as a backup',
+    reason: 'its status says that it runs as a standby',
   },
   'found-live': {
     next: 'started',

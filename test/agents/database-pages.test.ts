@@ -1,0 +1,28 @@
+// Tests that the reference names every check of PostgreSQL's agent, and every setting that the agent decides.
+import test from 'ava';
+import { POSTGRES_CHECKS } from '../../services/agent/src/core/postgresql/postgres-checks.ts';
+import {
+  DEFAULTS,
+  FITTED,
+  FIXED,
+} from '../../services/agent/src/core/postgresql/server-settings.ts';
+import { CHECKS } from '../../services/agent/src/core/rules/readiness.ts';
+import { MarkedPage } from '../man/marked-page.ts';
+
+test('it names every check', (t) => {
+  const page = new MarkedPage('reference/database-messages.md').text;
+  const names = [...CHECKS, ...POSTGRES_CHECKS].map(({ name }) => name);
+  t.deepEqual(
+    names.filter((name) => !page.includes(`\`${name}\``)),
+    [],
+  );
+});
+
+test('it names every setting that koi decides', (t) => {
+  const page = new MarkedPage('reference/postgresql.md').text;
+  const names = [...FIXED.keys(), ...DEFAULTS.keys(), ...FITTED];
+  t.deepEqual(
+    names.filter((name) => !new RegExp(`\`${name}[\` ]`).test(page)),
+    [],
+  );
+});
