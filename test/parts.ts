@@ -12,6 +12,8 @@ export interface Part {
   /** Descriptions for the list of parts that a run has left out. */
   readonly tests: string;
   readonly needs: string;
+  /** It takes too long for the CI run of each change. */
+  readonly isNightly?: true;
 }
 
 /** Two processes that compute and one that waits, on two processors. */
@@ -97,9 +99,17 @@ export const PARTS: readonly Part[] = [
   {
     name: 'postgresql-newest',
     lane: WAITING_ON_NEWEST,
-    paths: ['test/postgresql'],
-    tests: 'the same on the newest PostgreSQL',
+    paths: ['test/postgresql/failover.test.ts', 'test/postgresql/limits.test.ts'],
+    tests: 'failovers and logical slots of the newest PostgreSQL',
     needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+  },
+  {
+    name: 'nightly-postgresql',
+    lane: WAITING_ON_NEWEST,
+    paths: ['test/postgresql'],
+    tests: 'all failures on the newest PostgreSQL',
+    needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+    isNightly: true,
   },
   {
     name: 'systemd',
@@ -108,17 +118,30 @@ export const PARTS: readonly Part[] = [
     tests: 'packages, upgrades and the guides on booted hosts',
     needs: 'root, systemd-nspawn, a Debian mirror and the git history',
   },
+  {
+    name: 'nightly-systemd',
+    lane: BOOTING,
+    paths: ['test/nightly'],
+    tests:
+      "changes of six hosts, interrupted major upgrades, Red Hat's paths and the reproducible package",
+    needs: 'root, systemd-nspawn, a Debian mirror and the git history',
+    isNightly: true,
+  },
 ];
 
-/** Checks the names of parts, and replaces `all` by all names. */
+/** Checks the names of parts, and replaces `all` by all names, and `regular` by those that are not nightly. */
 export function partsNamed(names: readonly string[]): readonly string[] {
   const known = PARTS.map(({ name }) => name);
-  const unknown = names.find((name) => name !== 'all' && !known.includes(name));
+  const unknown = names.find((name) => !['all', 'regular'].includes(name) && !known.includes(name));
   if (unknown !== undefined || names.length === 0) {
     const problem = unknown === undefined ? 'no part is named' : `there is no part "${unknown}"`;
-    throw new Error(`${problem}: choose from ${known.join(', ')} and all`);
+    throw new Error(`${problem}: choose from ${known.join(', ')}, regular and all`);
   }
-  return known.filter((name) => names.includes(name) || names.includes('all'));
+  return PARTS.filter(({ name, isNightly }) => {
+    return (
+      names.includes(name) || names.includes('all') || (names.includes('regular') && !isNightly)
+    );
+  }).map(({ name }) => name);
 }
 
 /** The commands that run the given parts: one for each lane that contains any of them. */

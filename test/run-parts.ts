@@ -1,5 +1,5 @@
 // Runs parts of the test suite, and prints a summary. Usage: node test/run-parts.ts PART... (defined in parts.ts)
-// With KOI_TEST_STRICT=1 a skipped test or an omitted part fails.
+// With KOI_TEST_STRICT=1 a skipped test fails, and so does an omitted part that is not nightly.
 // KOI_TEST_SUMMARY names a file that gets the summary instead.
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -25,10 +25,11 @@ export function summarize(run: Run): { readonly text: string; readonly hasFailed
   const failed = run.results.filter(isFailure);
   const room = Math.min(CAUSE_MAX, Math.floor(CAUSES_MAX / failed.length));
   const leftOut = PARTS.filter(({ name }) => !run.parts.includes(name));
+  const missed = run.isStrict ? leftOut.filter(({ isNightly }) => !isNightly) : [];
   const failures = [
     ...failed.map((result) => describeFailure(result, room)),
     ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
-    ...(run.isStrict ? leftOut.map(({ name }) => `${name} (left out of a strict run)`) : []),
+    ...missed.map(({ name }) => `${name} (left out of a strict run)`),
   ];
   if (passed.length === 0 && failures.length === 0) failures.push('no test has run');
   const counts = [`${passed.length} passed`, `${failures.length} failed`];

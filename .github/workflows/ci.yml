@@ -1,4 +1,4 @@
-# Runs .ci/run for each change. Each night it runs with a new seed, next to new storms and all mutants.
+# Runs .ci/run for each change. Each night it runs with a new seed and all parts, next to new storms and all mutants.
 name: CI
 
 on:
@@ -18,7 +18,7 @@ env:
 jobs:
   all-parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     # The tests need root and Debian's packages, and GitHub's runners have Ubuntu.
     container:
       image: debian:12
@@ -46,7 +46,7 @@ jobs:
       - name: Choose a new seed
         if: env.IS_NIGHTLY == 'true'
         run: echo "KOI_SEED=$((GITHUB_RUN_NUMBER + 1))" | tee -a "$GITHUB_ENV"
-      - run: /srv/koi/.ci/run
+      - run: /srv/koi/.ci/run ${{ env.IS_NIGHTLY == 'true' && '--nightly' || '' }}
 
   simulator:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

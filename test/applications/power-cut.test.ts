@@ -1,4 +1,5 @@
-// Tests the settings of docs/guides/applications.md with real clients. `npm run bench -- clients` checks the exact times.
+// Tests the settings of docs/guides/applications.md with real clients. `npm run bench -- clients` checks the exact
+// times.
 
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';

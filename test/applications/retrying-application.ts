@@ -1,4 +1,5 @@
-// An application with one connection and the loop of docs/guides/applications.md: it repeats a statement after each error.
+// An application with one connection and the loop of docs/guides/applications.md: it repeats a statement after each
+// error.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ClientProcess, Target } from './client-process.ts';

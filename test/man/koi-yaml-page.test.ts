@@ -1,5 +1,6 @@
 // Compares koi.yaml(5) with the code that reads the configuration: every key, its type, default and limits, and the
 // keys that a reload can change. The test gives valid and invalid values to that code.
+
 import { type Config, RELOADED, scriptTimeouts } from '@koi/lib/config/config';
 import { DURATION_MAX, readDuration, writeDuration } from '@koi/lib/config/config-duration';
 import { ConfigError } from '@koi/lib/config/config-error';
@@ -12,6 +13,7 @@ import {
   PRESETS,
 } from '@koi/lib/config/timing-rules';
 import test from 'ava';
+import { MarkedPage } from './marked-page.ts';
 import { itemsOf, readPage } from './mdoc-page.ts';
 
 const page = readPage('koi.yaml.5');
@@ -208,11 +210,8 @@ test('the fast times and the failover times are documented', (t) => {
   }
   const seconds = (preset: 'default' | 'fast') =>
     (failover(PRESETS[preset], 3).masterDies / 1_000).toFixed(1);
-  t.true(
-    page.text.includes(
-      `promoted ${seconds('default')} seconds later by default, ${seconds('fast')} with`,
-    ),
-  );
+  const times = `at most ${seconds('default')} s; with \`timing: fast\` ${seconds('fast')} s`;
+  t.true(new MarkedPage('reference/measurements.md').text.includes(times), times);
 });
 
 test('the units of durations are documented', (t) => {

@@ -74,7 +74,9 @@ test('the shown output of koi-admin is the beginning of a transcript', (t) => {
   );
   let shown = 0;
   for (const page of pages) {
-    for (const [, block = ''] of read(page).matchAll(/^```\n(\$ koi-admin [\s\S]*?)\n```$/gm)) {
+    for (const [, block = ''] of read(page).matchAll(
+      /^```\n(\$ koi-admin .*\n[^$`][^`]*)\n```$/gm,
+    )) {
       shown += 1;
       t.true(
         answers.some((answer) => `${answer}\n`.startsWith(`${block}\n`)),

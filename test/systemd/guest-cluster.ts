@@ -37,6 +37,7 @@ export const guestNames = ['a', 'b', 'c'] as const;
 export const CLEAN_GAP_MAX: Duration = 1_500;
 
 const lookEvery: Duration = 50;
+const lookEveryMax: Duration = 1_000;
 
 /** Long enough that a killed koi-runner returns within its lease, even on a busy machine. */
 const TIMES = 'masterLease: 4s';
@@ -238,9 +239,11 @@ export class GuestCluster {
   async untilTrue<T>(what: string, find: () => Promise<T | undefined>): Promise<T> {
     const deadline = performance.now() + this.untilMax;
     do {
+      const begun = performance.now();
       const found = await find();
       if (found !== undefined) return found;
-      await sleep(lookEvery);
+      // A look that starts programs must leave the processors to the hosts.
+      await sleep(Math.min(Math.max(lookEvery, 2 * (performance.now() - begun)), lookEveryMax));
     } while (performance.now() < deadline);
     throw timeoutError(
       `waited ${this.untilMax} ms in vain until ${what}\n${this.tell()}`,

@@ -1,5 +1,5 @@
-// Tests docs/operation/postgresql-upgrade.md by typing its commands: refusals, an upgrade under clients, the way back, a second
-// upgrade with a standby that is behind, its end, and a third one.
+// Tests docs/operation/postgresql-upgrade.md by typing its commands: refusals, an upgrade under clients, the way back,
+// a second upgrade with a standby that is behind, its end, and a third one.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { missingForUpgrades, UpgradeCluster } from './upgrade-cluster.ts';

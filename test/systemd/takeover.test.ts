@@ -1,5 +1,5 @@
-// Tests docs/guides/postgresql-takeover.md by typing its commands on three hosts with a running PostgreSQL cluster: koi takes
-// it over without a copy, while clients read and write, and gives it back.
+// Tests docs/guides/postgresql-takeover.md by typing its commands on three hosts with a running PostgreSQL cluster: koi
+// takes it over without a copy, while clients read and write, and gives it back.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { missingForGuests } from './guest-base.ts';

@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { SEED } from '../seed.ts';
-import { guestNames } from './guest-cluster.ts';
-import { ADMIT, missingForUpgrades, UpgradeCluster } from './upgrade-cluster.ts';
-import { WritableWatch } from './writable-watch.ts';
+import { guestNames } from '../systemd/guest-cluster.ts';
+import { ADMIT, missingForUpgrades, UpgradeCluster } from '../systemd/upgrade-cluster.ts';
+import { WritableWatch } from '../systemd/writable-watch.ts';
 
 const here = skipIfMissing(test.serial, missingForUpgrades());
 let cluster: UpgradeCluster;

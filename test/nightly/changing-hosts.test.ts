@@ -4,11 +4,11 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { MarkedPage } from '../man/marked-page.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
-import { REBOOTED } from './guest.ts';
-import { missingForGuests } from './guest-base.ts';
-import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
-import { fetchPackages } from './guest-packages.ts';
-import { trialPackage } from './trial-package.ts';
+import { REBOOTED } from '../systemd/guest.ts';
+import { missingForGuests } from '../systemd/guest-base.ts';
+import { GuestCluster, PATIENT_TIMES } from '../systemd/guest-cluster.ts';
+import { fetchPackages } from '../systemd/guest-packages.ts';
+import { trialPackage } from '../systemd/trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
 const hostsPage = new MarkedPage('operation/hosts.md');
