@@ -92,22 +92,21 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
   await ask(primary, 'select pg_sleep(1)');
   await ask(primary, 'drop table deed');
 
-  const settings = page.block('restore-setting').split('\n');
-  const setting = settings.find((line) => line.includes(tool));
-  await cluster.typeEverywhere(() => `cat >>${SERVICE} <<'END'\n${setting}\nEND`);
+  const setting = page.block(`setting-${tool}`);
+  await cluster.typeEverywhere(() => `cat >>${SERVICE} <<'END'\n${setting}END`);
   await restoreCluster(tool, moment);
 
   for (const { name } of cluster.others()) {
-    t.is(await ask(name, 'table deed'), '1', name);
+    t.is(await ask(name, 'table deed'), '1', `the row on ${name}`);
     const log = await cluster.guest(name).type('journalctl -u koi-runner -o cat');
-    t.is(/restores a backup to/.test(log), name !== 'a', name);
-    t.notRegex(log, /of no use/, name);
+    t.is(/restores a backup to/.test(log), name !== 'a', `who restores: ${name}\n${log}`);
+    t.notRegex(log, /of no use/, `the backup on ${name}`);
   }
   // Nothing of the restore is left that would change the next failover, or the archive.
   await promote('c');
   const changed = "select name from pg_settings where sourcefile like '%auto.conf'";
   for (const { name } of cluster.others()) {
-    t.is(await ask(name, `${changed} and name <> 'synchronous_standby_names'`), '', name);
+    t.is(await ask(name, `${changed} and name <> 'synchronous_standby_names'`), '', `settings left on ${name}`);
   }
   await promote('a');
   t.deepEqual(cluster.faults(), []);
