@@ -5,8 +5,9 @@ import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import test from 'ava';
 import { whyNotReady } from './host-readiness.ts';
 
-function clusterWith(mode: RunnerMode, inSync: string[]) {
-  const services = [{ name: 'db', replication: { inForce: 4n } }];
+function clusterWith(mode: RunnerMode, inSync: string[], replicas: string[] = [], lag = 0n) {
+  const lags = [{ host: 'c', bytes: lag }];
+  const services = [{ name: 'db', replication: { inForce: 4n, replicas }, lags }];
   return create(ClusterSchema, {
     master: 'a',
     replicated: [{ service: 'db', number: 4n, inSync }],
@@ -25,4 +26,12 @@ test('a standby has to be in sync', (t) => {
 test('a passive host has to be in sync only if no other standby is', (t) => {
   t.is(whyNotReady(clusterWith(RunnerMode.PASSIVE, ['a', 'b']), 'c'), undefined);
   t.is(whyNotReady(clusterWith(RunnerMode.PASSIVE, ['a']), 'c'), 'db on c is not in sync yet');
+});
+
+test('a standby for which the set has no room only has to keep up', (t) => {
+  const why = (replicas: string[], lag: bigint) =>
+    whyNotReady(clusterWith(RunnerMode.ACTIVE, ['a', 'b', 'd'], replicas, lag), 'c');
+  t.is(why(['b', 'd'], 0n), undefined);
+  t.is(why(['b', 'd'], 50_000_000n), 'db on c is not in sync yet');
+  t.is(why(['b', 'c', 'd'], 0n), 'db on c is not in sync yet');
 });

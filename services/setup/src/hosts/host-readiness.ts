@@ -1,7 +1,7 @@
 // Judges from the leader's view whether a host is back, or has come to harm.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { CheckResult, ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, ReadReplicaState, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { askCluster, groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
 import type { Step } from './setup-steps.ts';
@@ -30,6 +30,18 @@ export function whyNoVote({ electors }: Cluster, name: string): string | undefin
     : `${name}: ${elector.problem || 'it has no charter yet'}`;
 }
 
+/** MariaDB and MySQL keep no more hosts in sync. */
+const FULL_SET = 3;
+
+/** In bytes. A primary with room proposes a standby long before it is so near. */
+const NEAR = 1_000_000n;
+
+/** Whether a standby keeps up, although the primary does not propose it for the hosts in sync. */
+function followsOutside(primary: Service | undefined, name: string): boolean {
+  const isNear = primary?.lags.some(({ host, bytes }) => host === name && bytes < NEAR) === true;
+  return isNear && primary?.replication?.replicas.includes(name) === false;
+}
+
 /** Why a host does not do its part yet, with all data. Undefined if it does. */
 export function whyNotReady(cluster: Cluster, name: string): string | undefined {
   const reasons = groupsIn(cluster).map(({ runners, replicated, master }) => {
@@ -47,10 +59,12 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
     if (runner.state < RunnerState.STANDBY) return `${name} is not ready: ${runner.rejected}`;
     const promoted = runners.find((one) => one.name === master)?.services ?? [];
     const behind = replicated.find(({ service, inSync, number }) => {
-      const isInForce =
-        promoted.find((one) => one.name === service)?.replication?.inForce === number;
+      const primary = promoted.find((one) => one.name === service);
+      const isInForce = primary?.replication?.inForce === number;
       // D10: a passive host does not join while another standby is in sync.
-      const isSpared = runner.mode === RunnerMode.PASSIVE && inSync.length > 1;
+      const isSpared =
+        (runner.mode === RunnerMode.PASSIVE && inSync.length > 1) ||
+        (inSync.length >= FULL_SET && followsOutside(primary, name));
       const isDone = isInForce && (inSync.includes(name) || isSpared);
       return runner.services.some((one) => one.name === service) && !isDone;
     });
