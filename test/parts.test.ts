@@ -45,7 +45,7 @@ test('`regular` selects all parts but the nightly ones', (t) => {
   const regular = partsNamed(['regular']);
   t.deepEqual(
     partsNamed(['all']).filter((name) => !regular.includes(name)),
-    ['nightly-postgresql', 'nightly-systemd'],
+    ['nightly-mysql', 'nightly-postgresql', 'nightly-systemd'],
   );
 });
 

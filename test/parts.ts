@@ -83,6 +83,14 @@ export const PARTS: readonly Part[] = [
     needs: 'root, MariaDB and MySQL',
   },
   {
+    name: 'nightly-mysql',
+    lane: WAITING,
+    paths: ['test/nightly-mysql'],
+    tests: "MariaDB's stories of damaged data and of administrators, on MySQL",
+    needs: 'root and MySQL',
+    isNightly: true,
+  },
+  {
     name: 'postgresql',
     lane: WAITING,
     paths: ['test/pgbouncer', 'test/postgresql'],
@@ -121,7 +129,7 @@ export const PARTS: readonly Part[] = [
   {
     name: 'nightly-systemd',
     lane: BOOTING,
-    paths: ['test/nightly'],
+    paths: ['test/nightly-systemd'],
     tests:
       "changes of six hosts, interrupted major upgrades, Red Hat's paths and the reproducible package",
     needs: 'root, systemd-nspawn, a Debian mirror and the git history',

@@ -1,6 +1,9 @@
 // Three hosts with koi and one database: a and b can be master, and c is a read replica.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KoiError } from '@koi/lib/rpc/errors';
+import { Status } from 'nice-grpc';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { type ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -8,6 +11,9 @@ import type { Settings } from '../agents/trial-service.ts';
 import { writeAgentFolder } from './agent-folder.ts';
 import { TestCluster } from './test-cluster.ts';
 import { TestNetwork } from './test-network.ts';
+
+/** The command has changed nothing, or may be repeated. */
+const PASSING = [Status.UNAVAILABLE, Status.ABORTED];
 
 function runnerOf({ runners }: Cluster, host: string) {
   return runners.find(({ name }) => name === host);
@@ -91,8 +97,22 @@ export class ReplicaCluster {
     });
   }
 
+  /** Repeats the command while the leader changes: any host may lead, also the one that a test has just cut off. */
+  async promote(runner: string, acceptLoss = false): Promise<void> {
+    for (let tries = 1; ; tries += 1) {
+      try {
+        await this.koi.admin.of(runner).promoteRunner({ runner, acceptLoss });
+        return;
+      } catch (error) {
+        const isPassing = error instanceof KoiError && PASSING.includes(error.status);
+        if (!isPassing || tries === 50) throw error;
+      }
+      await sleep(200);
+    }
+  }
+
   async switchOver(to: string): Promise<void> {
-    await this.koi.admin.of(to).promoteRunner({ runner: to });
+    await this.promote(to);
     await this.untilReady(to);
   }
 
@@ -104,7 +124,7 @@ export class ReplicaCluster {
   }
 
   async acceptLoss(): Promise<void> {
-    await this.koi.admin.of('c').promoteRunner({ runner: 'c', acceptLoss: true });
+    await this.promote('c', true);
     await this.koi.until('c is master', (now) => isPromoted(now, 'c'));
   }
 

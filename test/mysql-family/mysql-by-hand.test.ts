@@ -1,5 +1,0 @@
-// Tests what administrators do to MySQL.
-import { testActs } from './administrator-stories.ts';
-import { MYSQL } from './server-kind.ts';
-
-testActs(MYSQL);
