@@ -2,11 +2,11 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KoiError } from '@koi/lib/rpc/errors';
-import { Status } from 'nice-grpc';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { type ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { KoiError } from '@koi/lib/rpc/errors';
+import { Status } from 'nice-grpc';
 import type { Settings } from '../agents/trial-service.ts';
 import { writeAgentFolder } from './agent-folder.ts';
 import { TestCluster } from './test-cluster.ts';

@@ -158,6 +158,10 @@ here('the upgraded standby takes over with every commit', async (t) => {
 here('the way back has everything from before the upgrade, and says what it loses', async (t) => {
   t.timeout(900_000);
   await cluster.sql('a', 'create table later ()');
+  t.regex(
+    (await cluster.guests.guest('a').attempt('koi-setup copy-services')).err,
+    /not finished, and c needs its own settings/,
+  );
   const unasked = await cluster.guests
     .guest('a')
     .attempt(cluster.command('go-back').replace(' --yes', ''));
@@ -233,6 +237,11 @@ here(
   async (t) => {
     t.timeout(900_000);
     cluster.writer.end();
+    // PostgreSQL 18 lacks this column. The replica still has the view when the primary has dropped it.
+    await cluster.sql(
+      await cluster.untilInSync(),
+      'create view past as select op_bytes from pg_stat_io',
+    );
     const primary = await cluster.untilInSync();
     const inSync = ['a', 'b', 'c'];
     const [replica = ''] = inSync.splice(primary === 'a' ? 1 : 0, 1);
@@ -242,6 +251,12 @@ here(
     );
     await on(primary, 'koi-admin reconfigure --all');
     await cluster.untilInSync(inSync);
+    await cluster.guests.untilTrue(
+      'it is delayed',
+      async () =>
+        (await cluster.sql(replica, 'show recovery_min_apply_delay')) === '1h' || undefined,
+    );
+    await cluster.sql(primary, 'drop view past');
     cluster.version = newest;
     const receive = `${cluster.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot changes`;
     await on(
@@ -252,10 +267,9 @@ here(
       primary,
       `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
     );
-    t.regex(
-      await cluster.type('upgrade', 'a', '--way-back none'),
-      /logical slots are kept.*: changes/,
-    );
+    const said = await cluster.type('upgrade', 'a', '--way-back none');
+    t.regex(said, /logical slots are kept.*: changes/);
+    t.regex(said, /risk, unless the primary has dropped.*op_bytes/);
     t.is(await cluster.untilInSync(inSync), primary);
     t.is(await cluster.versionOn(replica), newest);
     t.is(await cluster.sql(replica, 'show recovery_min_apply_delay'), '1h');

@@ -38,6 +38,7 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
   const { via, members, absent } = seen;
   const cluster = ledCluster(seen);
   requireReach(seen);
+  requireNoUpgrade(cluster);
   const isRunner = (name: string) => cluster.runners.some((one) => one.name === name);
   if (options.from === undefined && !isRunner(via.name))
     throw refused(
@@ -76,6 +77,20 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
   ];
   return await takeSteps(session, steps, options);
 };
+
+/** The way back of a major upgrade has the old version's settings on purpose. */
+function requireNoUpgrade(cluster: Cluster): void {
+  const held = groupsIn(cluster)
+    .flatMap(({ runners }) => runners)
+    .find(({ services }) =>
+      services.some(({ checks }) => checks.some(({ name }) => name === 'upgrade')),
+    );
+  if (held === undefined) return;
+  throw refused(
+    `a major upgrade is not finished, and ${held.name} needs its own settings until then`,
+    'first type `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
+  );
+}
 
 function watch({ name }: Member, via: Member, before: Cluster): readonly Step[] {
   if (!isHeard(before, name, 'runner')) return [];

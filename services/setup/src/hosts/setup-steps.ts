@@ -100,6 +100,7 @@ async function wait(
 ): Promise<void> {
   const live = liveLine(session);
   const deadline = performance.now() + limit;
+  let hasWaited = false;
   try {
     for (let missing = await awaited(); missing !== undefined; missing = await awaited()) {
       if (performance.now() > deadline) {
@@ -110,8 +111,11 @@ async function wait(
         );
       }
       live.show(`  ${missing}`);
+      hasWaited = true;
       await sleep(LOOK_EVERY);
     }
+    // Without a terminal the lines stay, and the last one must not name a lack.
+    if (hasWaited) live.show('  done');
   } finally {
     live.clear();
   }
