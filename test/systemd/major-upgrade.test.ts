@@ -269,7 +269,7 @@ here(
     );
     const said = await cluster.type('upgrade', 'a', '--way-back none');
     t.regex(said, /logical slots are kept.*: changes/);
-    t.regex(said, /risk, unless the primary has dropped.*op_bytes/);
+    t.regex(said, /its replay is held back, so koi has not tried the schema here/);
     t.is(await cluster.untilInSync(inSync), primary);
     t.is(await cluster.versionOn(replica), newest);
     t.is(await cluster.sql(replica, 'show recovery_min_apply_delay'), '1h');

@@ -2,7 +2,6 @@
 // what fails later, such as a view of a column that the new version no longer has. So each host restores the schema
 // into a server of the new version.
 import { join } from 'node:path';
-import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { freeBytesIn } from '../../io/data-directory.ts';
@@ -33,10 +32,17 @@ const HAS_UNLOGGED = whether(
   `exists (select from pg_class where relpersistence = 'u' and relkind = 'r')`,
 );
 
+/**
+ * The schema of a delayed or paused replica proves nothing, since that host copies the primary afterwards. It may still
+ * have what the primary has dropped, and its replay holds the locks of a change until the commit is due.
+ */
 const IS_HELD_BACK = whether(
   `case when pg_is_in_recovery()
     then pg_is_wal_replay_paused() or current_setting('recovery_min_apply_delay') <> '0' else false end`,
 );
+
+const UNTRIED =
+  'its replay is held back, so koi has not tried the schema here: install the same extensions';
 
 function requireRoom({ next }: UpgradedHost, bytes: number): void {
   const free = freeBytesIn(next.data);
@@ -105,24 +111,6 @@ async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
   );
 }
 
-/**
- * Runs a trial of the schema. A delayed or paused replica may still have what the primary has dropped, and copies the
- * primary after the upgrade. So its failure is only a risk.
- */
-async function trySchema(
-  host: UpgradedHost,
-  trial: (address: LocalAddress) => Promise<readonly string[]>,
-): Promise<readonly string[]> {
-  const isHeldBack = await host.withServer(host.old, answerMax, (one) => one.ask(IS_HELD_BACK));
-  return await withPrivateServer(host, (address) =>
-    trial(address).catch((error) => {
-      if (!isHeldBack) throw error;
-      const [why] = messageOf(error).split('\n');
-      return [`risk, unless the primary has dropped this since the replica's delayed data: ${why}`];
-    }),
-  );
-}
-
 /** Rejects with the cause and its remedy. Nothing of the trial is left. */
 export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Promise<UpgradeAnswer> {
   const { old, next } = host;
@@ -131,15 +119,16 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
   try {
     requireRoom(host, ROOM_LEAST);
     const notes = await createNext(host);
-    const lacking = await trySchema(host, (address) =>
-      requireExtensions(host, address).then(() => []),
+    const isHeldBack = await host.withServer(old, answerMax, (one) => one.ask(IS_HELD_BACK));
+    await withPrivateServer(
+      host,
+      async (address) => isHeldBack || (await requireExtensions(host, address)),
     );
     if (isPrimary) await runPgUpgrade(host, 'check');
     const began = now();
-    const risks =
-      lacking.length > 0
-        ? lacking
-        : await trySchema(host, (address) => restoreSchema(host, address));
+    const risks = isHeldBack
+      ? [UNTRIED]
+      : await withPrivateServer(host, (address) => restoreSchema(host, address));
     const rehearsal = Math.round(now() - began);
     // pg_upgrade copies these two. The primary has everything twice, with the patch for the standbys.
     const bytes = await bytesIn(
