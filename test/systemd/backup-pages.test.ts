@@ -106,7 +106,11 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
   await promote('c');
   const changed = "select name from pg_settings where sourcefile like '%auto.conf'";
   for (const { name } of cluster.others()) {
-    t.is(await ask(name, `${changed} and name <> 'synchronous_standby_names'`), '', `settings left on ${name}`);
+    t.is(
+      await ask(name, `${changed} and name <> 'synchronous_standby_names'`),
+      '',
+      `settings left on ${name}`,
+    );
   }
   await promote('a');
   t.deepEqual(cluster.faults(), []);

@@ -13,6 +13,8 @@ const OF_THE_SERVER = [
   /^(base|global|log|PG_VERSION|pg_\w+(\.d)?|postmaster\.\w+|current_logfiles|\w+\.signal|promote)$/,
   /^(backup_\w+|tablespace_map)(\.old)?$/,
   /^(koi\..+|lost\+found)$/,
+  // Temporary files come and go, such as that of the agent's check of the disk.
+  /^pgsql_tmp/,
 ];
 
 const UNKNOWN = /unrecognized configuration parameter "([\w.]+)" in file "([^"]+)" line (\d+)/g;
