@@ -1,5 +1,6 @@
 // `koi-setup add-host`: makes a host a working member of the cluster, whatever it has so far: nothing, no vote, another
 // address, or an old list.
+
 import { X509Certificate } from 'node:crypto';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { certifiedNames } from '@koi/lib/base/identity';
@@ -30,8 +31,9 @@ import { type Facts, factsOf, PKI, runs, shareAuthority } from '../hosts/host-fa
 import { troubleOn, waitFor, whyNotReady, whyNoVote } from '../hosts/host-readiness.ts';
 import { installation } from '../hosts/installation.ts';
 import { sourceAt, stageOn, takeOn } from '../hosts/service-copy.ts';
-import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { ask, type Host, hostAt, inTurn, words } from '../hosts/shell-host.ts';
+import { ask, type Host, hostAt, inTurn, on, words } from '../hosts/shell-host.ts';
+import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import { readNode, resolveNodes, type WantedNode } from '../pki/node-address.ts';
 
 interface AddOptions extends SurveyOptions {
@@ -52,7 +54,7 @@ interface Newcomer extends Host {
 
 export const run: Run<AddOptions> = async (session, [written = ''], options) => {
   const node = readNode(written);
-  const seen = await survey(session, options, [node.name]);
+  const seen = await survey(session, SSH_SURVEYOR, options, [node.name]);
   const { via } = seen;
   if (via.name === node.name)
     throw misused(`type this command on another host than ${node.name}, or name one with --via`);
@@ -80,7 +82,7 @@ export const run: Run<AddOptions> = async (session, [written = ''], options) => 
     wasInMaintenance: cluster?.maintenance === true,
   };
   const subject = { host, runsServices: runs(host.facts, 'runner') };
-  return await takeSteps(
+  return await takeShellSteps(
     session,
     [
       ...(options.package === undefined ? [] : [installation(host, options.package)]),
@@ -207,17 +209,18 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
   const fits = issued.includes('CERTIFICATE') && (!votes || mayVote(issued, cluster));
   const keepOld = `{ ! test -e ${node} || mv ${node} ${PKI}/nodes/.${name}.$(date +%s); }`;
   const renew = words('koi-setup', 'pki', 'renew', name, '--new-key');
-  const bundle = holder.run(
+  const bundle = on(
+    holder,
     words('koi-setup', 'pki', 'bundle', name, ...(isBlank ? [] : ['--tls-only'])),
   );
   return [
     {
       title: `makes a key and a certificate for ${name} on ${holder.name}`,
-      line: holder.run(fits ? renew : inTurn(keepOld, issue)),
+      line: on(holder, fits ? renew : inTurn(keepOld, issue)),
     },
     {
       title: `copies them${isBlank ? ' and koi.yaml' : ''} to ${name}`,
-      line: `${bundle} | ${host.run('tar -x -C /etc/koi')}`,
+      line: `${bundle} | ${on(host, 'tar -x -C /etc/koi')}`,
     },
   ];
 }
@@ -255,7 +258,7 @@ async function equip(
   const config = without.length === 0 ? present : { ...present, runner };
   const write = {
     title: `makes ${name} passive`,
-    line: host.run(words('koi-setup', 'write-without', ...without)),
+    line: on(host, words('koi-setup', 'write-without', ...without)),
   };
   return [
     ...(without.length === 0 ? [] : [write]),
@@ -270,11 +273,11 @@ function join(host: Newcomer, wanted: List): readonly Step[] {
   const isCurrent = facts.config !== undefined && isSameList(facts.config.electors, wanted);
   const start = {
     title: `starts koi-elector on ${name}`,
-    line: host.run('systemctl enable --now koi-elector'),
+    line: on(host, 'systemctl enable --now koi-elector'),
   };
   const stop = {
     title: `stops koi-elector on ${name}, which has no vote`,
-    line: host.run('systemctl disable --now koi-elector'),
+    line: on(host, 'systemctl disable --now koi-elector'),
   };
   return [
     ...(isCurrent ? [] : [writeList(host, wanted)]),
@@ -290,12 +293,12 @@ function startServices(host: Newcomer, { cluster, via }: Survey): readonly Step[
   const wasStopped =
     host.isBlank && cluster?.runners.some((one) => one.name === name && one.stopped);
   return [
-    { title: `starts koi-runner on ${name}`, line: host.run('systemctl enable --now koi-runner') },
+    { title: `starts koi-runner on ${name}`, line: on(host, 'systemctl enable --now koi-runner') },
     ...(wasStopped
       ? [
           {
             title: `starts the services of ${name}`,
-            line: via.run(words('koi-admin', 'start', name)),
+            line: on(via, words('koi-admin', 'start', name)),
           },
         ]
       : []),

@@ -1,5 +1,6 @@
 // `koi-setup continue-without`: makes the electors that are left the whole list, after a majority is gone for good
 // (P12).
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -10,7 +11,6 @@ import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
-  askCluster,
   groupsIn,
   isHeard,
   type Member,
@@ -23,8 +23,9 @@ import { dropNotes, noteChange, restart, writeList } from '../hosts/elector-list
 import { runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNoVote } from '../hosts/host-readiness.ts';
 import { replicaStates } from '../hosts/replica-hosts.ts';
-import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { ask, words } from '../hosts/shell-host.ts';
+import { ask, on, words } from '../hosts/shell-host.ts';
+import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { askCluster, SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import { requireName } from '../pki/node-address.ts';
 
 /** If the hosts that are left have every commit, the leader has chosen one by then. */
@@ -37,7 +38,7 @@ interface ContinueOptions extends SurveyOptions {
 export const run: Run<ContinueOptions> = async (session, names, options) => {
   const lost = [...new Set(names)].toSorted();
   lost.forEach(requireName);
-  const seen = await survey(session, options, lost);
+  const seen = await survey(session, SSH_SURVEYOR, options, lost);
   const { via, members } = seen;
   const command = words('koi-setup', 'continue-without', ...lost);
   // It replaces any other change that was under way.
@@ -64,11 +65,11 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
     noteChange(via, { command, hosts: lost.join(' '), destination: '', wasInMaintenance: false }),
     ...voters.map((host) => ({
       title: `stops koi-elector on ${host.name}`,
-      line: host.run('systemctl stop koi-elector'),
+      line: on(host, 'systemctl stop koi-elector'),
     })),
     ...voters.map((host) => ({
       title: `changes the record of ${host.name}`,
-      line: host.run(words('koi-elector', 'continue-with', ...survivors)),
+      line: on(host, words('koi-elector', 'continue-with', ...survivors)),
     })),
     ...members.map((host) => writeList(host, wanted)),
     ...voters.map((host) => restart(host, 'elector')),
@@ -80,14 +81,14 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
     ...dropNotes(seen),
     {
       title: 'forgets the lost hosts',
-      line: via.run(`${lost.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
+      line: on(via, `${lost.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
     },
     {
       title:
         'the cluster goes on. `koi-setup add-host NAME --vote` adds hosts until three vote again',
     },
   ];
-  return await takeSteps(session, steps, options);
+  return await takeShellSteps(session, steps, options);
 };
 
 function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {

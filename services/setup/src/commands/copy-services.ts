@@ -1,5 +1,6 @@
 // `koi-setup copy-services`: copies the services of one host to the others. All hosts check them before any takes them.
 // Then the standbys come first, and a service that fails there goes no further.
+
 import { resolve } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
@@ -18,8 +19,9 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { troubleOn, waitFor } from '../hosts/host-readiness.ts';
 import { sourceAt, stageOn, surplusOf, takeOn } from '../hosts/service-copy.ts';
-import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { words } from '../hosts/shell-host.ts';
+import { on, words } from '../hosts/shell-host.ts';
+import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 
 /** Long enough for a start and the probation of a service that fails at once. */
 const WATCHED_FOR: Duration = 4_000;
@@ -34,7 +36,7 @@ interface CopyOptions extends SurveyOptions {
 }
 
 export const run: Run<CopyOptions> = async (session, _, options) => {
-  const seen = await survey(session, options);
+  const seen = await survey(session, SSH_SURVEYOR, options);
   const { via, members, absent } = seen;
   const cluster = ledCluster(seen);
   requireReach(seen);
@@ -75,7 +77,7 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
       ...watch(host, via, cluster),
     ]),
   ];
-  return await takeSteps(session, steps, options);
+  return await takeShellSteps(session, steps, options);
 };
 
 /** The way back of a major upgrade has the old version's settings on purpose. */
@@ -96,7 +98,7 @@ function watch({ name }: Member, via: Member, before: Cluster): readonly Step[] 
   if (!isHeard(before, name, 'runner')) return [];
   const tell = {
     title: `tells ${name} to read them`,
-    line: via.run(words('koi-admin', 'reconfigure', name)),
+    line: on(via, words('koi-admin', 'reconfigure', name)),
   };
   // These files may be the repair, and koi tries them by itself.
   if (before.maintenance || troubleOn(before, name, CHECKS) !== undefined) return [tell];

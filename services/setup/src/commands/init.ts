@@ -7,7 +7,7 @@ import { quotePath } from '@koi/lib/config/path-safety';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { installation } from '../hosts/installation.ts';
-import { type Host, overSsh, requireUser } from '../hosts/shell-host.ts';
+import { type Host, on, overSsh, requireUser } from '../hosts/shell-host.ts';
 import { readNode, requireName, type WantedNode } from '../pki/node-address.ts';
 
 interface InitOptions {
@@ -55,19 +55,21 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
     ...hosts.map((host) => installation(host, file)).map(({ title, line }): Step => [title, line]),
     [
       `makes certificates and koi.yaml on ${first.name}`,
-      first.run(`test -e /etc/koi/pki/ca.pem || ${init}`),
+      on(first, `test -e /etc/koi/pki/ca.pem || ${init}`),
     ],
-    ...others.map(({ name, run: there }): Step => {
-      const pack = first.run(`koi-admin pki bundle ${name}`);
-      const has = there('test -e /etc/koi/tls/host.key');
-      const line = `${has} || ${pack} | ${there('tar -x -C /etc/koi')}`;
+    ...others.map((host): Step => {
+      const { name } = host;
+      const pack = on(first, `koi-admin pki bundle ${name}`);
+      const has = on(host, 'test -e /etc/koi/tls/host.key');
+      const line = `${has} || ${pack} | ${on(host, 'tar -x -C /etc/koi')}`;
       return [`copies the certificate and koi.yaml of ${name}`, line];
     }),
-    ...hosts.map((host): Step => [`starts koi on ${host.name}`, host.run(start)]),
+    ...hosts.map((host): Step => [`starts koi on ${host.name}`, on(host, start)]),
     [
       'waits for a leader, and shows the cluster',
       // Exit code 3: there is no leader yet.
-      first.run(
+      on(
+        first,
         `for try in $(seq 60); do ${look} --check >/dev/null 2>&1; [ $? = 3 ] || break; sleep 0.5; done; ${look}`,
       ),
     ],
@@ -76,8 +78,8 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
 
 /** A host that trusts a CA which the first host does not have belongs to a cluster that this command did not make. */
 function membership(host: Host, first: Host): Step {
-  const trusted = host.run('cat /etc/koi/tls/ca.pem 2>/dev/null; true');
-  const own = first.run('cat /etc/koi/pki/ca.pem 2>/dev/null; true');
+  const trusted = on(host, 'cat /etc/koi/tls/ca.pem 2>/dev/null; true');
+  const own = on(first, 'cat /etc/koi/pki/ca.pem 2>/dev/null; true');
   const why = [
     `${host.name} belongs to a cluster already, and ${first.name} does not have its CA.`,
     'To bring back a host that was installed anew, type on a host that works: koi-setup add-host NAME',

@@ -1,5 +1,6 @@
 // `koi-setup reboot`: reboots one host after the other. Each gets a mark first that its boot removes, so the command
 // knows after an interruption which hosts are left.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { majorityOf } from '@koi/lib/config/timing-rules';
@@ -16,14 +17,15 @@ import {
 import { REBOOT_DUE, runs } from '../hosts/host-facts.ts';
 import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
 import { isPaused, onlyFollows, replicaStates } from '../hosts/replica-hosts.ts';
-import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { ask, words } from '../hosts/shell-host.ts';
+import { ask, on, words } from '../hosts/shell-host.ts';
+import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 
 /** The check by which a service says that it would not start again. */
 const STARTS_AGAIN = 'configuration-starts';
 
 export const run: Run<SurveyOptions> = async (session, names, options) => {
-  const whole = await survey(session, options);
+  const whole = await survey(session, SSH_SURVEYOR, options);
   const cluster = ledCluster(whole);
   const { seen, notes } = withoutAbsentReplicas(whole, cluster, names);
   const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
@@ -37,9 +39,9 @@ export const run: Run<SurveyOptions> = async (session, names, options) => {
     ? [{ title: `continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}` }]
     : due.map((host) => ({
         title: `marks ${host.name} as due`,
-        line: host.run(`touch ${REBOOT_DUE}`),
+        line: on(host, `touch ${REBOOT_DUE}`),
       }));
-  return await takeSteps(session, [...notes, ...first, ...plan(seen, cluster, due)], options);
+  return await takeShellSteps(session, [...notes, ...first, ...plan(seen, cluster, due)], options);
 };
 
 /** No takeover depends on a read replica, so the others reboot while it is away. */
@@ -155,7 +157,7 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
       steps.push(
         {
           title: `makes ${target} master`,
-          line: viewer.run(words('koi-admin', 'promote', target, ...group.option, '--wait')),
+          line: on(viewer, words('koi-admin', 'promote', target, ...group.option, '--wait')),
         },
         allReady(seen, viewer),
       );
@@ -189,7 +191,7 @@ function reboot(host: Member): readonly Step[] {
   };
   return [
     // ssh ends with 255 if the host closes the connection first.
-    { title: `reboots ${host.name}`, line: `${host.run('systemctl reboot')} || [ $? = 255 ]` },
+    { title: `reboots ${host.name}`, line: `${on(host, 'systemctl reboot')} || [ $? = 255 ]` },
     { title: `waits until ${host.name} is back`, awaited },
   ];
 }
@@ -202,7 +204,7 @@ function rebootThisHost(host: Member, left: readonly Member[]): readonly Step[] 
   return [
     {
       title: `reboots ${host.name}, which ends this command: ${then}`,
-      line: host.run('systemctl reboot'),
+      line: on(host, 'systemctl reboot'),
     },
   ];
 }

@@ -1,4 +1,5 @@
 // `koi-setup remove-host`: takes a host out of the cluster, or only its vote. The host may be dead.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
@@ -25,8 +26,9 @@ import {
 } from '../hosts/elector-list.ts';
 import { factsOf, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { waitFor } from '../hosts/host-readiness.ts';
-import { type Step, takeSteps } from '../hosts/setup-steps.ts';
-import { inTurn, overSsh, words } from '../hosts/shell-host.ts';
+import { inTurn, on, overSsh, words } from '../hosts/shell-host.ts';
+import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import { requireName } from '../pki/node-address.ts';
 
 interface RemoveOptions extends SurveyOptions {
@@ -36,7 +38,7 @@ interface RemoveOptions extends SurveyOptions {
 export const run: Run<RemoveOptions> = async (session, [name = ''], options) => {
   requireName(name);
   const { voteOnly = false } = options;
-  const whole = await survey(session, options);
+  const whole = await survey(session, SSH_SURVEYOR, options);
   if (whole.via.name === name)
     throw misused(`type this command on another host than ${name}, or name one with --via`);
   const unfinished = unfinishedChange(whole, name);
@@ -76,7 +78,7 @@ export const run: Run<RemoveOptions> = async (session, [name = ''], options) => 
     voteOnly && leaving
       ? { host: leaving, runsServices: runs(leaving.facts, 'runner') }
       : undefined;
-  return await takeSteps(
+  return await takeShellSteps(
     session,
     [
       ...(changesList ? [] : [noteChange(seen.via, note)]),
@@ -129,7 +131,7 @@ function moveAuthority(
   return [
     {
       title: `moves the CA from ${name} to ${via.name}`,
-      line: `${leaving.run(`tar -c -C ${PKI} .`)} | ${via.run(unpack)}`,
+      line: `${on(leaving, `tar -c -C ${PKI} .`)} | ${on(via, unpack)}`,
     },
   ];
 }
@@ -168,7 +170,7 @@ function retireRunner(
       : [
           {
             title: `stops koi-runner on ${name}`,
-            line: leaving.run('systemctl disable --now koi-runner'),
+            line: on(leaving, 'systemctl disable --now koi-runner'),
           },
         ];
   if (cluster === undefined || !cluster.runners.some((one) => one.name === name)) return disable;
@@ -179,7 +181,7 @@ function retireRunner(
       ? [
           {
             title: `stops the services of ${name}`,
-            line: via.run(words('koi-admin', 'stop', name, '--wait')),
+            line: on(via, words('koi-admin', 'stop', name, '--wait')),
           },
         ]
       : []),
@@ -189,7 +191,7 @@ function retireRunner(
     ),
     {
       title: `removes ${name} from the runners`,
-      line: via.run(words('koi-admin', 'forget', name)),
+      line: on(via, words('koi-admin', 'forget', name)),
     },
   ];
 }
@@ -205,17 +207,18 @@ function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
   return undefined;
 }
 
-function dismiss({ name, run: there, config, facts }: Member, voteOnly: boolean): Step {
+function dismiss(host: Member, voteOnly: boolean): Step {
+  const { name, config, facts } = host;
   const record = `${config.elector.stateDirectory}/elector-record`;
   const stop = inTurn('systemctl disable --now koi-elector', words('rm', '-f', record));
-  if (voteOnly) return { title: `stops koi-elector on ${name}`, line: there(stop) };
+  if (voteOnly) return { title: `stops koi-elector on ${name}`, line: on(host, stop) };
   // The CA of another cluster is none of this command's business.
   const authority = shareAuthority(facts.authority, facts.trusted) ? [PKI] : [];
   const files = ['host.key', 'host.pem', 'ca.pem'].map((file) => `/etc/koi/tls/${file}`);
   const removeKeys = words('rm', '-rf', ...authority, ...files);
   return {
     title: `stops koi-elector on ${name}, and removes its keys`,
-    line: there(inTurn(stop, removeKeys, `mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`)),
+    line: on(host, inTurn(stop, removeKeys, `mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`)),
   };
 }
 

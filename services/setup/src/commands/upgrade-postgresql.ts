@@ -1,11 +1,13 @@
 // `koi-setup upgrade-postgresql`: a major upgrade of all servers. docs/development/MAJOR-UPGRADE.md has the design.
+
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
-import { printNotes, type Step, takeSteps } from '../hosts/setup-steps.ts';
+import { printNotes, type Step, takeShellSteps } from '../hosts/shell-steps.ts';
+import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import { adoptionSteps, askIdentity } from '../upgrade/adoption-steps.ts';
 import {
   backSteps,
@@ -49,7 +51,7 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
   if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
   if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
     throw misused('--programs needs an absolute path with letters, digits and /._+-');
-  const seen = await survey(session, options);
+  const seen = await survey(session, SSH_SURVEYOR, options);
   ledCluster(seen);
   const job = { session, options, seen, hosts: new UpgradeHosts(seen), version: Number(written) };
   const { hosts, version } = job;
@@ -77,7 +79,7 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
 };
 
 function take({ session, options }: Job, steps: readonly Step[]): Promise<undefined> {
-  return takeSteps(session, steps, options);
+  return takeShellSteps(session, steps, options);
 }
 
 /** Prints sentences, also in a dry run, and then asks. */
@@ -88,7 +90,7 @@ async function confirm(
   notes: readonly string[],
 ): Promise<void> {
   const { session, options } = job;
-  await takeSteps(session, [{ title }], {});
+  await takeShellSteps(session, [{ title }], {});
   printNotes(session, notes);
   if (options.yes || options.dryRun) return;
   await confirmByTyping(session, { word, needs: 'upgrade-postgresql', risks: [] });
@@ -101,7 +103,11 @@ async function checkHosts(
   primary: string,
 ) {
   const { session, hosts, version, options } = job;
-  await takeSteps(session, [{ title: `checks PostgreSQL ${version} on ${names.join(', ')}` }], {});
+  await takeShellSteps(
+    session,
+    [{ title: `checks PostgreSQL ${version} on ${names.join(', ')}` }],
+    {},
+  );
   const programs = options.programs?.replace(/(.)\/+$/, '$1');
   return await onAll(names, (name) =>
     hosts.request(name, { step, version, programs, isPrimary: name === primary }),

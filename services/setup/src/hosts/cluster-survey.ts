@@ -1,6 +1,4 @@
 // Finds the hosts of a running cluster and their state, before a command changes anything.
-import { fromJsonString } from '@bufbuild/protobuf';
-import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { deepEqual } from '@koi/lib/base/deep-equal';
@@ -10,9 +8,9 @@ import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE, configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { readNode } from '../pki/node-address.ts';
-import { type Facts, factsOf } from './host-facts.ts';
+import type { Facts } from './host-facts.ts';
 import type { StepOptions } from './setup-steps.ts';
-import { ask, type Host, hostAt, overSsh, requireUser, thisHost } from './shell-host.ts';
+import { type Host, overSsh, requireUser, thisHost } from './shell-host.ts';
 
 export interface SurveyOptions extends StepOptions {
   readonly user?: string;
@@ -36,17 +34,28 @@ export interface Survey {
   readonly user: string;
 }
 
+/** The questions of a survey. */
+export interface Surveyor {
+  /** How a host is reached. `address`: empty if unknown. */
+  hostAt(name: string, address: string, user: string): Promise<Host>;
+  /** The facts, or why there are none. */
+  facts(host: Host): Promise<Facts | string>;
+  /** The cluster as its leader sees it, or else as this host does. Undefined: no elector answers. */
+  cluster(host: Host): Promise<Cluster | undefined>;
+}
+
 /** `except`: hosts that are not asked. */
 export async function survey(
   session: CommandRun,
+  surveyor: Surveyor,
   options: SurveyOptions,
   except: readonly string[] = [],
 ): Promise<Survey> {
   if (configFile(session) !== CONFIG_FILE)
     throw misused(`this command works on hosts whose daemons read ${CONFIG_FILE}`);
   const user = requireUser(options.user);
-  const via = await firstMember(options.via, user);
-  const cluster = await askCluster(via);
+  const via = await firstMember(surveyor, options.via, user);
+  const cluster = await surveyor.cluster(via);
   const addresses = new Map([
     ...(cluster?.runners ?? []).map(({ name, address }) => [name, address] as const),
     ...via.config.electors.map(({ name, address }) => [name, hostOf(address)] as const),
@@ -55,7 +64,7 @@ export async function survey(
   const found = await Promise.all(
     others.map(
       async ([name, address]) =>
-        [name, await memberAt(await hostAt(name, address, user), via)] as const,
+        [name, await memberAt(surveyor, await surveyor.hostAt(name, address, user), via)] as const,
     ),
   );
   const members = [
@@ -68,19 +77,23 @@ export async function survey(
   return {
     via,
     // Waiting for a dead host takes long, and the cluster may have missed it only meanwhile.
-    cluster: absent.size === 0 ? cluster : await askCluster(via),
+    cluster: absent.size === 0 ? cluster : await surveyor.cluster(via),
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     absent,
     user,
   };
 }
 
-async function firstMember(written: string | undefined, user: string): Promise<Member> {
+async function firstMember(
+  surveyor: Surveyor,
+  written: string | undefined,
+  user: string,
+): Promise<Member> {
   const node = written === undefined ? undefined : readNode(written);
   const host = node
     ? overSsh(node.name, hostOf(node.address) || node.name, user)
     : thisHost('this host');
-  const facts = await factsOf(host);
+  const facts = await surveyor.facts(host);
   if (typeof facts === 'string') throw refused(facts);
   const { config } = facts;
   if (config !== undefined) return { ...host, name: config.name, facts, config };
@@ -90,23 +103,14 @@ async function firstMember(written: string | undefined, user: string): Promise<M
   );
 }
 
-async function memberAt(host: Host, via: Member): Promise<Member | string> {
-  const facts = await factsOf(host);
+async function memberAt(surveyor: Surveyor, host: Host, via: Member): Promise<Member | string> {
+  const facts = await surveyor.facts(host);
   if (typeof facts === 'string') return facts;
   const { config } = facts;
   if (config === undefined) return `${host.name} has no configuration`;
   if (config.name === host.name && config.cluster === via.config.cluster)
     return { ...host, facts, config };
   return `${host.destination} is ${config.name} of cluster ${config.cluster}, and not ${host.name}`;
-}
-
-/** The cluster as its leader sees it, or else as this host does. Undefined: no elector answers. */
-export async function askCluster(host: Host): Promise<Cluster | undefined> {
-  const { out } = await ask(host, 'koi-admin get-cluster -o json');
-  const start = out.indexOf('{');
-  if (start < 0) return undefined;
-  return fromJsonString(GetClusterResponseSchema, out.slice(start), { ignoreUnknownFields: true })
-    .cluster;
 }
 
 /** The services in no group, and each group. `option` names it to koi-admin. */

@@ -7,8 +7,8 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { isSameList, type List, type Member, type Survey } from './cluster-survey.ts';
 import { runs, UNFINISHED } from './host-facts.ts';
 import { waitFor, whyNoVote } from './host-readiness.ts';
-import type { Step } from './setup-steps.ts';
-import { ask, type Host, words } from './shell-host.ts';
+import { ask, type Host, on, words } from './shell-host.ts';
+import type { Step } from './shell-steps.ts';
 
 /** There is no failover during this wait, and a host that works needs a second. */
 const JOINS_WITHIN: Duration = 60_000;
@@ -47,7 +47,7 @@ export function noteChange(
   const lines = [command, hosts, wasInMaintenance ? 'on' : 'off', destination];
   return {
     title: `notes the change in ${UNFINISHED}`,
-    line: via.run(`${words('printf', '%s\\n', ...lines)} >${UNFINISHED} && sync ${UNFINISHED}`),
+    line: on(via, `${words('printf', '%s\\n', ...lines)} >${UNFINISHED} && sync ${UNFINISHED}`),
   };
 }
 
@@ -56,7 +56,7 @@ export function dropNotes({ members, via }: Survey): readonly Step[] {
     .filter((member) => member === via || member.facts.unfinished !== '')
     .map((member) => ({
       title: `removes the note on ${member.name}`,
-      line: member.run(`rm -f ${UNFINISHED}`),
+      line: on(member, `rm -f ${UNFINISHED}`),
     }));
 }
 
@@ -64,13 +64,13 @@ export function writeList(host: Host, list: List): Step {
   const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
   return {
     title: `writes the elector list on ${host.name}`,
-    line: host.run(words('koi-setup', 'write-electors', ...entries)),
+    line: on(host, words('koi-setup', 'write-electors', ...entries)),
   };
 }
 
 export function restart(host: Host, daemon: 'elector' | 'runner'): Step {
   const title = `restarts koi-${daemon} on ${host.name}${daemon === 'runner' ? ', whose services go on' : ''}`;
-  return { title, line: host.run(`systemctl restart koi-${daemon}`) };
+  return { title, line: on(host, `systemctl restart koi-${daemon}`) };
 }
 
 interface ListChange {
@@ -115,7 +115,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     noteChange(via, note),
     ...(cluster?.maintenance
       ? []
-      : [{ title: 'turns maintenance on', line: via.run('koi-admin maintenance on --wait') }]),
+      : [{ title: 'turns maintenance on', line: on(via, 'koi-admin maintenance on --wait') }]),
     ...inMaintenance.map((step) => ({ ...step, leaves: NO_FAILOVER })),
   ];
 }
@@ -123,7 +123,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
 export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished): Step {
   if (wasInMaintenance)
     return { title: 'leaves maintenance on, as it was: `koi-admin maintenance off` ends it' };
-  return { title: 'turns maintenance off', line: via.run('koi-admin maintenance off --wait') };
+  return { title: 'turns maintenance off', line: on(via, 'koi-admin maintenance off --wait') };
 }
 
 /** It comes before any other restart, so that the new majority has the charter. */
@@ -138,7 +138,7 @@ function startElector(host: Host): readonly Step[] {
   return [
     {
       title: `starts koi-elector on ${host.name}`,
-      line: host.run('systemctl enable koi-elector && systemctl restart koi-elector'),
+      line: on(host, 'systemctl enable koi-elector && systemctl restart koi-elector'),
     },
     { title: `waits until ${host.name} has the cluster's state`, awaited, limit: JOINS_WITHIN },
   ];

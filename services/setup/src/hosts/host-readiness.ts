@@ -1,11 +1,13 @@
 // Judges from the leader's view whether a host is back, or has come to harm.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, ReadReplicaState, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
-import { askCluster, groupsIn } from './cluster-survey.ts';
+import { groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
-import type { Step } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
+import type { Step } from './shell-steps.ts';
+import { askCluster } from './ssh-survey.ts';
 
 /** A step that waits until somebody leads, and `missing` finds nothing more. */
 export function waitFor(

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { quotePath } from '@koi/lib/config/path-safety';
 import { misused } from '@koi/lib/terminal/command-failure';
-import type { Host } from './shell-host.ts';
+import { type Host, on } from './shell-host.ts';
 
 /** The path of the copied package. Only root can write there, so nobody else can replace the package. */
 const PLACE = '/var/cache/koi-package';
@@ -18,12 +18,13 @@ const INSTALLERS: readonly (readonly [ending: string, line: string])[] = [
 ];
 
 /** Installs a package. Without one, it checks that the host has koi. */
-export function installation({ name, run: there }: Host, file: string | undefined) {
+export function installation(host: Host, file: string | undefined) {
+  const { name } = host;
   if (file === undefined) {
     const missing = 'koi is not installed on this host: install it with --package';
     return {
       title: `checks that koi is installed on ${name}`,
-      line: `${there('command -v koi-elector')} >/dev/null || { echo ${quotePath(missing)} >&2; false; }`,
+      line: `${on(host, 'command -v koi-elector')} >/dev/null || { echo ${quotePath(missing)} >&2; false; }`,
     };
   }
   const [ending, install] = INSTALLERS.find(([end]) => file.endsWith(end)) ?? [];
@@ -33,6 +34,6 @@ export function installation({ name, run: there }: Host, file: string | undefine
   const line = `rm -rf ${PLACE}* && cat >${PLACE}${ending} && ${install} && rm -r ${PLACE}*`;
   return {
     title: `installs ${basename(file)} on ${name}`,
-    line: `${there(line)} <${quotePath(file)}`,
+    line: `${on(host, line)} <${quotePath(file)}`,
   };
 }

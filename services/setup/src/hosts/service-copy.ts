@@ -4,8 +4,8 @@ import type { Config } from '@koi/lib/config/config';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { stageOf } from '../own-host/stage-services.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
-import type { Step } from './setup-steps.ts';
-import { ask, type Host, words } from './shell-host.ts';
+import { ask, type Host, on, words } from './shell-host.ts';
+import type { Step } from './shell-steps.ts';
 
 export interface ServiceSource {
   readonly host: Member;
@@ -68,8 +68,9 @@ export async function stageOn(
   const lacked = config.runner.mode === 'passive' ? config.runner.differs : [];
   const listed = await listOn(source, 'list-passwords', directory, lacked);
   const passwords = listed.filter((path) => path.startsWith('/'));
-  const pack = source.run(words('tar', '-c', '-C', directory, '.'));
-  const packPasswords = source.run(
+  const pack = on(source, words('tar', '-c', '-C', directory, '.'));
+  const packPasswords = on(
+    source,
     words('tar', '-c', '-h', '-C', '/', '--', ...passwords.map((path) => path.slice(1))),
   );
   return [
@@ -81,16 +82,16 @@ export async function stageOn(
       : [
           {
             title: `copies ${passwords.join(', ')} to ${name}, unless it is there`,
-            line: `${packPasswords} | ${host.run('tar -x -p --skip-old-files -C /')}`,
+            line: `${packPasswords} | ${on(host, 'tar -x -p --skip-old-files -C /')}`,
           },
         ]),
     {
       title: `copies the services to ${name}`,
-      line: `${pack} | ${host.run(words('koi-setup', 'stage-services', ...skipped))}`,
+      line: `${pack} | ${on(host, words('koi-setup', 'stage-services', ...skipped))}`,
     },
     {
       title: `checks them on ${name}`,
-      line: host.run(words('koi-admin', 'check-config', '--services', stageOf(config))),
+      line: on(host, words('koi-admin', 'check-config', '--services', stageOf(config))),
     },
   ];
 }
@@ -98,5 +99,5 @@ export async function stageOn(
 export function takeOn(host: Host, config: Config, source: ServiceSource, deletes: boolean): Step {
   const skipped = skippedOn(host.name, config, source);
   const line = words('koi-setup', 'take-services', ...(deletes ? ['--delete'] : []), ...skipped);
-  return { title: `puts them in place on ${host.name}`, line: host.run(line), shows: true };
+  return { title: `puts them in place on ${host.name}`, line: on(host, line), shows: true };
 }

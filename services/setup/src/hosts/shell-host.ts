@@ -15,8 +15,9 @@ export interface Host {
   readonly name: string;
   /** Where ssh finds it. Empty: it is this machine. */
   readonly destination: string;
-  /** Turns a shell command into one that runs it on the host, as root. */
-  readonly run: (line: string) => string;
+  /** Who logs in. */
+  readonly user: string;
+  readonly sshOptions: readonly string[];
 }
 
 export interface Said {
@@ -46,23 +47,21 @@ export function overSsh(
   name: string,
   destination: string,
   user: string,
-  options: readonly string[] = [],
+  sshOptions: readonly string[] = [],
 ): Host {
-  const ssh = words('ssh', ...options, `${user}@${destination}`);
-  return {
-    name,
-    destination,
-    run: (line) => `${ssh} ${quotePath(user === 'root' ? line : withSudo(line))}`,
-  };
+  return { name, destination, user, sshOptions };
 }
 
 export function thisHost(name: string): Host {
-  const isRoot = process.geteuid?.() === 0;
-  return {
-    name,
-    destination: '',
-    run: (line) => (isRoot ? words('sh', '-c', line) : withSudo(line)),
-  };
+  return { name, destination: '', user: '', sshOptions: [] };
+}
+
+/** Turns a shell command into one that runs it on the host, as root. */
+export function on({ destination, user, sshOptions }: Host, line: string): string {
+  if (destination === '')
+    return process.geteuid?.() === 0 ? words('sh', '-c', line) : withSudo(line);
+  const ssh = words('ssh', ...sshOptions, `${user}@${destination}`);
+  return `${ssh} ${quotePath(user === 'root' ? line : withSudo(line))}`;
 }
 
 function withSudo(line: string): string {
@@ -99,5 +98,5 @@ export async function runLine(line: string, limit?: Duration): Promise<Said> {
 }
 
 export function ask(host: Host, line: string): Promise<Said> {
-  return runLine(`exec ${host.run(line)}`, ANSWER_MAX);
+  return runLine(`exec ${on(host, line)}`, ANSWER_MAX);
 }

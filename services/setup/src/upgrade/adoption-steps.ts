@@ -4,7 +4,7 @@ import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Step } from '../hosts/setup-steps.ts';
+import type { Step } from '../hosts/shell-steps.ts';
 import { askGroup, serveAgain, untilReady } from './database-group.ts';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
 import type { Database } from './upgrade-plan.ts';

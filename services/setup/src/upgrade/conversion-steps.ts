@@ -2,7 +2,7 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Step } from '../hosts/setup-steps.ts';
+import type { Step } from '../hosts/shell-steps.ts';
 import { askGroup, type DatabaseGroup, serveAgain, untilReady } from './database-group.ts';
 import { commandOf, hostsBefore } from './upgrade-course.ts';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';

@@ -5,7 +5,7 @@ import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 import { whyNotReady } from '../hosts/host-readiness.ts';
-import type { Step } from '../hosts/setup-steps.ts';
+import type { Step } from '../hosts/shell-steps.ts';
 import type { UpgradeHosts } from './upgrade-hosts.ts';
 
 export function groupWith(service: string, cluster: Cluster) {

@@ -1,4 +1,5 @@
 // Reaches the hosts during a major upgrade, and remembers what each has stored. Any of them may die meanwhile.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
@@ -11,10 +12,11 @@ import {
   type UpgradeStep,
 } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { askCluster, type Survey } from '../hosts/cluster-survey.ts';
+import type { Survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
-import { runPatiently } from '../hosts/setup-steps.ts';
-import { ask, type Host, overSsh, runLine, type Said, words } from '../hosts/shell-host.ts';
+import { ask, type Host, on, overSsh, runLine, type Said, words } from '../hosts/shell-host.ts';
+import { runPatiently } from '../hosts/shell-steps.ts';
+import { askCluster } from '../hosts/ssh-survey.ts';
 
 /** Clients may be waiting, and ssh itself would wait for a dead host for hours. */
 const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
@@ -126,7 +128,7 @@ export class UpgradeHosts {
 
   /** Runs koi-admin on a host that votes. */
   admin(...line: readonly string[]): Promise<Said> {
-    return runPatiently(this.#viewer.run(words('koi-admin', ...line)));
+    return runPatiently(on(this.#viewer, words('koi-admin', ...line)));
   }
 
   async order(...line: readonly string[]): Promise<readonly string[]> {
@@ -171,7 +173,8 @@ export class UpgradeHosts {
   #line(name: string, request: UpgradeRequest): string {
     // Statistics take long, and must not delay the way back. Several standbys may read the patch at once.
     const lock = request.step === 'tend' || request.step === 'pack' ? [] : ONE_AT_A_TIME;
-    return this.#host(name).run(
+    return on(
+      this.#host(name),
       words(...lock, 'koi-setup', 'upgrade-step', JSON.stringify(request)),
     );
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import test from 'ava';
-import { takeSteps } from './setup-steps.ts';
+import { takeShellSteps } from './shell-steps.ts';
 
 const SESSION = { options: {}, terminal: { out() {}, err() {} } } as unknown as CommandRun;
 
@@ -16,8 +16,10 @@ test('a step is repeated while nobody leads, and not after another failure', asy
     const file = join(folder, `${code}`);
     return { title: 'orders', line: `echo >>${file}; [ $(wc -l <${file}) = 2 ] || exit ${code}` };
   };
-  await takeSteps(SESSION, [failingOnce(3)], {});
-  await t.throwsAsync(takeSteps(SESSION, [failingOnce(1)], {}), { message: /has failed: orders/ });
+  await takeShellSteps(SESSION, [failingOnce(3)], {});
+  await t.throwsAsync(takeShellSteps(SESSION, [failingOnce(1)], {}), {
+    message: /has failed: orders/,
+  });
   t.deepEqual(
     ['3', '1'].map((name) => readFileSync(join(folder, name), 'utf8')),
     ['\n\n', '\n'],
@@ -31,7 +33,7 @@ test('a wait ends at its own limit, and says what it leaves', async (t) => {
     limit: 10,
     leaves: 'maintenance is on',
   };
-  const failure = await t.throwsAsync<Failure>(takeSteps(SESSION, [step], {}));
+  const failure = await t.throwsAsync<Failure>(takeShellSteps(SESSION, [step], {}));
   t.is(failure.message, 'after 10 ms: d has no charter');
   t.true(failure.hints.includes('maintenance is on'));
 });
