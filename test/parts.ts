@@ -1,40 +1,58 @@
-// Defines the parts of the test suite and how each is run. `npm test` selects parts by name.
+// Defines the parts of the test suite, the gate that each belongs to, and how each is run. `npm test` selects parts
+// by name.
+import { matchesGlob } from 'node:path';
 
 /** A program with its arguments. */
 export type Command = readonly [string, ...string[]];
 
+/** `change`: all that protects data or keeps one master, for each change. `release`: the rest, before a release. */
+export type Gate = 'change' | 'release';
+
+/** One call of ava. */
+export interface Lane {
+  readonly name: string;
+  readonly command: Command;
+}
+
 export interface Part {
   readonly name: string;
-  /** The command that runs ava. Parts with the same lane share one call. */
-  readonly lane: Command;
+  readonly gate: Gate;
+  readonly lane: Lane;
   /** Its files and directories. */
   readonly paths: readonly string[];
   /** Descriptions for the list of parts that a run has left out. */
   readonly tests: string;
   readonly needs: string;
-  /** It takes too long for the CI run of each change. */
-  readonly isNightly?: true;
 }
-
-/** Two processes that compute and one that waits, on two processors. */
-const COMPUTING: Command = ['ava', '--concurrency=3'];
-
-/** These tests mostly wait for their clusters, so two can run at the same time: test/cluster/turn.ts. */
-const WAITING: Command = ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'];
 
 /** .ci/run installs the newest PostgreSQL of conda-forge here. */
 export const NEWEST_POSTGRESQL = '/var/cache/koi-test/postgresql/bin';
 
-const WAITING_ON_NEWEST: Command = ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING];
+/** Two processes that compute and one that waits, on two processors. */
+const COMPUTING: Lane = { name: 'computing', command: ['ava', '--concurrency=3'] };
 
-const BOOTING: Command = ['ava', '--concurrency=2', '--timeout=15m'];
+/** These tests mostly wait for their clusters, so two can run at the same time: test/cluster/turn.ts. */
+const WAITING: Lane = {
+  name: 'waiting',
+  command: ['env', 'KOI_TEST_SHARED=1', 'ava', '--concurrency=2'],
+};
+
+const WAITING_ON_NEWEST: Lane = {
+  name: 'waiting on the newest PostgreSQL',
+  command: ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING.command],
+};
+
+const BOOTING: Lane = { name: 'booting', command: ['ava', '--concurrency=2', '--timeout=15m'] };
 
 /** Lanes run one after the other: tests that need much CPU time would delay those that depend on time. */
 const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, BOOTING];
 
+const FOR_GUESTS = 'root, systemd-nspawn, a Debian mirror and the git history';
+
 export const PARTS: readonly Part[] = [
   {
     name: 'unit',
+    gate: 'change',
     lane: COMPUTING,
     paths: [
       'lib',
@@ -56,49 +74,63 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'e2e',
+    gate: 'change',
     lane: WAITING,
     paths: ['test/e2e'],
     tests: 'clusters of real processes',
     needs: 'only Linux',
   },
   {
-    name: 'clients',
+    name: 'hosts',
+    gate: 'change',
     lane: WAITING,
-    paths: ['test/certificates', 'test/http', 'test/foreign', 'test/fuzz', 'test/package'],
-    tests: 'foreign clients, the web page, certificates, hostile messages and the npm package',
-    needs: "git, Chromium, HAProxy, Prometheus, grpcurl and Python's gRPC",
+    paths: ['test/hosts', 'test/alone'],
+    tests: 'faults of hosts, networks and clocks',
+    needs: 'root, nftables, faketime and the git history',
   },
   {
-    name: 'hosts',
+    name: 'redis',
+    gate: 'change',
     lane: WAITING,
-    paths: ['test/hosts', 'test/redis', 'test/alone'],
-    tests: 'faults of hosts, networks and clocks, and Redis',
-    needs: 'root, nftables, faketime, Redis and HAProxy',
+    paths: ['test/redis'],
+    tests: 'failures of real Redis servers',
+    needs: 'root, Redis, HAProxy and the git history',
   },
   {
     name: 'mysql',
+    gate: 'change',
     lane: WAITING,
-    paths: ['test/mysql-family'],
+    paths: ['test/mysql-family', 'test/nightly-mysql'],
     tests: 'failures of real MariaDB and MySQL servers',
-    needs: 'root, MariaDB and MySQL',
-  },
-  {
-    name: 'nightly-mysql',
-    lane: WAITING,
-    paths: ['test/nightly-mysql'],
-    tests: "MariaDB's stories of damaged data and of administrators, on MySQL",
-    needs: 'root and MySQL',
-    isNightly: true,
+    needs: 'root, MariaDB, MySQL and the git history',
   },
   {
     name: 'postgresql',
+    gate: 'change',
     lane: WAITING,
     paths: ['test/pgbouncer', 'test/postgresql'],
     tests: 'failures of real PostgreSQL servers',
     needs: 'root, PostgreSQL, PgBouncer, Barman, pgBackRest and the git history',
   },
   {
+    name: 'postgresql-slots',
+    gate: 'change',
+    lane: WAITING_ON_NEWEST,
+    paths: ['test/postgresql/limits.test.ts'],
+    tests: "logical slots through failovers, which Debian's PostgreSQL is too old for",
+    needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+  },
+  {
+    name: 'clients',
+    gate: 'release',
+    lane: WAITING,
+    paths: ['test/certificates', 'test/http', 'test/foreign', 'test/fuzz', 'test/package'],
+    tests: 'foreign clients, the web page, certificates, hostile messages and the npm package',
+    needs: "git, Chromium, HAProxy, Prometheus, grpcurl and Python's gRPC",
+  },
+  {
     name: 'applications',
+    gate: 'release',
     lane: WAITING,
     paths: ['test/applications'],
     tests: 'real database clients through a power cut',
@@ -106,56 +138,42 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'postgresql-newest',
+    gate: 'release',
     lane: WAITING_ON_NEWEST,
-    paths: ['test/postgresql/failover.test.ts', 'test/postgresql/limits.test.ts'],
-    tests: 'failovers and logical slots of the newest PostgreSQL',
+    // pgBackRest refuses a version that is newer than itself.
+    paths: ['test/postgresql/!(backup-tools|limits).test.ts'],
+    tests: 'all other failures on the newest PostgreSQL',
     needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
-  },
-  {
-    name: 'nightly-postgresql',
-    lane: WAITING_ON_NEWEST,
-    paths: ['test/postgresql'],
-    tests: 'all failures on the newest PostgreSQL',
-    needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
-    isNightly: true,
   },
   {
     name: 'systemd',
+    gate: 'release',
     lane: BOOTING,
-    paths: ['test/systemd'],
-    tests: 'packages, upgrades and the guides on booted hosts',
-    needs: 'root, systemd-nspawn, a Debian mirror and the git history',
-  },
-  {
-    name: 'nightly-systemd',
-    lane: BOOTING,
-    paths: ['test/nightly-systemd'],
-    tests:
-      "changes of six hosts, interrupted major upgrades, Red Hat's paths and the reproducible package",
-    needs: 'root, systemd-nspawn, a Debian mirror and the git history',
-    isNightly: true,
+    paths: ['test/systemd', 'test/nightly-systemd'],
+    tests: 'the guides, takeovers from other managers and the packages, on booted hosts',
+    needs: FOR_GUESTS,
   },
 ];
 
-/** Checks the names of parts, and replaces `all` by all names, and `regular` by those that are not nightly. */
-export function partsNamed(names: readonly string[]): readonly string[] {
-  const known = PARTS.map(({ name }) => name);
-  const unknown = names.find((name) => !['all', 'regular'].includes(name) && !known.includes(name));
+/** Checks the names of parts, and replaces the name of a gate by its parts, and `all` by all parts. */
+export function partsNamed(names: readonly string[]): readonly Part[] {
+  const known = [...PARTS.map(({ name }) => name), 'change', 'release', 'all'];
+  const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined || names.length === 0) {
     const problem = unknown === undefined ? 'no part is named' : `there is no part "${unknown}"`;
-    throw new Error(`${problem}: choose from ${known.join(', ')}, regular and all`);
+    throw new Error(`${problem}: choose from ${known.join(', ')}`);
   }
-  return PARTS.filter(({ name, isNightly }) => {
-    return (
-      names.includes(name) || names.includes('all') || (names.includes('regular') && !isNightly)
-    );
-  }).map(({ name }) => name);
+  return PARTS.filter(({ name, gate }) => [name, gate, 'all'].some((one) => names.includes(one)));
 }
 
-/** The commands that run the given parts: one for each lane that contains any of them. */
-export function commandsOf(names: readonly string[]): readonly Command[] {
-  return LANES.flatMap((lane): readonly Command[] => {
-    const parts = PARTS.filter((part) => part.lane === lane && names.includes(part.name));
-    return parts.length === 0 ? [] : [[...lane, ...parts.flatMap(({ paths }) => paths)]];
+/** The lanes that run the given parts, each with the paths of its parts. */
+export function lanesOf(parts: readonly Part[]): readonly Lane[] {
+  return LANES.flatMap((lane): readonly Lane[] => {
+    const paths = parts.filter((part) => part.lane === lane).flatMap((part) => part.paths);
+    return paths.length === 0 ? [] : [{ ...lane, command: [...lane.command, ...paths] }];
   });
+}
+
+export function hasFile({ paths }: Part, file: string): boolean {
+  return paths.some((path) => file.startsWith(`${path}/`) || matchesGlob(file, path));
 }

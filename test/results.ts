@@ -1,10 +1,10 @@
-// Turns the events of one run of ava into a result for each test. ava.config.js records them in the file that
-// RESULTS_FILE names, and run-parts.ts reads that file.
+// Turns the events of one run of ava into a result for each test and a duration for each file. ava.config.js records
+// them in the file that RESULTS_FILE names, and suite.ts reads that file.
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { type Missing, splitSkippedTitle } from '@koi/lib/base/needs.fixture';
+import type { Duration } from '@koi/lib/base/time';
 import type { ObservedRun } from 'ava/internal';
-import { MissedDeadline } from './deadline.ts';
 import { type AvaError, causeOf } from './failure-cause.ts';
 
 /** The name of an environment variable. */
@@ -15,13 +15,21 @@ export interface Result {
   /** Empty if the failure belongs to no file. */
   readonly file: string;
   readonly title: string;
-  readonly outcome: 'passed' | 'skipped' | 'missed-deadline' | 'failed';
+  readonly outcome: 'passed' | 'skipped' | 'failed';
+  /** Absent if it has not run. */
+  readonly duration?: Duration | undefined;
   /** Why a test was skipped. */
   readonly missing?: Missing;
   /** Why it has failed: the place, then the message and the values. */
   readonly cause?: string;
   /** The setting with which it ran, if its file runs in several parts. */
-  readonly variant?: string;
+  readonly variant?: string | undefined;
+}
+
+export interface Recording {
+  readonly results: readonly Result[];
+  /** From the declaration of each file's first test to the end of its process. */
+  readonly files: readonly { readonly file: string; readonly duration: Duration }[];
 }
 
 /** The fields of ava's events that matter here. ava's own type lacks several events. */
@@ -32,6 +40,7 @@ interface AvaEvent {
   readonly skip?: boolean;
   readonly todo?: boolean;
   readonly knownFailing?: boolean;
+  readonly duration?: Duration;
   readonly err?: AvaError;
 }
 
@@ -49,24 +58,28 @@ const CRASHES: ReadonlySet<string> = new Set([
 ]);
 
 export function isFailure({ outcome }: Result): boolean {
-  return outcome === 'failed' || outcome === 'missed-deadline';
+  return outcome === 'failed';
 }
 
 /** Writes the results as JSON when the run has ended. */
 export async function recordResults({ events }: ObservedRun, path: string): Promise<void> {
   const programs = process.env['KOI_TEST_POSTGRESQL'];
   const variant = programs && `KOI_TEST_POSTGRESQL=${programs}`;
-  const results = (await resultsOf(events)).map((result) => ({ ...result, variant }));
-  writeFileSync(path, JSON.stringify(results));
+  const { results, files } = await recordingOf(events);
+  const recording: Recording = { results: results.map((one) => ({ ...one, variant })), files };
+  writeFileSync(path, JSON.stringify(recording));
 }
 
-async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Result[]> {
+async function recordingOf(events: AsyncIterable<AvaEvent>): Promise<Recording> {
+  const spans = new Map<string, { readonly first: number; readonly last: number }>();
   const tests = new Map<string, Result>();
   const unfinished = new Map<string, Result>();
   const others: Result[] = [];
   for await (const event of events) {
-    const { type, testFile, title = '' } = event;
+    const { type, testFile, title = '', duration } = event;
     const file = testFile === undefined ? '' : relative(process.cwd(), testFile);
+    const now = performance.now();
+    if (file !== '') spans.set(file, { first: spans.get(file)?.first ?? now, last: now });
     const key = `${file}: ${title}`;
     const cause = event.err === undefined ? {} : { cause: causeOf(event.err) };
     if (type === 'declared-test') {
@@ -77,9 +90,9 @@ async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Resu
       unfinished.set(key, { file, title, outcome: 'failed' });
     } else if (type === 'test-passed' || type === 'test-failed') {
       unfinished.delete(key);
-      tests.set(key, { file, title, outcome: outcomeOf(event), ...cause });
+      tests.set(key, { file, title, outcome: outcomeOf(event), duration, ...cause });
     } else if (type === 'hook-failed') {
-      others.push({ file, title, outcome: outcomeOf(event), ...cause });
+      others.push({ file, title, outcome: 'failed', duration, ...cause });
     } else if (CRASHES.has(type)) {
       others.push({ file, title: `ava reports ${type}`, outcome: 'failed', ...cause });
     }
@@ -88,12 +101,13 @@ async function resultsOf(events: AsyncIterable<AvaEvent>): Promise<readonly Resu
   const unexplained = [...unfinished.values()].filter(
     ({ file }) => !others.some((other) => other.file === file),
   );
-  return [...tests.values(), ...others, ...unexplained];
+  return {
+    results: [...tests.values(), ...others, ...unexplained],
+    files: [...spans].map(([file, { first, last }]) => ({ file, duration: last - first })),
+  };
 }
 
-function outcomeOf({ type, knownFailing, err }: AvaEvent): Result['outcome'] {
-  if (type === 'test-passed') return knownFailing === true ? 'skipped' : 'passed';
-  const isThrown = !err?.assertion;
-  const isDeadline = isThrown && err?.stack?.startsWith(`${MissedDeadline.prototype.name}: `);
-  return isDeadline === true ? 'missed-deadline' : 'failed';
+function outcomeOf({ type, knownFailing }: AvaEvent): Result['outcome'] {
+  if (type === 'test-failed') return 'failed';
+  return knownFailing === true ? 'skipped' : 'passed';
 }

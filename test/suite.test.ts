@@ -1,31 +1,23 @@
-// Tests with the real ava, on small projects of test files, which results a run gets and which files run again.
+// Tests with the real ava, on small projects of test files, which results and times a run gets.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../packaging/bundles.ts';
+import type { Command } from './parts.ts';
 import type { Result } from './results.ts';
-import { runSuite, type SuiteResults } from './suite.ts';
+import { type LaneRun, runSuite } from './suite.ts';
 
-/** `late` and `wrong` fail only in the first run of their file. */
 const PRELUDE = `
-import { existsSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import { assertWithin } from '${ROOT}/test/deadline.ts';
-const isFirst = !existsSync(import.meta.filename + '.ran');
-writeFileSync(import.meta.filename + '.ran', '');
 const fine = (t) => t.is(1, 1);
-const late = async (t) => { fine(t); assertWithin('the failover', isFirst ? 2 : 1, 1); };
-const wrong = (t) => t.false(isFirst);
+const wrong = (t) => t.is(1, 2);
 `;
 
 /** Runs test files, given by name and code, with koi's configuration of ava. */
-function run(
-  t: ExecutionContext,
-  files: Readonly<Record<string, string>>,
-  secondTries: readonly string[] = [],
-): Promise<SuiteResults> {
+async function run(t: ExecutionContext, files: Readonly<Record<string, string>>): Promise<LaneRun> {
   const cwd = mkdtempSync(join(tmpdir(), 'koi-suite-'));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
@@ -37,57 +29,39 @@ function run(
   for (const [name, code] of Object.entries(files)) {
     writeFileSync(join(cwd, `${name}.test.ts`), PRELUDE + code);
   }
-  return runSuite([['ava', '--concurrency=2']], secondTries, { cwd, stdio: 'ignore' });
+  return await runLane(['ava', '--concurrency=2'], cwd);
+}
+
+async function runLane(command: Command, cwd = ROOT): Promise<LaneRun> {
+  const [one] = await runSuite([{ name: 'trial', command }], { cwd, stdio: 'ignore' });
+  if (one === undefined) throw new Error('the lane has not run');
+  return one;
 }
 
 function lines(results: readonly Result[]): readonly string[] {
   return results.map(({ file, title, outcome }) => `${file}: ${title}: ${outcome}`).toSorted();
 }
 
-test.serial('only a missed deadline of a listed test gets a second try', async (t) => {
-  const files = {
-    listed: "test('late', late); test('fine', fine);",
-    hook: "test.before('start', late); test('fine', fine);",
-    unlisted: "test('late', late); test('other', fine);",
-    wrong: "test('wrong', wrong);",
-    always: "test('late', async () => assertWithin('the failover', 2, 1));",
-  };
-  const listed = [
-    'listed.test.ts: late',
-    'hook.test.ts',
-    'unlisted.test.ts: other',
-    'wrong.test.ts',
-    'always.test.ts',
-  ];
-  const { results, retried } = await run(t, files, listed);
-  t.deepEqual(lines(results), [
-    'always.test.ts: late: missed-deadline',
-    'hook.test.ts: fine: passed',
-    'listed.test.ts: fine: passed',
-    'listed.test.ts: late: passed',
-    'unlisted.test.ts: late: missed-deadline',
-    'unlisted.test.ts: other: passed',
-    'wrong.test.ts: wrong: failed',
-  ]);
-  t.deepEqual(lines(retried), [
-    'always.test.ts: late: missed-deadline',
-    'hook.test.ts: start: missed-deadline',
-    'listed.test.ts: late: missed-deadline',
-  ]);
+test.serial('a failed test, a failed hook and a crash each count as failed', async (t) => {
+  const { results } = await run(t, {
+    test: "test('a', wrong); test('b', fine);",
+    hook: "test('c', fine); test.afterEach.always('one master', wrong);",
+    crash: "test('d', () => process.exit(0));",
+  });
+  const failed = results.filter(({ outcome }) => outcome === 'failed').map(({ file }) => file);
+  t.deepEqual([...new Set(failed)].toSorted(), ['crash.test.ts', 'hook.test.ts', 'test.test.ts']);
 });
 
-test.serial('any other failure in its file takes the second try away', async (t) => {
-  const files = {
-    test: "test('late', late); test('a commit is lost', wrong);",
-    hook: "test('late', late); test.afterEach.always('one master', wrong);",
-    crash: "test.serial('late', late); test('exit', () => process.exit(0));",
-    assertion: "test('late', (t) => t.notThrowsAsync(late(t)));",
-  };
-  const listed = Object.keys(files).map((name) => `${name}.test.ts`);
-  const { results, retried } = await run(t, files, listed);
-  t.deepEqual(retried, []);
-  const failed = results.filter(({ outcome }) => outcome === 'failed').map(({ file }) => file);
-  t.deepEqual([...new Set(failed)].toSorted(), listed.toSorted());
+test.serial('a test has its duration, and that of its file includes the hooks', async (t) => {
+  const { results, files, duration } = await run(t, {
+    slow: "test.before(() => sleep(400)); test('a', async (t) => { await sleep(200); fine(t); });",
+  });
+  const ofTest = results[0]?.duration ?? 0;
+  const ofFile = files.find(({ file }) => file === 'slow.test.ts')?.duration ?? 0;
+  // Timers may be a millisecond early.
+  t.true(ofTest > 190, `${ofTest}`);
+  t.true(ofFile > ofTest + 300, `${ofFile}`);
+  t.true(duration > ofFile);
 });
 
 test.serial('a test that does not run counts as skipped, with its need', async (t) => {
@@ -114,16 +88,16 @@ test.serial('a failure has its place and its cause', async (t) => {
   const causeIn = (name: string) => results.find(({ file }) => file === `${name}.test.ts`)?.cause;
   t.is(
     causeIn('values'),
-    'at values.test.ts:11\nDifference (- actual, + expected):\n- 1\n+ 0\nthe log',
+    'at values.test.ts:7\nDifference (- actual, + expected):\n- 1\n+ 0\nthe log',
   );
-  t.is(causeIn('thrown'), 'at thrown.test.ts:11\nError: no room\nthe log');
-  t.is(causeIn('hook'), 'at hook.test.ts:11\nError: no start');
-  t.is(causeIn('crash'), 'at crash.test.ts:11\nError: no module');
+  t.is(causeIn('thrown'), 'at thrown.test.ts:7\nError: no room\nthe log');
+  t.is(causeIn('hook'), 'at hook.test.ts:7\nError: no start');
+  t.is(causeIn('crash'), 'at crash.test.ts:7\nError: no module');
 });
 
 for (const code of [0, 3]) {
   test.serial(`a command that ends with ${code} and leaves no results has failed`, async (t) => {
-    const { results } = await runSuite([['sh', '-c', `exit ${code}`]], [], { stdio: 'ignore' });
+    const { results } = await runLane(['sh', '-c', `exit ${code}`]);
     t.like(results, [{ file: '', outcome: 'failed' }]);
   });
 }

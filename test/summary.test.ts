@@ -3,19 +3,27 @@ import test from 'ava';
 import { partsNamed } from './parts.ts';
 import type { Result } from './results.ts';
 import { SEED } from './seed.ts';
-import { type Run, summarize } from './summary.ts';
+import { summarize } from './summary.ts';
 
 const PASSED: Result = { file: 'a.test.ts', title: 'works', outcome: 'passed' };
-const LATE: Result = { file: 'b.test.ts', title: 'is fast', outcome: 'missed-deadline' };
+const LATE: Result = { file: 'b.test.ts', title: 'is fast', outcome: 'failed' };
 const SKIPPED: Result = { file: 'c.test.ts', title: 'mounts', outcome: 'skipped', missing: 'root' };
 
-function summaryOf(run: Partial<Run>) {
-  const parts = partsNamed(['all']);
-  return summarize({ results: [PASSED], retried: [], parts, isStrict: false, ...run });
+const TIMES = 'Minutes (every test is in dist/test-times.tsv):\n   1:01 one lane\n\n';
+
+interface Choices {
+  readonly results?: readonly Result[];
+  readonly parts?: readonly string[];
+  readonly isStrict?: boolean;
 }
 
-test('a complete run prints only its counts', (t) => {
-  t.deepEqual(summaryOf({}), { text: '1 passed, 0 failed\n', hasFailed: false });
+function summaryOf({ results = [PASSED], parts = ['all'], isStrict = false }: Choices) {
+  const runs = [{ lane: 'one lane', duration: 61_000, results, files: [] }];
+  return summarize({ runs, parts: partsNamed(parts), isStrict });
+}
+
+test('a complete run prints only its times and counts', (t) => {
+  t.deepEqual(summaryOf({}), { text: `${TIMES}1 passed, 0 failed\n`, hasFailed: false });
 });
 
 test('what was left out is named with its need and its command', (t) => {
@@ -43,21 +51,17 @@ test('in a strict run a skipped test fails, unless it has run in another part', 
   t.regex(text, /\n1 passed, 2 failed\n$/);
 });
 
-test('a strict run fails if it leaves out a part', (t) => {
+test('a strict run fails if it leaves out a part of its gate', (t) => {
   t.false(summaryOf({ isStrict: true }).hasFailed);
+  t.false(summaryOf({ isStrict: true, parts: ['change'] }).hasFailed);
+  t.false(summaryOf({ isStrict: true, parts: ['release'] }).hasFailed);
+  t.true(summaryOf({ isStrict: true, parts: ['change', 'clients'] }).hasFailed);
   t.true(summaryOf({ isStrict: true, parts: ['unit'] }).hasFailed);
-});
-
-test('each second try is printed', (t) => {
-  t.deepEqual(summaryOf({ retried: [LATE] }), {
-    text: 'Second try after a missed deadline:\n  b.test.ts: is fast\n\n1 passed, 0 failed\n',
-    hasFailed: false,
-  });
 });
 
 test('a failure is printed with the seed', (t) => {
   t.deepEqual(summaryOf({ results: [LATE] }), {
-    text: `Failed, with KOI_SEED=${SEED}:\n  (missed deadline) b.test.ts: is fast\n\n0 passed, 1 failed\n`,
+    text: `${TIMES}Failed, with KOI_SEED=${SEED}:\n  b.test.ts: is fast\n\n0 passed, 1 failed\n`,
     hasFailed: true,
   });
 });

@@ -1,8 +1,12 @@
-// Writes the end of a test run: the omitted parts, skipped tests, second tries, failures and counts.
+// Writes the end of a test run: the omitted parts, times, skipped tests, failures and counts.
 import { PARTS, type Part } from './parts.ts';
 import { isFailure, type Result } from './results.ts';
 import { SEED } from './seed.ts';
-import type { SuiteResults } from './suite.ts';
+import type { LaneRun } from './suite.ts';
+import { describeTimes } from './times.ts';
+
+/** Gets the duration of every file and test. */
+export const TIMES_FILE = 'dist/test-times.tsv';
 
 /** The characters for the cause of one failure, and for all causes. More would push the titles out of a cut log. */
 const CAUSE_MAX = 1_000;
@@ -11,21 +15,24 @@ const CAUSES_MAX = 8_000;
 /** A file with more skipped tests than this gets one line for all of them. */
 const TITLES_MAX = 10;
 
-export interface Run extends SuiteResults {
-  /** The names of the parts that ran. */
-  readonly parts: readonly string[];
+export interface Run {
+  readonly runs: readonly LaneRun[];
+  /** The parts that ran. */
+  readonly parts: readonly Part[];
   readonly isStrict: boolean;
 }
 
 /** The last line of the text has the counts. .ci/run reads it. */
 export function summarize(run: Run): { readonly text: string; readonly hasFailed: boolean } {
-  const passed = run.results.filter(({ outcome }) => outcome === 'passed');
-  const skipped = run.results.filter((result) => ranNowhere(result, run.results));
+  const results = run.runs.flatMap((one) => one.results);
+  const passed = results.filter(({ outcome }) => outcome === 'passed');
+  const skipped = results.filter((result) => ranNowhere(result, results));
   const forbidden = run.isStrict ? skipped : [];
-  const failed = run.results.filter(isFailure);
+  const failed = results.filter(isFailure);
   const room = Math.min(CAUSE_MAX, Math.floor(CAUSES_MAX / failed.length));
-  const leftOut = PARTS.filter(({ name }) => !run.parts.includes(name));
-  const missed = run.isStrict ? leftOut.filter(({ isNightly }) => !isNightly) : [];
+  const leftOut = PARTS.filter((part) => !run.parts.includes(part));
+  const gates = run.parts.map(({ gate }) => gate);
+  const missed = run.isStrict ? leftOut.filter(({ gate }) => gates.includes(gate)) : [];
   const failures = [
     ...failed.map((result) => describeFailure(result, room)),
     ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
@@ -37,8 +44,8 @@ export function summarize(run: Run): { readonly text: string; readonly hasFailed
     counts.push(`${skipped.length - forbidden.length} skipped`);
   const lines = [
     ...section('Parts that were left out:', leftOut.flatMap(describePart)),
+    ...section(`Minutes (every test is in ${TIMES_FILE}):`, describeTimes(run.runs, run.parts)),
     ...skippedSections(skipped),
-    ...section('Second try after a missed deadline:', run.retried.map(nameOf)),
     ...section(`Failed, with KOI_SEED=${SEED}:`, failures),
     counts.join(', '),
   ];
@@ -74,15 +81,13 @@ function skippedSections(skipped: readonly Result[]): readonly string[] {
 
 /** `room`: the characters for its cause. */
 function describeFailure(result: Result, room: number): string {
-  const { outcome, variant, cause = '' } = result;
-  const kind = outcome === 'missed-deadline' ? '(missed deadline) ' : '';
+  const { variant, cause = '' } = result;
   const setting = variant === undefined ? '' : ` (with ${variant})`;
   const lines = cause.replaceAll(/^(?=.)/gm, '    ');
   const shown = lines.length > room ? `${lines.slice(0, room)}…` : lines;
-  return `${kind}${nameOf(result)}${setting}\n${shown}`.trimEnd();
+  return `${nameOf(result)}${setting}\n${shown}`.trimEnd();
 }
 
-/** As in second-tries.txt. */
 function nameOf({ file, title }: Result): string {
   return file === '' ? title : `${file}: ${title}`;
 }

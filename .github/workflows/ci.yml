@@ -1,4 +1,4 @@
-# Runs .ci/run for each change. Each night it runs with a new seed and all parts, next to new storms and all mutants.
+# Runs .ci/run for each change. Each night it runs both gates with a new seed, next to an hour of new storms.
 name: CI
 
 on:
@@ -16,7 +16,7 @@ env:
   IS_NIGHTLY: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
 
 jobs:
-  all-parts:
+  gates:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # The tests need root and Debian's packages, and GitHub's runners have Ubuntu.
@@ -48,23 +48,14 @@ jobs:
         run: echo "KOI_SEED=$((GITHUB_RUN_NUMBER + 1))" | tee -a "$GITHUB_ENV"
       - run: /srv/koi/.ci/run ${{ env.IS_NIGHTLY == 'true' && '--nightly' || '' }}
 
-  simulator:
+  new-storms:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          # Each run has its own million seeds.
-          - name: new storms
-            command: npm run sim -- --seconds 3600 --from "$((GITHUB_RUN_NUMBER * 1000000))"
-          - name: all mutants
-            command: npm run sim:mutants
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: npm ci
-      - run: ${{ matrix.command }}
+      # Each run has its own million seeds.
+      - run: npm run sim -- --seconds 3600 --from "$((GITHUB_RUN_NUMBER * 1000000))"
