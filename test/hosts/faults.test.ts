@@ -1,20 +1,18 @@
 // Tests the faults of networks and hosts on three hosts with their own network, one after the other: there must
-// never be two masters, a failover must be fast, and there must be none without need. `npm run bench -- hosts`
-// repeats the same rounds, and checks the promised times.
+// never be two masters, a failover must be fast, and there must be none without need. The seed chooses the host of
+// each fault. `npm run bench -- hosts` repeats each fault on every host, and checks the promised times.
 
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { missingNetwork } from '../cluster/test-network.ts';
 import { assertWithin } from '../deadline.ts';
+import { SEED } from '../seed.ts';
 import { describeRound, objectionsTo, playFault } from './fault-round.ts';
 import { hostFaults, victims } from './host-fault.ts';
 import { type HostStage, openHostStage } from './host-stage.ts';
 
-/**
- * koi promises 3 s, of which 2.7 s are the lease and grace. A machine that runs other tests too may start a
- * script up to a second late.
- */
-const withoutMasterMax = 4_000;
+/** Twice the promised 3 s: this finds a failover that waits for a timeout of TCP, and not a machine that is busy. */
+const withoutMasterMax = 6_000;
 
 const test = skipIfMissing(
   anyTest.serial,
@@ -30,19 +28,17 @@ anyTest.before('start', async () => {
 
 anyTest.after.always('remove', () => stage?.close());
 
-for (const fault of hostFaults) {
-  for (const victim of victims) {
-    const where = victim === 'both' ? 'the host of leader and master' : `the ${victim}'s host`;
-    test(`${fault.name}, ${where}: ${fault.outcome[victim]}`, async (t) => {
-      if (stage === undefined) throw new Error('nothing has started');
-      const round = await playFault(stage, fault, victim);
-      const wanted = fault.outcome[victim];
-      t.log(describeRound(round));
-      t.deepEqual(stage.cluster.faults(), []);
-      t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), []);
-      assertWithin('the time without a master', round.gap, withoutMasterMax);
-      if (wanted === 'failover')
-        assertWithin('the failover', round.failover ?? 0, withoutMasterMax);
-    });
-  }
+for (const [index, fault] of hostFaults.entries()) {
+  const victim = victims[(SEED + index) % victims.length] ?? 'both';
+  const where = victim === 'both' ? 'the host of leader and master' : `the ${victim}'s host`;
+  test(`${fault.name}, ${where}: ${fault.outcome[victim]}`, async (t) => {
+    if (stage === undefined) throw new Error('nothing has started');
+    const round = await playFault(stage, fault, victim);
+    const wanted = fault.outcome[victim];
+    t.log(describeRound(round));
+    t.deepEqual(stage.cluster.faults(), []);
+    t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), []);
+    assertWithin('the time without a master', round.gap, withoutMasterMax);
+    if (wanted === 'failover') assertWithin('the failover', round.failover ?? 0, withoutMasterMax);
+  });
 }
