@@ -172,6 +172,11 @@ class Fake {
         this.#take(
           `promote ${runner}${force === true ? ' by force' : ''}${acceptLoss === true ? ' with a loss' : ''}`,
         ),
+      acceptLoss: async ({ group }) => ({
+        ...(await this.#take(`accept-loss ${group}`)),
+        runner: 'b',
+        text: 'b has the most data',
+      }),
       demoteMaster: () => this.#take('demote'),
       electMaster: () => this.#take('elect'),
       setMaintenance: ({ on }) => this.#take(`maintenance ${on}`),

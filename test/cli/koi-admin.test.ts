@@ -290,3 +290,24 @@ test('promote --accept-loss shows what each host had, and asks before anything i
   t.is((await koiAdmin([...args, '--yes'])).exit, 0);
   t.deepEqual(commands, ['promote b with a loss', 'promote b with a loss']);
 });
+
+test('promote --accept-loss without a runner asks first, and prints the choice of the leader', async (t) => {
+  const { address, commands } = await startFake(t, {});
+  const args = ['--elector', address, 'promote', '--accept-loss', '--group', 'shop'];
+  t.is((await koiAdmin(args)).exit, 2);
+  t.deepEqual(commands, []);
+  t.like(await koiAdmin([...args, '--yes']), {
+    exit: 0,
+    out: 'group shop: promoting the host with the most data (revision 12)\nb has the most data\n',
+  });
+  await koiAdmin([...args, '--yes', '']);
+  t.deepEqual(commands, ['accept-loss shop', 'promote  with a loss'], 'an empty name is a name');
+});
+
+test('promote --accept-loss exits with 75 if the leader cannot tell yet, and with 1 if it refuses', async (t) => {
+  const fake = await startFake(t, { refusal: koiError('LOSS_UNDECIDED', 'b is starting') });
+  const args = ['--elector', fake.address, 'promote', '--accept-loss', '--yes'];
+  t.is((await koiAdmin(args)).exit, 75);
+  fake.answer({ refusal: koiError('LOSS_REFUSED', 'b is stopped') });
+  t.is((await koiAdmin(args)).exit, 1);
+});

@@ -41,7 +41,7 @@ test('an invalid command line or --help gives no command', (t) => {
     '',
     '--help',
     '--version',
-    'promote',
+    'stop',
     'promote a b',
     'promote --help',
     'promte b',

@@ -138,7 +138,9 @@ test.serial('the methods that write, and the answer to a repeated call', async (
   t.regex(String(promoted['revision']), /^\d+$/);
   await cluster.untilSettled(next);
   t.is((await answered(t, 'PromoteRunner', { runner: next }))['held'], true);
+  t.like(await answered(t, 'AcceptLoss'), { held: true, runner: next });
   await answered(t, 'DemoteMaster');
+  await refused(t, 'AcceptLoss', {}, { code: 'failed_precondition', reason: 'LOSS_REFUSED' });
   t.is((await answered(t, 'DemoteMaster'))['held'], true);
   await answered(t, 'ElectMaster');
   t.is((await answered(t, 'ElectMaster'))['held'], true);

@@ -12,6 +12,8 @@ export const EXIT = {
   UNREACHABLE: 3,
   /** A bug in koi, reported by lib/src/daemon/uncaught-error.ts. */
   FAULT: 70,
+  /** Refused for now: the same command may succeed later. It is EX_TEMPFAIL of sysexits.h. */
+  NOT_YET: 75,
   /** Ctrl-C while a command followed a change: the code that a shell gives a program that SIGINT ended. */
   INTERRUPTED: 130,
 } as const;

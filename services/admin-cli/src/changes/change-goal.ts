@@ -4,7 +4,7 @@ import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { groupOption } from '@koi/lib/base/group-name';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { Answer, Question, Request } from '../electors/ask-elector.ts';
 import { waitingOf } from '../render/cluster-page.ts';
 
@@ -32,8 +32,8 @@ export type Change = ChangeCall & {
 
 /** The reason why the user must confirm a change, unless --yes is given. */
 export interface Danger {
-  /** The runner whose name the user types to confirm. */
-  readonly runner: string;
+  /** What the user types to confirm, such as the name of the runner. */
+  readonly word: string;
   /** The command or option that needs the confirmation. */
   readonly needs: string;
   readonly advice: string;
@@ -47,13 +47,32 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
     call: 'promoteRunner',
     request: { runner, force, acceptLoss },
     title: `promoting ${runner}`,
-    danger: acceptLoss ? { runner, needs: '--accept-loss', advice, showsData: true } : undefined,
+    danger: acceptLoss
+      ? { word: runner, needs: '--accept-loss', advice, showsData: true }
+      : undefined,
     goal(now) {
       if (now.master === runner) return settledMaster(now);
       if (now.target === runner) return undefined;
       const why =
         runnerOf(now, runner)?.rejected || 'another command or a failure has prevented it';
       throw refused(`${runner} has not become master: ${why}`);
+    },
+  };
+}
+
+/** The leader chooses the runner. Complete when there is a master. */
+export function promotingBest({ acceptLoss = false }): Change {
+  if (!acceptLoss)
+    throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
+  const advice = 'the data that only hosts that are not heard have are lost for good';
+  return {
+    call: 'acceptLoss',
+    request: {},
+    title: 'promoting the host with the most data',
+    danger: { word: 'accept-loss', needs: '--accept-loss', advice, showsData: true },
+    goal(now) {
+      if (now.master !== '' || now.target !== '') return settledMaster(now);
+      throw refused(`the chosen host has not become master: ${activityOf(now)}`);
     },
   };
 }
@@ -137,7 +156,7 @@ export function confirmingDown(runner: string): Change {
     call: 'confirmRunnerDown',
     request: { runner },
     title: `confirming that ${runner} is down`,
-    danger: { runner, needs: 'confirm-down', advice },
+    danger: { word: runner, needs: 'confirm-down', advice },
     goal(now) {
       const waits = now.master === runner ? now.target === runner : now.master !== '';
       if (!waits && successorsOf(now, runner).length === 0) {

@@ -63,7 +63,11 @@ export async function requestChange(
   const response = await askElector(session, call, request, { signal, onUnsure });
   const revision = `(revision ${response.revision})`;
   const held = 'held' in response && response.held && !unsure ? ': no change needed' : '';
-  print(session, AdminService.method[call].output, response, [`${title}${held} ${revision}`]);
+  const choice = 'text' in response ? [response.text] : [];
+  print(session, AdminService.method[call].output, response, [
+    `${title}${held} ${revision}`,
+    ...choice,
+  ]);
   if (goal === undefined || seen === undefined) return;
 
   fate = `${revision} continues without this command: follow it with \`koi-admin watch\``;
@@ -110,12 +114,11 @@ export async function requestChange(
   }
 }
 
-/** Asks the user to type the name of the runner. */
 async function confirm(session: CommandRun, danger: Danger, group: string): Promise<void> {
-  const { runner, needs, advice, showsData = false } = danger;
+  const { word, needs, advice, showsData = false } = danger;
   const data =
     showsData && session.terminal.ask !== undefined ? await dataPositions(session, group) : [];
-  await confirmByTyping(session, { word: runner, needs, risks: [advice, ...data] });
+  await confirmByTyping(session, { word, needs, risks: [advice, ...data] });
 }
 
 async function dataPositions(session: CommandRun, group: string): Promise<readonly string[]> {

@@ -27,11 +27,18 @@ export class AdminCommand extends KoiCommand {
     this.addOptions(ELECTOR_OPTIONS).runs(load);
   }
 
-  /** A command that changes the cluster. `describe`: the change for an argument, such as the name of a runner. */
-  changes(describe: (argument: string, options: ChangeOptions) => Change): void {
-    const run: Run<ChangeOptions> = async (session, [argument = ''], options) => {
+  /**
+   * A command that changes the cluster. `describe`: the change for an argument, such as the name of a runner. `bare`:
+   * the change without one, which an empty argument, as from an unset shell variable, does not request.
+   */
+  changes(
+    describe: (argument: string, options: ChangeOptions) => Change,
+    bare = (options: ChangeOptions) => describe('', options),
+  ): void {
+    const run: Run<ChangeOptions> = async (session, [argument], options) => {
       const { requestChange } = await import('../changes/request-change.ts');
-      return await requestChange(session, describe(argument, options), options);
+      const change = argument === undefined ? bare(options) : describe(argument, options);
+      return await requestChange(session, change, options);
     };
     this.option('--wait', 'wait until the change is complete (the default on a terminal)')
       .option('--no-wait', 'end as soon as the change is committed')

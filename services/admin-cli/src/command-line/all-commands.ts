@@ -134,14 +134,23 @@ So does the path of a service that is not in the services directory yet.`)
 /** The commands that change the cluster. */
 function addChanges(program: AdminCommand): void {
   program
-    .command('promote <runner>')
+    .command('promote')
     .description('make a runner master, or say why it cannot be')
+    .argument('[runner]', 'the runner (default with --accept-loss: the one with the most data)')
     .option('--force', 'even if it has failed within recovery.promotionHold')
     .option('--accept-loss', 'even if it lacks data, which are then lost')
     .option('--yes', 'do not ask before a loss')
     .option(...GROUP)
-    .examples('promote b', 'promote b --group web', 'promote b --accept-loss')
-    .changes(change.promoting);
+    .details(`
+Without a runner, --accept-loss loses data only if no master can be elected
+otherwise. Exit code 75 means that the leader cannot tell yet: try again.`)
+    .examples(
+      'promote b',
+      'promote b --group web',
+      'promote b --accept-loss',
+      'promote --accept-loss',
+    )
+    .changes(change.promoting, change.promotingBest);
   program
     .command('demote')
     .description('demote the master, and elect none until `elect` or `promote` (manual mode)')

@@ -4,7 +4,13 @@ import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { ForeignAnswer } from '@koi/lib/rpc/call-error';
 import { KoiError, type KoiReason } from '@koi/lib/rpc/errors';
-import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
+import {
+  EXIT,
+  type ExitCode,
+  Failure,
+  refused,
+  unreachable,
+} from '@koi/lib/terminal/command-failure';
 import { ClientError, Status } from 'nice-grpc-common';
 
 /** Reasons after which another elector may succeed. The request has had no effect. */
@@ -22,6 +28,8 @@ const MAJORITY =
 export const LOST_FOR_GOOD =
   'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others';
 
+const NAME_A_HOST = 'With the name of a runner, the command does not wait for other hosts';
+
 const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   NO_LEADER: MAJORITY,
   NO_QUORUM: MAJORITY,
@@ -31,6 +39,8 @@ const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   RUNNER_NOT_ELECTABLE: '`koi-admin why` shows the state of each runner',
   RESTART_REFUSED: '`koi-admin why` shows the state of each runner',
   RUNNER_HELD: '`--force` overrides the promotion hold, but no other reason',
+  LOSS_UNDECIDED: `nothing was changed: try again in a moment. ${NAME_A_HOST}`,
+  LOSS_REFUSED: '`koi-admin why` shows the state of each runner',
   MAINTENANCE: '`koi-admin maintenance off` ends it',
   OUTCOME_UNKNOWN:
     'before you repeat the command, check with `koi-admin get-cluster` whether it took effect',
@@ -58,12 +68,17 @@ export function refusesCaller(error: unknown): boolean {
   );
 }
 
+function exitCodeOf(reason: KoiReason): ExitCode {
+  if (reason === 'LOSS_UNDECIDED') return EXIT.NOT_YET;
+  return ASK_ANOTHER.has(reason) ? EXIT.UNREACHABLE : EXIT.REFUSED;
+}
+
 /** The failure for an error of the API. `group`: the group of services in the request; empty: none. */
 export function failureOf(error: unknown, address: string, group = ''): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof KoiError) {
     const hint = HINTS[error.reason]?.replace('koi-admin why', `$&${groupOption(group)}`);
-    const exit = ASK_ANOTHER.has(error.reason) ? EXIT.UNREACHABLE : EXIT.REFUSED;
+    const exit = exitCodeOf(error.reason);
     const last = error.reason === 'NO_QUORUM' ? [LOST_FOR_GOOD] : [];
     return new Failure(exit, error.message, ...(hint === undefined ? [] : [hint]), ...last);
   }

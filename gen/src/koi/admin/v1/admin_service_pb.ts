@@ -22,7 +22,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/admin/v1/admin_service.proto.
  */
 export const file_koi_admin_v1_admin_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIpUDCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlIrwBCgxMZWFzZVJlc2VydmUSDgoGcnVubmVyGAEgASgJEicKBGxlZnQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLAoIbG93X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBXRpZ2h0GAUgASgIEgwKBHRleHQYBiABKAkiWQoUUHJvbW90ZVJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWZvcmNlGAIgASgIEg0KBWdyb3VwGAMgASgJEhMKC2FjY2VwdF9sb3NzGAQgASgIIjcKFVByb21vdGVSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiQKE0RlbW90ZU1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNgoURGVtb3RlTWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChJFbGVjdE1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNQoTRWxlY3RNYXN0ZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiMKFVNldE1haW50ZW5hbmNlUmVxdWVzdBIKCgJvbhgBIAEoCCI4ChZTZXRNYWludGVuYW5jZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMwoSU3RhcnRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI1ChNTdGFydFJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMgoRU3RvcFJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIjQKElN0b3BSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjcKFVJlc3RhcnRSdW5uZXJzUmVxdWVzdBIPCgdydW5uZXJzGAEgAygJEg0KBWdyb3VwGAIgASgJIjgKFlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIWChRDYW5jZWxSZXN0YXJ0UmVxdWVzdCI3ChVDYW5jZWxSZXN0YXJ0UmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIlChNGb3JnZXRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSI2ChRGb3JnZXRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjUKFFJlY292ZXJSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSIpChVSZWNvdmVyUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiOQoYQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSItChlDb25maXJtUnVubmVyRG93blJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIiQKElJlY29uZmlndXJlUmVxdWVzdBIOCgZydW5uZXIYASABKAkiJwoTUmVjb25maWd1cmVSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCp7CgVGYXVsdBIVChFGQVVMVF9VTlNQRUNJRklFRBAAEhMKD0ZBVUxUX0hPU1RfRElFUxABEhYKEkZBVUxUX0VMRUNUT1JfRElFUxACEhUKEUZBVUxUX1JVTk5FUl9ESUVTEAMSFwoTRkFVTFRfU0VSVklDRV9GQUlMUxAEMr8NCgxBZG1pblNlcnZpY2USVAoKR2V0Q2x1c3RlchIfLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVxdWVzdBogLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVzcG9uc2UiA5ACARJcCgxXYXRjaENsdXN0ZXISIS5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5XYXRjaENsdXN0ZXJSZXNwb25zZSIDkAIBMAESSwoHR2V0Tm9kZRIcLmtvaS5hZG1pbi52MS5HZXROb2RlUmVxdWVzdBodLmtvaS5hZG1pbi52MS5HZXROb2RlUmVzcG9uc2UiA5ACARJUCgpMaXN0RXZlbnRzEh8ua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXF1ZXN0GiAua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXNwb25zZSIDkAIBElkKC1dhdGNoRXZlbnRzEiAua29pLmFkbWluLnYxLldhdGNoRXZlbnRzUmVxdWVzdBohLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1Jlc3BvbnNlIgOQAgEwARJaCgxMaXN0RmFpbHVyZXMSIS5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5MaXN0RmFpbHVyZXNSZXNwb25zZSIDkAIBEksKB0V4cGxhaW4SHC5rb2kuYWRtaW4udjEuRXhwbGFpblJlcXVlc3QaHS5rb2kuYWRtaW4udjEuRXhwbGFpblJlc3BvbnNlIgOQAgESXQoNUHJvbW90ZVJ1bm5lchIiLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVxdWVzdBojLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVzcG9uc2UiA5ACAhJaCgxEZW1vdGVNYXN0ZXISIS5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5EZW1vdGVNYXN0ZXJSZXNwb25zZSIDkAICElcKC0VsZWN0TWFzdGVyEiAua29pLmFkbWluLnYxLkVsZWN0TWFzdGVyUmVxdWVzdBohLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlc3BvbnNlIgOQAgISYAoOU2V0TWFpbnRlbmFuY2USIy5rb2kuYWRtaW4udjEuU2V0TWFpbnRlbmFuY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVzcG9uc2UiA5ACAhJXCgtTdGFydFJ1bm5lchIgLmtvaS5hZG1pbi52MS5TdGFydFJ1bm5lclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXNwb25zZSIDkAICElQKClN0b3BSdW5uZXISHy5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFJ1bm5lcnMSIy5rb2kuYWRtaW4udjEuUmVzdGFydFJ1bm5lcnNSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USXQoNQ2FuY2VsUmVzdGFydBIiLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVxdWVzdBojLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVzcG9uc2UiA5ACAhJaCgxGb3JnZXRSdW5uZXISIS5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5Gb3JnZXRSdW5uZXJSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIpUDCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlIrwBCgxMZWFzZVJlc2VydmUSDgoGcnVubmVyGAEgASgJEicKBGxlZnQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLAoIbG93X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBXRpZ2h0GAUgASgIEgwKBHRleHQYBiABKAkiWQoUUHJvbW90ZVJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWZvcmNlGAIgASgIEg0KBWdyb3VwGAMgASgJEhMKC2FjY2VwdF9sb3NzGAQgASgIIjcKFVByb21vdGVSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiIKEUFjY2VwdExvc3NSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIlIKEkFjY2VwdExvc3NSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIEg4KBnJ1bm5lchgDIAEoCRIMCgR0ZXh0GAQgASgJIiQKE0RlbW90ZU1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNgoURGVtb3RlTWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChJFbGVjdE1hc3RlclJlcXVlc3QSDQoFZ3JvdXAYASABKAkiNQoTRWxlY3RNYXN0ZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIiMKFVNldE1haW50ZW5hbmNlUmVxdWVzdBIKCgJvbhgBIAEoCCI4ChZTZXRNYWludGVuYW5jZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMwoSU3RhcnRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI1ChNTdGFydFJ1bm5lclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiMgoRU3RvcFJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIjQKElN0b3BSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjcKFVJlc3RhcnRSdW5uZXJzUmVxdWVzdBIPCgdydW5uZXJzGAEgAygJEg0KBWdyb3VwGAIgASgJIjgKFlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIWChRDYW5jZWxSZXN0YXJ0UmVxdWVzdCI3ChVDYW5jZWxSZXN0YXJ0UmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIlChNGb3JnZXRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSI2ChRGb3JnZXRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjUKFFJlY292ZXJSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSIpChVSZWNvdmVyUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiOQoYQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSItChlDb25maXJtUnVubmVyRG93blJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIiQKElJlY29uZmlndXJlUmVxdWVzdBIOCgZydW5uZXIYASABKAkiJwoTUmVjb25maWd1cmVSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCp7CgVGYXVsdBIVChFGQVVMVF9VTlNQRUNJRklFRBAAEhMKD0ZBVUxUX0hPU1RfRElFUxABEhYKEkZBVUxUX0VMRUNUT1JfRElFUxACEhUKEUZBVUxUX1JVTk5FUl9ESUVTEAMSFwoTRkFVTFRfU0VSVklDRV9GQUlMUxAEMpUOCgxBZG1pblNlcnZpY2USVAoKR2V0Q2x1c3RlchIfLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVxdWVzdBogLmtvaS5hZG1pbi52MS5HZXRDbHVzdGVyUmVzcG9uc2UiA5ACARJcCgxXYXRjaENsdXN0ZXISIS5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5XYXRjaENsdXN0ZXJSZXNwb25zZSIDkAIBMAESSwoHR2V0Tm9kZRIcLmtvaS5hZG1pbi52MS5HZXROb2RlUmVxdWVzdBodLmtvaS5hZG1pbi52MS5HZXROb2RlUmVzcG9uc2UiA5ACARJUCgpMaXN0RXZlbnRzEh8ua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXF1ZXN0GiAua29pLmFkbWluLnYxLkxpc3RFdmVudHNSZXNwb25zZSIDkAIBElkKC1dhdGNoRXZlbnRzEiAua29pLmFkbWluLnYxLldhdGNoRXZlbnRzUmVxdWVzdBohLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1Jlc3BvbnNlIgOQAgEwARJaCgxMaXN0RmFpbHVyZXMSIS5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5MaXN0RmFpbHVyZXNSZXNwb25zZSIDkAIBEksKB0V4cGxhaW4SHC5rb2kuYWRtaW4udjEuRXhwbGFpblJlcXVlc3QaHS5rb2kuYWRtaW4udjEuRXhwbGFpblJlc3BvbnNlIgOQAgESXQoNUHJvbW90ZVJ1bm5lchIiLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVxdWVzdBojLmtvaS5hZG1pbi52MS5Qcm9tb3RlUnVubmVyUmVzcG9uc2UiA5ACAhJUCgpBY2NlcHRMb3NzEh8ua29pLmFkbWluLnYxLkFjY2VwdExvc3NSZXF1ZXN0GiAua29pLmFkbWluLnYxLkFjY2VwdExvc3NSZXNwb25zZSIDkAICEloKDERlbW90ZU1hc3RlchIhLmtvaS5hZG1pbi52MS5EZW1vdGVNYXN0ZXJSZXF1ZXN0GiIua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlc3BvbnNlIgOQAgISVwoLRWxlY3RNYXN0ZXISIC5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLkVsZWN0TWFzdGVyUmVzcG9uc2UiA5ACAhJgCg5TZXRNYWludGVuYW5jZRIjLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlcXVlc3QaJC5rb2kuYWRtaW4udjEuU2V0TWFpbnRlbmFuY2VSZXNwb25zZSIDkAICElcKC1N0YXJ0UnVubmVyEiAua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVxdWVzdBohLmtvaS5hZG1pbi52MS5TdGFydFJ1bm5lclJlc3BvbnNlIgOQAgISVAoKU3RvcFJ1bm5lchIfLmtvaS5hZG1pbi52MS5TdG9wUnVubmVyUmVxdWVzdBogLmtvaS5hZG1pbi52MS5TdG9wUnVubmVyUmVzcG9uc2UiA5ACAhJbCg5SZXN0YXJ0UnVubmVycxIjLmtvaS5hZG1pbi52MS5SZXN0YXJ0UnVubmVyc1JlcXVlc3QaJC5rb2kuYWRtaW4udjEuUmVzdGFydFJ1bm5lcnNSZXNwb25zZRJdCg1DYW5jZWxSZXN0YXJ0EiIua29pLmFkbWluLnYxLkNhbmNlbFJlc3RhcnRSZXF1ZXN0GiMua29pLmFkbWluLnYxLkNhbmNlbFJlc3RhcnRSZXNwb25zZSIDkAICEloKDEZvcmdldFJ1bm5lchIhLmtvaS5hZG1pbi52MS5Gb3JnZXRSdW5uZXJSZXF1ZXN0GiIua29pLmFkbWluLnYxLkZvcmdldFJ1bm5lclJlc3BvbnNlIgOQAgISWAoNUmVjb3ZlclJ1bm5lchIiLmtvaS5hZG1pbi52MS5SZWNvdmVyUnVubmVyUmVxdWVzdBojLmtvaS5hZG1pbi52MS5SZWNvdmVyUnVubmVyUmVzcG9uc2USaQoRQ29uZmlybVJ1bm5lckRvd24SJi5rb2kuYWRtaW4udjEuQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Gicua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVzcG9uc2UiA5ACAhJSCgtSZWNvbmZpZ3VyZRIgLmtvaS5hZG1pbi52MS5SZWNvbmZpZ3VyZVJlcXVlc3QaIS5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXNwb25zZWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * Requests the state of the cluster.
@@ -715,6 +715,69 @@ export const PromoteRunnerResponseSchema: GenMessage<PromoteRunnerResponse> = /*
   messageDesc(file_koi_admin_v1_admin_service, 18);
 
 /**
+ * Requests that the host with the most data becomes master, even without some confirmed commits.
+ *
+ * @generated from message koi.admin.v1.AcceptLossRequest
+ */
+export type AcceptLossRequest = Message<"koi.admin.v1.AcceptLossRequest"> & {
+  /**
+   * The group of services. Empty: the services in no group.
+   *
+   * @generated from field: string group = 1;
+   */
+  group: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.AcceptLossRequest.
+ * Use `create(AcceptLossRequestSchema)` to create a new message.
+ */
+export const AcceptLossRequestSchema: GenMessage<AcceptLossRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 19);
+
+/**
+ * Confirms that the command is committed, and names the leader's choice.
+ *
+ * @generated from message koi.admin.v1.AcceptLossResponse
+ */
+export type AcceptLossResponse = Message<"koi.admin.v1.AcceptLossResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether nothing changed, because the runner is master or becomes it without a further loss.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+
+  /**
+   * The runner that is master, or becomes it.
+   *
+   * @generated from field: string runner = 3;
+   */
+  runner: string;
+
+  /**
+   * The choice with its reason, as a sentence.
+   *
+   * @generated from field: string text = 4;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.AcceptLossResponse.
+ * Use `create(AcceptLossResponseSchema)` to create a new message.
+ */
+export const AcceptLossResponseSchema: GenMessage<AcceptLossResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 20);
+
+/**
  * Requests manual mode without a master.
  *
  * @generated from message koi.admin.v1.DemoteMasterRequest
@@ -733,7 +796,7 @@ export type DemoteMasterRequest = Message<"koi.admin.v1.DemoteMasterRequest"> & 
  * Use `create(DemoteMasterRequestSchema)` to create a new message.
  */
 export const DemoteMasterRequestSchema: GenMessage<DemoteMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 19);
+  messageDesc(file_koi_admin_v1_admin_service, 21);
 
 /**
  * Confirms that the command is committed.
@@ -761,7 +824,7 @@ export type DemoteMasterResponse = Message<"koi.admin.v1.DemoteMasterResponse"> 
  * Use `create(DemoteMasterResponseSchema)` to create a new message.
  */
 export const DemoteMasterResponseSchema: GenMessage<DemoteMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 20);
+  messageDesc(file_koi_admin_v1_admin_service, 22);
 
 /**
  * Requests the end of manual mode.
@@ -782,7 +845,7 @@ export type ElectMasterRequest = Message<"koi.admin.v1.ElectMasterRequest"> & {
  * Use `create(ElectMasterRequestSchema)` to create a new message.
  */
 export const ElectMasterRequestSchema: GenMessage<ElectMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 21);
+  messageDesc(file_koi_admin_v1_admin_service, 23);
 
 /**
  * Confirms that the command is committed.
@@ -810,7 +873,7 @@ export type ElectMasterResponse = Message<"koi.admin.v1.ElectMasterResponse"> & 
  * Use `create(ElectMasterResponseSchema)` to create a new message.
  */
 export const ElectMasterResponseSchema: GenMessage<ElectMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 22);
+  messageDesc(file_koi_admin_v1_admin_service, 24);
 
 /**
  * Requests the start or end of maintenance.
@@ -831,7 +894,7 @@ export type SetMaintenanceRequest = Message<"koi.admin.v1.SetMaintenanceRequest"
  * Use `create(SetMaintenanceRequestSchema)` to create a new message.
  */
 export const SetMaintenanceRequestSchema: GenMessage<SetMaintenanceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 23);
+  messageDesc(file_koi_admin_v1_admin_service, 25);
 
 /**
  * Confirms that the command is committed. Runners receive it at once, with their next assignment.
@@ -859,7 +922,7 @@ export type SetMaintenanceResponse = Message<"koi.admin.v1.SetMaintenanceRespons
  * Use `create(SetMaintenanceResponseSchema)` to create a new message.
  */
 export const SetMaintenanceResponseSchema: GenMessage<SetMaintenanceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 24);
+  messageDesc(file_koi_admin_v1_admin_service, 26);
 
 /**
  * Requests the start of a stopped runner's services.
@@ -887,7 +950,7 @@ export type StartRunnerRequest = Message<"koi.admin.v1.StartRunnerRequest"> & {
  * Use `create(StartRunnerRequestSchema)` to create a new message.
  */
 export const StartRunnerRequestSchema: GenMessage<StartRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 25);
+  messageDesc(file_koi_admin_v1_admin_service, 27);
 
 /**
  * Confirms that the command is committed.
@@ -915,7 +978,7 @@ export type StartRunnerResponse = Message<"koi.admin.v1.StartRunnerResponse"> & 
  * Use `create(StartRunnerResponseSchema)` to create a new message.
  */
 export const StartRunnerResponseSchema: GenMessage<StartRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 26);
+  messageDesc(file_koi_admin_v1_admin_service, 28);
 
 /**
  * Requests the stop of a runner's services.
@@ -943,7 +1006,7 @@ export type StopRunnerRequest = Message<"koi.admin.v1.StopRunnerRequest"> & {
  * Use `create(StopRunnerRequestSchema)` to create a new message.
  */
 export const StopRunnerRequestSchema: GenMessage<StopRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 27);
+  messageDesc(file_koi_admin_v1_admin_service, 29);
 
 /**
  * Confirms that the command is committed.
@@ -971,7 +1034,7 @@ export type StopRunnerResponse = Message<"koi.admin.v1.StopRunnerResponse"> & {
  * Use `create(StopRunnerResponseSchema)` to create a new message.
  */
 export const StopRunnerResponseSchema: GenMessage<StopRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 28);
+  messageDesc(file_koi_admin_v1_admin_service, 30);
 
 /**
  * Requests a rolling restart.
@@ -999,7 +1062,7 @@ export type RestartRunnersRequest = Message<"koi.admin.v1.RestartRunnersRequest"
  * Use `create(RestartRunnersRequestSchema)` to create a new message.
  */
 export const RestartRunnersRequestSchema: GenMessage<RestartRunnersRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 29);
+  messageDesc(file_koi_admin_v1_admin_service, 31);
 
 /**
  * Confirms that the command is committed.
@@ -1027,7 +1090,7 @@ export type RestartRunnersResponse = Message<"koi.admin.v1.RestartRunnersRespons
  * Use `create(RestartRunnersResponseSchema)` to create a new message.
  */
 export const RestartRunnersResponseSchema: GenMessage<RestartRunnersResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 30);
+  messageDesc(file_koi_admin_v1_admin_service, 32);
 
 /**
  * Requests the end of a rolling restart.
@@ -1042,7 +1105,7 @@ export type CancelRestartRequest = Message<"koi.admin.v1.CancelRestartRequest"> 
  * Use `create(CancelRestartRequestSchema)` to create a new message.
  */
 export const CancelRestartRequestSchema: GenMessage<CancelRestartRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 31);
+  messageDesc(file_koi_admin_v1_admin_service, 33);
 
 /**
  * Confirms that the command is committed.
@@ -1070,7 +1133,7 @@ export type CancelRestartResponse = Message<"koi.admin.v1.CancelRestartResponse"
  * Use `create(CancelRestartResponseSchema)` to create a new message.
  */
 export const CancelRestartResponseSchema: GenMessage<CancelRestartResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 32);
+  messageDesc(file_koi_admin_v1_admin_service, 34);
 
 /**
  * Requests that a runner is forgotten.
@@ -1091,7 +1154,7 @@ export type ForgetRunnerRequest = Message<"koi.admin.v1.ForgetRunnerRequest"> & 
  * Use `create(ForgetRunnerRequestSchema)` to create a new message.
  */
 export const ForgetRunnerRequestSchema: GenMessage<ForgetRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 33);
+  messageDesc(file_koi_admin_v1_admin_service, 35);
 
 /**
  * Confirms that the command is committed.
@@ -1119,7 +1182,7 @@ export type ForgetRunnerResponse = Message<"koi.admin.v1.ForgetRunnerResponse"> 
  * Use `create(ForgetRunnerResponseSchema)` to create a new message.
  */
 export const ForgetRunnerResponseSchema: GenMessage<ForgetRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 34);
+  messageDesc(file_koi_admin_v1_admin_service, 36);
 
 /**
  * Requests that failures are forgotten.
@@ -1147,7 +1210,7 @@ export type RecoverRunnerRequest = Message<"koi.admin.v1.RecoverRunnerRequest"> 
  * Use `create(RecoverRunnerRequestSchema)` to create a new message.
  */
 export const RecoverRunnerRequestSchema: GenMessage<RecoverRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 35);
+  messageDesc(file_koi_admin_v1_admin_service, 37);
 
 /**
  * Confirms that the command is committed.
@@ -1168,7 +1231,7 @@ export type RecoverRunnerResponse = Message<"koi.admin.v1.RecoverRunnerResponse"
  * Use `create(RecoverRunnerResponseSchema)` to create a new message.
  */
 export const RecoverRunnerResponseSchema: GenMessage<RecoverRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 36);
+  messageDesc(file_koi_admin_v1_admin_service, 38);
 
 /**
  * Confirms that a runner is down.
@@ -1197,7 +1260,7 @@ export type ConfirmRunnerDownRequest = Message<"koi.admin.v1.ConfirmRunnerDownRe
  * Use `create(ConfirmRunnerDownRequestSchema)` to create a new message.
  */
 export const ConfirmRunnerDownRequestSchema: GenMessage<ConfirmRunnerDownRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 37);
+  messageDesc(file_koi_admin_v1_admin_service, 39);
 
 /**
  * Confirms that the command is committed.
@@ -1218,7 +1281,7 @@ export type ConfirmRunnerDownResponse = Message<"koi.admin.v1.ConfirmRunnerDownR
  * Use `create(ConfirmRunnerDownResponseSchema)` to create a new message.
  */
 export const ConfirmRunnerDownResponseSchema: GenMessage<ConfirmRunnerDownResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 38);
+  messageDesc(file_koi_admin_v1_admin_service, 40);
 
 /**
  * Requests that the configuration file is read again.
@@ -1239,7 +1302,7 @@ export type ReconfigureRequest = Message<"koi.admin.v1.ReconfigureRequest"> & {
  * Use `create(ReconfigureRequestSchema)` to create a new message.
  */
 export const ReconfigureRequestSchema: GenMessage<ReconfigureRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 39);
+  messageDesc(file_koi_admin_v1_admin_service, 41);
 
 /**
  * Confirms that the command is committed.
@@ -1260,7 +1323,7 @@ export type ReconfigureResponse = Message<"koi.admin.v1.ReconfigureResponse"> & 
  * Use `create(ReconfigureResponseSchema)` to create a new message.
  */
 export const ReconfigureResponseSchema: GenMessage<ReconfigureResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 40);
+  messageDesc(file_koi_admin_v1_admin_service, 42);
 
 /**
  * The kind of a single failure.
@@ -1324,9 +1387,9 @@ export const FaultSchema: GenEnum<Fault> = /*@__PURE__*/
  *
  * - UNAVAILABLE: NO_LEADER (a majority of the electors is connected, but has no leader yet), NO_QUORUM (too few electors are
  *   heard, or too many writes wait for them), LEADER_UNREACHABLE (the asked elector cannot reach the leader; nothing was
- *   changed).
+ *   changed), LOSS_UNDECIDED (see AcceptLoss).
  * - NOT_FOUND: RUNNER_UNKNOWN, GROUP_UNKNOWN, NODE_UNKNOWN, EPOCH_UNKNOWN.
- * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, MAINTENANCE.
+ * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, LOSS_REFUSED, MAINTENANCE.
  * - INVALID_ARGUMENT: REQUEST_INVALID.
  * - RESOURCE_EXHAUSTED: OVERLOADED (a bound is reached, and the message names it).
  * - ABORTED: OUTCOME_UNKNOWN (the leader lost its leadership, or contact, before the write was known to be safe; the write
@@ -1424,6 +1487,18 @@ export const AdminService: GenService<{
     methodKind: "unary";
     input: typeof PromoteRunnerRequestSchema;
     output: typeof PromoteRunnerResponseSchema;
+  },
+  /**
+   * If no master can be elected without data that only lost hosts may have, gives those data up, and makes the host with the
+   * most data master. If no loss is needed, nothing changes. LOSS_UNDECIDED: the leader cannot tell yet, for example because a
+   * host is still starting, so call again. LOSS_REFUSED: calling again does not help, and the message says what does.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.AcceptLoss
+   */
+  acceptLoss: {
+    methodKind: "unary";
+    input: typeof AcceptLossRequestSchema;
+    output: typeof AcceptLossResponseSchema;
   },
   /**
    * Demotes the master and starts manual mode: nobody is elected until ElectMaster or PromoteRunner is called.

@@ -3,7 +3,7 @@ import { isReadReplica, type Report, readReplicaStates } from '@koi/lib/protocol
 import type { Charter } from '../facts/charter.ts';
 import type { RuleInput } from './rule-input.ts';
 
-function isOnlyMember(runner: string, { inSync }: Charter): boolean {
+export function isOnlyMember(runner: string, { inSync }: Charter): boolean {
   return inSync.length > 0 && inSync.every(({ members }) => members.join() === runner);
 }
 

@@ -21,21 +21,20 @@ export type Choice =
   | Chosen
   | { readonly chosen: undefined; readonly rejections: readonly Rejection[] };
 
-/**
- * The runners that no rule rejects. Their uptimes are brought up to now: a later report does not mean a longer uptime.
- */
+/** The runners that no rule rejects. */
 export function electable(input: RuleInput): readonly Candidate[] {
-  const { roster, now, charter } = input;
-  const rolesOf = (name: string) =>
-    (charter.otherMasters ?? []).filter((master) => master === name).length;
-  const model = lastMasterOf(input)?.report;
-  return roster
+  return input.roster
     .all()
     .filter((entry): entry is ReportedEntry => rejection(entry, input) === undefined)
-    .map((entry) => {
-      const report = { ...entry.report, uptime: uptimeNow(entry, now) };
-      return { ...entry, report, roles: rolesOf(entry.name), lacks: missedServices(report, model) };
-    });
+    .map((entry) => candidateOf(entry, input));
+}
+
+/** Its uptime is brought up to now: a later report does not mean a longer uptime. */
+export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
+  const { now, charter } = input;
+  const report = { ...entry.report, uptime: uptimeNow(entry, now) };
+  const roles = (charter.otherMasters ?? []).filter((master) => master === entry.name).length;
+  return { ...entry, report, roles, lacks: missedServices(report, lastMasterOf(input)?.report) };
 }
 
 export function choose(input: RuleInput): Choice {

@@ -320,7 +320,8 @@ function answersOf(
   });
 }
 
-function isSealed({ seal }: SealInput): (service: ServiceReport) => boolean {
+/** Whether a service has answered the present request with a position. */
+export function isSealed({ seal }: SealInput): (service: ServiceReport) => boolean {
   return ({ replication }) =>
     seal.number !== undefined && replication?.sealed === seal.number && replication.position !== '';
 }

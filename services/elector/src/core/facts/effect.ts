@@ -25,8 +25,17 @@ export type CommandRefusal =
   | 'RUNNER_HELD'
   | 'RUNNER_IN_USE'
   | 'RESTART_REFUSED'
+  | 'LOSS_UNDECIDED'
+  | 'LOSS_REFUSED'
   | 'MAINTENANCE'
   | 'OUTCOME_UNKNOWN';
+
+/** The answer to an order that leaves the choice of a runner to the leader (D11). */
+export interface OrderChoice {
+  readonly runner: string;
+  /** The choice with its reason, as a sentence. */
+  readonly text: string;
+}
 
 export type Effect =
   /** Write the record, without blocking. `persisted` reports that this record and all earlier ones are on disk. */
@@ -52,6 +61,7 @@ export type Effect =
       readonly id: number;
       readonly revision: number;
       readonly held: boolean;
+      readonly choice?: OrderChoice;
     }
   | {
       readonly kind: 'refuse';

@@ -16,6 +16,8 @@ export type Command =
       readonly force?: boolean;
       readonly acceptLoss?: boolean;
     }
+  /** D11: the same, on the host that the leader chooses, and only if a loss is needed. */
+  | { readonly kind: 'accept-loss' }
   | { readonly kind: 'demote' }
   | { readonly kind: 'elect' }
   | { readonly kind: 'maintenance'; readonly on: boolean }

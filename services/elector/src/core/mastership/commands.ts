@@ -9,7 +9,7 @@ import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
 import type { LeaderState } from './leader-state.ts';
 import type { Mastership } from './mastership.ts';
-import { judgeCommand, judgeRestart, type Verdict } from './order-verdicts.ts';
+import { judgeCommand, judgeLoss, judgeRestart, type Verdict } from './order-verdicts.ts';
 
 /** The number of orders that may wait for a new leader's first commit. Further ones are refused. */
 export const ORDERS_MAX = 64;
@@ -21,6 +21,18 @@ type Order = Omit<Extract<Input, { kind: 'command' }>, 'kind'>;
  * who has checked one group's services has not checked the others.
  */
 const OF_HOSTS: ReadonlySet<Command['kind']> = new Set(['start', 'stop', 'recover', 'forget']);
+
+function judge(
+  { command, group }: Order,
+  mastership: Mastership,
+  leaderState: LeaderState,
+  now: Instant,
+): Verdict {
+  if (command.kind === 'accept-loss') return judgeLoss(mastership.lossInput(now));
+  if (command.kind === 'restart' || command.kind === 'cancel-restart')
+    return judgeRestart(command, group, leaderState.restart, now);
+  return judgeCommand(command, mastership.selection.ruleInput(now));
+}
 
 export class PendingOrders {
   readonly #outputs: Outputs;
@@ -75,11 +87,7 @@ export class PendingOrders {
     }
     const isForAll = group === undefined && OF_HOSTS.has(command.kind);
     const judged = (isForAll ? leaderState.all : [named]).map((mastership) => {
-      const verdict =
-        command.kind === 'restart' || command.kind === 'cancel-restart'
-          ? judgeRestart(command, group, leaderState.restart, now)
-          : judgeCommand(command, mastership.selection.ruleInput(now));
-      return { mastership, verdict };
+      return { mastership, verdict: judge(order, mastership, leaderState, now) };
     });
     const accepted = judged.filter(({ verdict }) => verdict.kind !== 'refused');
     const [refusal] = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
@@ -89,9 +97,18 @@ export class PendingOrders {
       return;
     }
     const held = accepted.every(({ verdict }) => verdict.kind === 'holds');
+    const [choice] = accepted.flatMap(
+      ({ verdict }) => ('choice' in verdict && verdict.choice) || [],
+    );
     const answer = (charter: Charter) => {
       this.#uncommitted.delete(id);
-      this.#outputs.add({ kind: 'answer', id, revision: charter.revision, held });
+      this.#outputs.add({
+        kind: 'answer',
+        id,
+        revision: charter.revision,
+        held,
+        ...(choice && { choice }),
+      });
     };
     if (held && leaderState.replication.draft === leaderState.replication.committed) {
       answer(leaderState.replication.draft);

@@ -102,7 +102,7 @@ export class MasterSelection {
     return { charter: this.#replication.draft, roster, options, now };
   }
 
-  #obstacleInput(now: Instant): ObstacleInput {
+  obstacleInput(now: Instant): ObstacleInput {
     const { startedAt } = this.#dependencies;
     const { countedOutAt, restsUntil } = this.#assumedLease;
     return {
@@ -123,7 +123,7 @@ export class MasterSelection {
     const reason = target && rejectionOf(target, this.ruleInput(now))?.reason;
     this.#targetUnfitSince = reason === undefined ? NEVER : Math.min(this.#targetUnfitSince, now);
     if (target === undefined || reason === undefined) return;
-    if (awaitedTarget(this.#obstacleInput(now)) !== undefined) return;
+    if (awaitedTarget(this.obstacleInput(now)) !== undefined) return;
     // While the old master is still stepping down, the target may recover.
     if (master !== undefined && !this.#isReleased(master) && now < this.#targetGivenUpAt) return;
     const text = `${target} is no longer wanted as master: ${reason}`;
@@ -177,7 +177,7 @@ export class MasterSelection {
     this.#gone.add(holder);
     const { draft } = this.#replication;
     const inSync = setsAfterRelease(this.#roster.get(holder), draft, this.#seal.number);
-    const input = { ...this.#obstacleInput(now), charter: { ...draft, inSync } };
+    const input = { ...this.obstacleInput(now), charter: { ...draft, inSync } };
     const blocked = obstacle(input) ?? awaitedSeals(input);
     const choice = blocked === undefined ? choose(withAllSets(input)) : undefined;
     if (choice?.chosen !== undefined) {
@@ -197,7 +197,7 @@ export class MasterSelection {
 
   /** Elects a master when there is none. */
   #fill(now: Instant): Waiting | undefined {
-    const input = this.#obstacleInput(now);
+    const input = this.obstacleInput(now);
     const blocked = obstacle(input) ?? awaitedSeals(input);
     const loss = acceptedLoss(input, blocked);
     if (loss !== undefined) {
@@ -271,7 +271,7 @@ export class MasterSelection {
 
   /** What would prevent choosing the next master if only the current one failed. */
   successionObstacle(now: Instant): Waiting | undefined {
-    const input = this.#obstacleInput(now);
+    const input = this.obstacleInput(now);
     const gone = new Set([...input.gone, input.charter.master ?? '']);
     return obstacle({ ...input, countedOutAt: LONG_AGO, gone });
   }

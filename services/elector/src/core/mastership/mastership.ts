@@ -1,6 +1,7 @@
 // One leader's work for one group of services. It answers the runners' reports, and runs the parts that decide in the
 // right order: the list of runners, the timeline, the in-sync sets, the selection of the master, the assignments.
 import { type Instant, NEVER } from '@koi/lib/base/time';
+import type { LossInput } from '../choice/best-survivor.ts';
 import { DataQuestion } from '../choice/data-question.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { RosterEntry } from '../choice/roster.ts';
@@ -59,6 +60,11 @@ export class Mastership {
   /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
   get ready(): boolean {
     return this.replication.committed !== undefined;
+  }
+
+  /** D11: what the choice of a host after a loss decides by. */
+  lossInput(now: Instant): LossInput {
+    return { ...this.selection.obstacleInput(now), unchanged: this.#data.unchanged };
   }
 
   /** M1: answers a runner's report. */

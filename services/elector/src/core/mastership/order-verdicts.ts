@@ -1,6 +1,7 @@
 // Judges an administrator's order: it is refused, is in force already, or changes the charter.
 import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
+import { chooseSurvivor, type LossInput } from '../choice/best-survivor.ts';
 import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
@@ -9,7 +10,7 @@ import { objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { type Charter, commandFor, countOf, type Restart } from '../facts/charter.ts';
-import type { CommandRefusal } from '../facts/effect.ts';
+import type { CommandRefusal, OrderChoice } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';
 import { CHOICE_RULES, type OrderRule } from '../facts/rule-names.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
@@ -19,9 +20,13 @@ import type { RollingRestart } from './rolling-restart.ts';
 type RestartCommand = Extract<Command, { kind: 'restart' | 'cancel-restart' }>;
 
 export type Verdict =
-  | ({ readonly kind: 'change'; readonly change: Partial<Charter> } & EventNote)
+  | ({
+      readonly kind: 'change';
+      readonly change: Partial<Charter>;
+      readonly choice?: OrderChoice;
+    } & EventNote)
   /** The result of the order is in place already. */
-  | { readonly kind: 'holds' }
+  | { readonly kind: 'holds'; readonly choice?: OrderChoice }
   | { readonly kind: 'confirm-down'; readonly runner: string }
   | { readonly kind: 'cancel-restart'; readonly restart: Restart }
   | { readonly kind: 'refused'; readonly reason: CommandRefusal; readonly text: string };
@@ -29,7 +34,10 @@ export type Verdict =
 const HOLDS: Verdict = { kind: 'holds' };
 
 /** Checks an order against the newest charter, committed or not. */
-export function judgeCommand(command: Exclude<Command, RestartCommand>, input: RuleInput): Verdict {
+export function judgeCommand(
+  command: Exclude<Command, RestartCommand | { kind: 'accept-loss' }>,
+  input: RuleInput,
+): Verdict {
   const { charter } = input;
   const { runners } = charter;
   if (command.kind === 'forget') return weighForget(command.runner, input);
@@ -118,6 +126,25 @@ function weighPromote(
   const loss = isLossy ? ', without the data that it does not have' : '';
   const text = `an administrator wants ${runner} as master${loss}`;
   return change({ target: runner, manual: false, inSync }, runner, 'promote', text);
+}
+
+/** D11: the loss is accepted on the host that the leader chooses. */
+export function judgeLoss(input: LossInput): Verdict {
+  if (input.charter.maintenance) return inMaintenance('accepting a loss');
+  const found = chooseSurvivor(input);
+  if (found.kind === 'not-yet') return refused('LOSS_UNDECIDED', found.text);
+  if (found.kind === 'refused') return refused('LOSS_REFUSED', found.text);
+  const { runner } = found;
+  if (found.kind === 'needless') return { kind: 'holds', choice: { runner, text: found.text } };
+  const choice = { runner, text: `${runner} continues with the data that it has: ${found.text}` };
+  return {
+    kind: 'change',
+    change: { target: runner, inSync: setsAfterLoss(runner, input) },
+    choice,
+    subject: runner,
+    rule: 'accept-loss',
+    text: `an administrator accepted the loss of data, so ${choice.text}`,
+  };
 }
 
 function remedyForReplica(runner: string, charter: Charter): string {

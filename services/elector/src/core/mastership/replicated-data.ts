@@ -2,6 +2,7 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { SealRequest } from '../choice/seal-request.ts';
 import { isReplicating } from '../choice/sealed-data.ts';
+import { UnchangedData } from '../choice/unchanged-data.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { InSyncKeeper } from './in-sync-keeper.ts';
 
@@ -10,6 +11,7 @@ const SEALED_WITHIN: Duration = 1_000;
 
 export class ReplicatedData {
   readonly seal: SealRequest;
+  readonly unchanged = new UnchangedData();
   readonly #dependencies: MastershipDependencies;
   readonly #keeper: InSyncKeeper;
   #isReplicating = false;
@@ -23,6 +25,7 @@ export class ReplicatedData {
   /** Before a master is chosen. */
   look(now: Instant): void {
     this.seal.look(this.#needsSeals(now), now);
+    this.unchanged.look(this.#dependencies.roster, this.seal.number, now);
   }
 
   /** D3: a silent master may come back, and services that seal leave it: so they are asked as late as possible. */

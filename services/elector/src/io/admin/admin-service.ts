@@ -119,6 +119,7 @@ export function createAdminService(options: AdminServiceOptions): Service<typeof
     promoteRunner: order('promoteRunner', ({ runner, force, acceptLoss }) => {
       return { kind: 'promote', runner: named(runner), force, acceptLoss };
     }),
+    acceptLoss: order('acceptLoss', () => ({ kind: 'accept-loss' })),
     demoteMaster: order('demoteMaster', () => ({ kind: 'demote' })),
     electMaster: order('electMaster', () => ({ kind: 'elect' })),
     setMaintenance: order('setMaintenance', ({ on }) => ({ kind: 'maintenance', on })),

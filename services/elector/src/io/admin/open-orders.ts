@@ -1,6 +1,6 @@
 // Keeps the commands that the core has not answered yet, and the callers that wait for them.
 import { koiError } from '@koi/lib/rpc/errors';
-import type { CommandRefusal } from '../../core/facts/effect.ts';
+import type { CommandRefusal, OrderChoice } from '../../core/facts/effect.ts';
 import type { Command, Input } from '../../core/facts/input.ts';
 
 export interface OrderAnswer {
@@ -8,6 +8,7 @@ export interface OrderAnswer {
   readonly revision: number;
   /** Whether the command changed nothing, because its result was already in force. */
   readonly held: boolean;
+  readonly choice?: OrderChoice;
 }
 
 export type OpenOrders = ReturnType<typeof createOpenOrders>;

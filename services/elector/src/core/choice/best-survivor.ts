@@ -1,0 +1,205 @@
+// D11: an administrator accepts the loss of data and leaves the choice to the leader. This decides whether a loss is
+// needed, whether enough is known to choose, and which host loses least.
+import { type Duration, describeDuration } from '@koi/lib/base/time';
+import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import {
+  isReadReplica,
+  type Report,
+  readReplicaStates,
+  type ServiceReport,
+} from '@koi/lib/protocol/report';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
+import { commandFor, type Rejection } from '../facts/charter.ts';
+import { rejection } from './eligibility.ts';
+import { describeUnconfirmed, nobodyElectable, type ObstacleInput, obstacle } from './obstacle.ts';
+import { isCatchingUp, isOnlyMember } from './read-replicas.ts';
+import type { ReportedEntry } from './roster.ts';
+import { candidateOf, choose, prefer, withoutDrawbacks } from './rules.ts';
+import { awaitedSeals, isSealed, setsAfterLoss, withAllSets } from './sealed-data.ts';
+import type { UnchangedData } from './unchanged-data.ts';
+
+export interface LossInput extends ObstacleInput {
+  readonly unchanged: UnchangedData;
+}
+
+export type LossChoice =
+  | { readonly kind: 'chosen'; readonly runner: string; readonly text: string }
+  /** This runner is master, or becomes it, without a further loss. */
+  | { readonly kind: 'needless'; readonly runner: string; readonly text: string }
+  /** The answer can change by itself. */
+  | { readonly kind: 'not-yet'; readonly text: string }
+  /** The answer stays until an administrator acts, or a lost host returns. */
+  | { readonly kind: 'refused'; readonly text: string };
+
+/** A runner that has been silent for a shorter time may only be restarting. */
+export const ABSENT_AFTER: Duration = 10_000;
+
+/** A service that has not sealed, and whose data have not changed for so long, has reported all that it can. */
+export const SETTLED_AFTER: Duration = 10_000;
+
+/** The rejections that only an administrator can end. */
+const LASTING: ReadonlySet<Rejection['rule']> = new Set(['passive', 'stopped', 'other-times']);
+
+const notYet = (text: string): LossChoice => ({ kind: 'not-yet', text });
+const refused = (text: string): LossChoice => ({ kind: 'refused', text });
+
+export function chooseSurvivor(input: LossInput): LossChoice {
+  const { master, target } = input.charter;
+  if (master !== undefined) return withMaster(master, input);
+  if (target !== undefined && isOnlyMember(target, input.charter)) {
+    const text = `${target} is the only host in sync, and is about to become master`;
+    return { kind: 'needless', runner: target, text };
+  }
+  const blocked = obstacle(input);
+  if (blocked?.rule === 'manual') return refused(blocked.text);
+  if (blocked !== undefined) return notYet(blocked.text);
+  const known = withAllSets(input);
+  const awaited = awaitedSeals(input);
+  if (awaited?.rule === 'data-awaited') return notYet(awaited.text);
+  if (awaited === undefined && known.charter.inSync.every((set) => hasSuccessor(set, input)))
+    return withoutLoss(known);
+  return returningHost(input) ?? untoldHost(known) ?? bestOf(known);
+}
+
+function withMaster(master: string, { charter, roster, now }: LossInput): LossChoice {
+  const entry = roster.get(master);
+  const isHeard = roster.heard(entry, now);
+  if (isHeard && entry.report.state === 'master')
+    return { kind: 'needless', runner: master, text: `${master} is master` };
+  if (isHeard) return notYet(`${master} has the role of master, and is not promoted`);
+  if (charter.maintenanceAcknowledged < charter.maintenanceChange)
+    return refused(describeUnconfirmed(master, false, charter));
+  return notYet(`${master} is not heard: its lease and grace must be over first`);
+}
+
+/** Whether a member is heard whose settings let it become master. */
+function hasSuccessor({ members }: InSyncSet, input: LossInput): boolean {
+  return survivors(input).some(
+    ({ name, report }) =>
+      members.includes(name) && report.mode !== 'passive' && !isReadReplica(report),
+  );
+}
+
+/** The hosts that are heard have every confirmed commit, so something else keeps them from the role. */
+function withoutLoss(input: LossInput): LossChoice {
+  const choice = choose(input);
+  if (choice.chosen !== undefined) return notYet(`${choice.chosen.name} is about to be elected`);
+  const text = `no data are missing, but nobody can be master: ${nobodyElectable(choice).text}`;
+  const isLasting = ({ name }: ReportedEntry) =>
+    choice.rejections.some(({ runner, rule }) => runner === name && LASTING.has(rule));
+  const heard = survivors(input).filter(({ name }) =>
+    input.charter.inSync.every(({ members }) => members.includes(name)),
+  );
+  return heard.length > 0 && heard.every(isLasting) ? refused(text) : notYet(text);
+}
+
+/** A new leader counts the silence from its own start: the runners may not have found it yet. */
+function returningHost({ charter, roster, startedAt, now }: LossInput): LossChoice | undefined {
+  for (const name of charter.runners) {
+    const entry = roster.get(name);
+    const silence = now - Math.max(startedAt, entry?.heardAt ?? startedAt);
+    if (roster.heard(entry, now) || silence >= ABSENT_AFTER) continue;
+    const limit = describeDuration(ABSENT_AFTER);
+    return notYet(`${name} may only be restarting: it counts as lost after ${limit} of silence`);
+  }
+  return undefined;
+}
+
+/** A host that may have more than it has reported so far. If it is a member, its seal may even end the wait. */
+function untoldHost(input: LossInput): LossChoice | undefined {
+  const { charter } = input;
+  for (const { service, members } of charter.inSync) {
+    for (const { name, report } of survivors(input)) {
+      const found = serviceIn(report, service);
+      if (found === undefined || isSealed(input)(found)) continue;
+      const isMember = members.includes(name);
+      const isStopped = charter.stopped.includes(name);
+      if (isMember && isStopped) {
+        const order = commandFor(charter, `start ${name}`);
+        return refused(`${name} is in sync, but an administrator has stopped it: run ${order}`);
+      }
+      if (!isMember && (isStopped || report.state === 'failed')) continue;
+      // A server that is still starting reports no data, for any length of time.
+      if (isSettled(name, found, input) && (found.data !== undefined || !isMember)) continue;
+      return notYet(`${service} on ${name} has not reported yet what is on disk`);
+    }
+  }
+  return undefined;
+}
+
+function isSettled(host: string, service: ServiceReport, input: LossInput): boolean {
+  const { state, replication } = service;
+  const hasAnswered = replication === undefined || replication.sealed === input.seal.number;
+  const isUnchanged = input.unchanged.durationOf(host, input.now) >= SETTLED_AFTER;
+  return state === 'started' && hasAnswered && isUnchanged;
+}
+
+/** If the hosts with the most data cannot be master, nobody is chosen: another one would lose what they have. */
+function bestOf(input: LossInput): LossChoice {
+  const fullest = withMostData(input);
+  if (fullest.length === 0) return refused('no host that is heard reports any data');
+  const rejections = fullest.flatMap((entry) => rejectionAfterLoss(entry, input) ?? []);
+  const able = fullest.filter(({ name }) => !rejections.some(({ runner }) => runner === name));
+  const nearest = Math.min(...able.map(({ report }) => distanceFromRole(report)));
+  const equals = able.filter(({ report }) => distanceFromRole(report) === nearest);
+  const candidates = equals.map((entry) => candidateOf(entry, input));
+  const best = prefer(withoutDrawbacks(candidates, input.options.promotionHold).preferred);
+  if (best === undefined) {
+    const text = rejections
+      .map(({ runner, reason }) => `${runner} has the most data, but cannot be master: ${reason}`)
+      .join('; ');
+    return rejections.every(({ rule }) => LASTING.has(rule)) ? refused(text) : notYet(text);
+  }
+  const { name, report } = best.chosen;
+  const data = input.charter.inSync.map(
+    ({ service }) => `${service} ${dataOf(report, service, input) || 'none'}`,
+  );
+  const reasons = [`it has the most data of the hosts that are heard (${data.join(', ')})`];
+  if (equals.length < able.length)
+    reasons.push(isReadReplica(report) ? 'it serves without a delay' : 'it is not a read replica');
+  if (best.rule !== 'only-one') reasons.push(best.reason);
+  return { kind: 'chosen', runner: name, text: reasons.join(', and ') };
+}
+
+/** The first service whose data differ decides. */
+function withMostData(input: LossInput): readonly ReportedEntry[] {
+  const services = input.charter.inSync.map(({ service }) => service);
+  let left = survivors(input).filter(({ report }) =>
+    services.some((service) => dataOf(report, service, input) !== ''),
+  );
+  for (const service of services) {
+    const of = ({ report }: ReportedEntry) => dataOf(report, service, input);
+    const most = left.map(of).toSorted(compareServiceData).at(-1) ?? '';
+    left = left.filter((entry) => compareServiceData(of(entry), most) === 0);
+  }
+  return left;
+}
+
+function dataOf(report: Report, service: string, input: LossInput): string {
+  const found = serviceIn(report, service);
+  if (found === undefined) return '';
+  return (isSealed(input)(found) ? found.replication?.position : found.data) ?? '';
+}
+
+function rejectionAfterLoss(entry: ReportedEntry, input: LossInput): Rejection | undefined {
+  const charter = { ...input.charter, inSync: setsAfterLoss(entry.name, input) };
+  const against = rejection(entry, { ...input, charter });
+  const isOnItsWay =
+    against?.rule === 'not-standby' && isCatchingUp(entry.name, { ...input, charter });
+  return isOnItsWay ? undefined : against;
+}
+
+/** A standby can take over at once, and a delayed read replica has to replay most. */
+function distanceFromRole(report: Report): number {
+  const states = readReplicaStates(report);
+  if (states.length === 0) return 0;
+  return states.every((state) => state === 'serving') ? 1 : 2;
+}
+
+function survivors({ roster, now }: LossInput): readonly ReportedEntry[] {
+  return roster.all().filter((entry) => roster.heard(entry, now));
+}
+
+function serviceIn({ services }: Report, service: string): ServiceReport | undefined {
+  return services.find(({ name }) => name === service);
+}

@@ -1,0 +1,191 @@
+// The order that accepts a loss of data and leaves the choice of the host to the leader (D11).
+import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
+import type { Report, ServiceReport } from '@koi/lib/protocol/report';
+import test from 'ava';
+import { ABSENT_AFTER, SETTLED_AFTER } from '../choice/best-survivor.ts';
+import { LED_AT } from '../elector-core.fixture.ts';
+import type { Charter } from '../facts/charter.ts';
+import { attachAll, HOLDING, led, reporting } from './led-cluster.fixture.ts';
+
+/** What a host reports. `data`: undefined while its server starts. */
+interface Host {
+  readonly data: string | undefined;
+  readonly isUnsealed?: true;
+  readonly readReplica?: ReplicationReport['readReplica'];
+  readonly report?: Partial<Report>;
+}
+
+type Hosts = Readonly<Record<string, Host>>;
+
+/** By then r counts as lost. */
+const SILENCE = ABSENT_AFTER + 500;
+
+function reportOf({ data, isUnsealed, readReplica, report }: Host, seal: number): Partial<Report> {
+  const isReady = data !== undefined && readReplica === undefined;
+  const service: ServiceReport = {
+    name: 'database',
+    priority: 10,
+    state: 'started',
+    promotable: isReady,
+    action: '',
+    processId: 0,
+    failure: '',
+    data,
+    replication: {
+      sealed: seal,
+      inForce: 0,
+      commits: undefined,
+      replicas: [],
+      ended: 0,
+      position: isUnsealed ? '' : (data ?? ''),
+      acceptsLoss: false,
+      readReplica,
+    },
+  };
+  return { state: isReady ? 'standby' : 'live', services: [service], bulletin: 0, ...report };
+}
+
+/** A cluster whose master r is not heard, unless it is among the hosts that report. */
+function cluster(set: Partial<InSyncSet>, part: Partial<Charter> = {}) {
+  const runners = ['r', 's', 't'];
+  const rest = { number: 1, next: [], needed: undefined, end: undefined };
+  const inSync: InSyncSet[] = [
+    { service: 'database', members: ['r'], commits: 'available', ...rest, ...set },
+  ];
+  const driver = led({ runners, inSync, ...part });
+  attachAll(driver, runners);
+  let now = LED_AT;
+  let seal = 0;
+  return {
+    run(duration: number, hosts: Hosts): void {
+      for (const end = now + duration; now < end; ) {
+        now += 50;
+        seal = runners.map((name) => driver.assigned(name)?.seal).find(Boolean) ?? seal;
+        const reports = Object.entries(hosts).map(([name, host]) => [name, reportOf(host, seal)]);
+        reporting(driver, now, now, Object.fromEntries(reports));
+      }
+    },
+    /** Gives the order, and returns its answer. */
+    order() {
+      driver.order({ kind: 'accept-loss' }, now);
+      if (driver.answered() === undefined) driver.storeAll(['b', 'c'], now);
+      return driver.answered();
+    },
+    master: () => driver.core.cluster(now).master,
+    members: () => driver.disk.charter?.inSync[0]?.members,
+  };
+}
+
+/** The answer after r, the only host in sync, has been silent for long enough. */
+function answerAmong(hosts: Hosts, part: Partial<Charter> = {}) {
+  const { run, order } = cluster({}, part);
+  run(SILENCE, hosts);
+  return order();
+}
+
+const chosen = (runner: string) => ({ kind: 'answer', held: false, choice: { runner } });
+const NOT_YET = { kind: 'refuse', reason: 'LOSS_UNDECIDED' };
+const NEVER = { kind: 'refuse', reason: 'LOSS_REFUSED' };
+
+test('D11: the host with the most data becomes master, and a repeated order changes nothing', (t) => {
+  const { run, order, master, members } = cluster({});
+  const hosts = { s: { data: '4.10' }, t: { data: '4.9', report: { priority: 9 } } };
+  run(SILENCE, hosts);
+  t.is(master(), undefined);
+  const text =
+    's continues with the data that it has: it has the most data of the hosts that are heard (database 4.10)';
+  t.like(order(), { held: false, choice: { runner: 's', text } });
+  t.deepEqual(members(), ['s']);
+  run(200, hosts);
+  t.is(master(), 's');
+  run(200, { ...hosts, s: { data: '5.1', report: { ...HOLDING, epoch: 5 } } });
+  t.like(order(), { held: true, choice: { runner: 's', text: 's is master' } });
+});
+
+test('D11: of equals a standby comes first, then a serving read replica, then the usual preferences', (t) => {
+  const data = '4.9';
+  const preferred = { data, report: { priority: 9 } };
+  const serving = { data, readReplica: 'serving' } as const;
+  t.like(answerAmong({ s: { data }, t: { ...serving, ...preferred } }), chosen('s'));
+  t.like(answerAmong({ s: serving, t: { ...preferred, readReplica: 'delayed' } }), chosen('s'));
+  t.like(answerAmong({ s: preferred, t: { data } }), chosen('s'));
+  t.like(answerAmong({ s: { data }, t: { data: '4.10', readReplica: 'delayed' } }), chosen('t'));
+});
+
+test('D11: nothing is given up while a silent host may only be restarting', (t) => {
+  const { run, order } = cluster({});
+  const hosts = { s: { data: '4.8' } };
+  run(500, hosts);
+  t.like(order(), NOT_YET);
+  run(SILENCE, { ...hosts, t: { data: '4.9' } });
+  run(ABSENT_AFTER - 500, hosts);
+  t.like(order(), NOT_YET);
+  run(1_000, hosts);
+  t.like(order(), chosen('s'));
+});
+
+test('D11: a member that is still starting is awaited for any time, and then nothing is lost', (t) => {
+  const { run, order, master } = cluster({ members: ['r', 's'] });
+  run(3 * SILENCE, { s: { data: undefined }, t: { data: '4.8' } });
+  t.like(order(), { ...NOT_YET, text: 'database on s has not reported yet what is on disk' });
+  run(500, { s: { data: '4.9' }, t: { data: '4.8' } });
+  t.is(master(), 's');
+});
+
+test('D11: a member that does not seal is awaited while its data grow, and counts when they stay', (t) => {
+  const { run, order } = cluster({ members: ['r', 's'] });
+  const replaying = (data: string) =>
+    ({ s: { data, isUnsealed: true }, t: { data: '4.5' } }) as const;
+  for (const data of ['4.1', '4.2', '4.6']) {
+    run(SETTLED_AFTER - 500, replaying(data));
+    t.like(order(), NOT_YET);
+  }
+  run(1_000, replaying('4.6'));
+  t.like(order(), chosen('s'));
+});
+
+test('D11: a host outside the set is awaited too, unless it is stopped, has failed or stays without data', (t) => {
+  const s = { data: '4.1' };
+  const empty = { data: undefined };
+  const { run, order } = cluster({});
+  run(SILENCE, { s });
+  run(1_000, { s, t: empty });
+  t.like(order(), NOT_YET);
+  run(SETTLED_AFTER, { s, t: empty });
+  t.like(order(), chosen('s'));
+  t.like(answerAmong({ s, t: { ...empty, report: { state: 'failed' } } }), chosen('s'));
+  t.like(answerAmong({ s, t: empty }, { stopped: ['t'] }), chosen('s'));
+});
+
+test('D11: no loss is accepted if a member that has everything only cannot be master now', (t) => {
+  const { run, order, members } = cluster({ members: ['r', 's'] });
+  run(SILENCE, { s: { data: '4.9', report: { state: 'live' } }, t: { data: '4.9' } });
+  t.like(order(), NOT_YET);
+  t.deepEqual(members(), ['r', 's']);
+});
+
+test('D11: the only member is given up even if it has shut down in order', (t) => {
+  const end = { host: 'r', data: '4.9' };
+  const { run, order } = cluster({ end }, { master: undefined, masterSession: undefined });
+  run(SILENCE, { s: { data: '4.8' } });
+  t.like(order(), chosen('s'));
+});
+
+test('D11: a host with less is not chosen in place of one that cannot be master', (t) => {
+  const s = { data: '4.8' };
+  t.like(answerAmong({ s, t: { data: '4.9', readReplica: 'paused' } }), NOT_YET);
+  t.like(answerAmong({ s, t: { data: '4.9', report: { mode: 'passive' } } }), {
+    ...NEVER,
+    text: 't has the most data, but cannot be master: passive by configuration',
+  });
+});
+
+test('D11: what only an administrator can end is refused for good', (t) => {
+  const hosts = { s: { data: '4.8' } };
+  t.like(answerAmong(hosts, { manual: true }), NEVER);
+  t.like(answerAmong(hosts, { maintenanceChange: 2 }), NEVER);
+  t.like(answerAmong(hosts, { maintenance: true }), { reason: 'MAINTENANCE' });
+  const { run, order } = cluster({ members: ['r', 't'] }, { stopped: ['t'] });
+  run(SILENCE, { ...hosts, t: { data: undefined } });
+  t.like(order(), NEVER);
+});
