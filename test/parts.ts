@@ -73,6 +73,14 @@ export const PARTS: readonly Part[] = [
     needs: 'only Linux',
   },
   {
+    name: 'mutants',
+    gate: 'change',
+    lane: COMPUTING,
+    paths: ['test/mutants'],
+    tests: "the simulator's mutants: each removed rule must break a promise",
+    needs: 'only Linux',
+  },
+  {
     name: 'e2e',
     gate: 'change',
     lane: WAITING,

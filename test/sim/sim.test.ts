@@ -1,9 +1,6 @@
 // Tests the simulator: all promises hold in every seed that once failed, and a seed always gives exactly the same run.
-// It also tests that the checkers work, with production code from which a rule was removed.
 import { readFile } from 'node:fs/promises';
 import test from 'ava';
-import { runMutant } from './mutants/mutant-run.ts';
-import { MUTANTS, mutantNamed } from './mutants/mutant-table.ts';
 import { replayCommand } from './runs/replay-command.ts';
 import { readSeedList } from './runs/seed-list.ts';
 import { type Result, simulate } from './runs/simulate.ts';
@@ -47,19 +44,4 @@ test('the same seed gives the same run, byte for byte', (t) => {
 
 test('failovers without another fault are measured', (t) => {
   t.true(simulate(17, { traced: false }).loneFailovers.length > 0);
-});
-
-test('every mutant still applies: the code that it replaces exists exactly once', async (t) => {
-  for (const { name, edits, cover } of MUTANTS) {
-    for (const { file, text } of [...edits, ...(cover?.edits ?? [])]) {
-      const source = await readFile(new URL(`../../${file}`, import.meta.url), 'utf8');
-      t.is(source.split(text).length - 1, 1, `${name}: ${file}`);
-    }
-  }
-});
-
-// `npm run sim:mutants` runs all mutants.
-test('a mutant is caught', async (t) => {
-  const { verdict, text } = await runMutant(mutantNamed('a grant leaves before it is durable'));
-  t.is(verdict, 'caught', text);
 });

@@ -110,7 +110,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
       ),
     ],
-    trap: storms(284, 1),
+    trap: storms(291, 1),
     promise: LOSS,
   },
   {

@@ -1,5 +1,4 @@
-// Runs seeds or a story with the code of the copy that contains this file, and prints one line of JSON for each run.
-// It stops once the given promise was broken often enough.
+// Runs seeds or a story. The worker loads this file anew for each mutant, with the changed code below it.
 import { readFileSync } from 'node:fs';
 import { DATABASE_EVERY, DATABASE_REMAINDER } from '../plan/database-plan.ts';
 import type { Trouble } from '../plan/run-excerpt.ts';
@@ -40,10 +39,12 @@ function tell(name: string): TrialLine {
   return { run: name, broken: broken.map(({ text }) => text), breakdown: other?.text };
 }
 
-const { trap, promise, enough }: TrialOrder = JSON.parse(process.argv[2] ?? '');
-let found = 0;
-for (const line of runs(trap)) {
-  process.stdout.write(`${JSON.stringify(line)}\n`);
-  if (breach(line, promise) !== undefined) found += 1;
-  if (found >= enough) break;
+/** Runs until the promise is broken. */
+export function tryOut({ trap, promise }: TrialOrder): readonly TrialLine[] {
+  const lines: TrialLine[] = [];
+  for (const line of runs(trap)) {
+    lines.push(line);
+    if (promise !== undefined && breach(line, promise) !== undefined) break;
+  }
+  return lines;
 }

@@ -79,10 +79,10 @@ export interface TrialLine {
 
 /** What to run, and when to stop. */
 export interface TrialOrder {
+  /** The new text of each changed file. */
+  readonly sources: ReadonlyMap<string, string>;
   readonly trap: Trap;
-  readonly promise: Promised;
-  /** Stop after this many runs that broke the promise. */
-  readonly enough: number;
+  readonly promise?: Promised;
 }
 
 /** The text of the broken promise; undefined if it was kept. */

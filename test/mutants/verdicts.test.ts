@@ -1,0 +1,48 @@
+// Tests that only a broken promise counts as a catch, and that a mutant leaves nothing behind for the next one.
+import test from 'ava';
+import { breach, type Edit, editorOf } from '../sim/mutants/mutant.ts';
+import { runMutant } from '../sim/mutants/mutant-run.ts';
+import { applyEdits } from '../sim/mutants/mutant-sources.ts';
+import { mutantNamed } from '../sim/mutants/mutant-table.ts';
+import { MutantThread } from '../sim/mutants/mutant-thread.ts';
+
+const SAMPLE = mutantNamed('a term is granted twice');
+const voter = editorOf('services/elector/src/core/leadership/voter.ts');
+const CLASS = 'export class Voter';
+
+const thread = new MutantThread();
+test.after.always(() => thread.end());
+
+async function playWith(edits: readonly Edit[]) {
+  const sources = applyEdits(edits);
+  if (typeof sources === 'string') throw new Error(sources);
+  const [line] = await thread.tryOut({ sources, trap: SAMPLE.trap });
+  if (line === undefined) throw new Error('nothing was played');
+  return line;
+}
+
+test.serial('the edits of one mutant are gone for the next one', async (t) => {
+  t.truthy(breach(await playWith(SAMPLE.edits), SAMPLE.promise));
+  t.like(await playWith([voter(CLASS, `\n${CLASS}`)]), { broken: [], breakdown: undefined });
+});
+
+test.serial('a mutant that cannot be loaded breaks no promise', async (t) => {
+  const line = await playWith([...SAMPLE.edits, voter(CLASS, `throw new Error('torn');${CLASS}`)]);
+  t.deepEqual(line.broken, []);
+  t.regex(line.breakdown ?? '', /torn/);
+});
+
+test.serial('an edit that does not fit is reported', async (t) => {
+  const result = await runMutant({ ...SAMPLE, edits: [voter('no such code', '')] }, thread);
+  t.is(result.verdict, 'not applied');
+});
+
+test.serial('a story that fails without the mutant catches nothing', async (t) => {
+  const result = await runMutant({ ...SAMPLE, trap: { scenario: 'no-such-story' } }, thread);
+  t.is(result.verdict, 'story fails');
+});
+
+test.serial('a mutant that breaks only another promise survives', async (t) => {
+  const result = await runMutant({ ...SAMPLE, promise: 'one script at a time' }, thread);
+  t.is(result.verdict, 'survived', result.text);
+});
