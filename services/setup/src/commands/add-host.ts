@@ -2,12 +2,10 @@
 // address, or an old list.
 
 import { X509Certificate } from 'node:crypto';
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { certifiedNames } from '@koi/lib/base/identity';
 import { hostOf } from '@koi/lib/config/config-address';
-import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
-import type { Run } from '@koi/lib/terminal/terminal';
+import { type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
 import {
   isHeard,
   isSameList,
@@ -24,17 +22,16 @@ import {
   dropNotes,
   endMaintenance,
   restart,
-  unfinishedChange,
   writeList,
 } from '../hosts/elector-list.ts';
-import { type Facts, factsOf, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
-import { troubleOn, waitFor, whyNotReady, whyNoVote } from '../hosts/host-readiness.ts';
+import { type Facts, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { installation } from '../hosts/installation.ts';
-import { sourceAt, stageOn, takeOn } from '../hosts/service-copy.ts';
-import { ask, type Host, hostAt, inTurn, on, words } from '../hosts/shell-host.ts';
-import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
-import { readNode, resolveNodes, type WantedNode } from '../pki/node-address.ts';
+import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
+import { type Host, words } from '../hosts/shell-host.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
+import { readNode, type WantedNode } from '../pki/node-address.ts';
 
 interface AddOptions extends SurveyOptions {
   readonly package?: string;
@@ -52,21 +49,59 @@ interface Newcomer extends Host {
   readonly runsServices: boolean;
 }
 
-export const run: Run<AddOptions> = async (session, [written = ''], options) => {
+/** The host that has the CA. */
+interface Authority {
+  readonly holder: Host;
+  /** The certificate that it has made for the newcomer before. Empty: none. */
+  readonly issued: string;
+}
+
+/** What the survey has found for the addition of a host. */
+interface Addition {
+  readonly seen: Survey;
+  readonly host: Newcomer;
+  readonly wanted: List;
+  readonly unfinished: Unfinished | undefined;
+  /** Undefined: the host needs no certificate. */
+  readonly authority: Authority | undefined;
+  /** Undefined: the host needs no services. */
+  readonly copy: ServiceCopy | undefined;
+}
+
+export const prepare: Prepare<AddOptions> = async (executor, session, [written = ''], options) => {
   const node = readNode(written);
-  const seen = await survey(session, SSH_SURVEYOR, options, [node.name]);
+  const seen = await survey(session, executor, options, [node.name]);
   const { via } = seen;
   if (via.name === node.name)
     throw misused(`type this command on another host than ${node.name}, or name one with --via`);
   const unfinished = unfinishedChange(seen, node.name);
-  const cluster = unfinished === undefined ? ledCluster(seen) : seen.cluster;
+  if (unfinished === undefined) ledCluster(seen);
   requireReach(seen);
   const wanted = await listWith(
+    executor,
     node,
     via.config.electors,
     options.vote === true || options.voteOnly === true,
   );
-  const host = await meet(node, wanted, seen, options);
+  const host = await meet(executor, node, wanted, seen, options);
+  const authority = await findAuthority(executor, host, seen);
+  const copy = await findServices(executor, host, seen, withoutIn(options));
+  return planAddition({ seen, host, wanted, unfinished, authority, copy }, written, options);
+};
+
+export const run = commandOn(SSH, prepare);
+
+function withoutIn({ without }: AddOptions): readonly string[] {
+  return without?.split(',') ?? [];
+}
+
+function planAddition(
+  { seen, host, wanted, unfinished, authority, copy }: Addition,
+  written: string,
+  options: AddOptions,
+): readonly Step[] {
+  const { via, cluster } = seen;
+  const { name, runsServices } = host;
   const changesList =
     unfinished !== undefined ||
     seen.members.some(({ config }) => !isSameList(config.electors, wanted));
@@ -77,37 +112,44 @@ export const run: Run<AddOptions> = async (session, [written = ''], options) => 
       written,
       ...(options.voteOnly ? ['--vote-only'] : options.vote ? ['--vote'] : []),
     ),
-    hosts: node.name,
+    hosts: name,
     destination: host.destination,
     wasInMaintenance: cluster?.maintenance === true,
   };
   const subject = { host, runsServices: runs(host.facts, 'runner') };
-  return await takeShellSteps(
-    session,
-    [
-      ...(options.package === undefined ? [] : [installation(host, options.package)]),
-      ...(await certify(host, seen)),
-      ...(await equip(host, seen, options.without?.split(',') ?? [])),
-      ...(changesList
-        ? [
-            ...changeList(seen, { wanted, note, subject }),
-            endMaintenance(seen, note),
-            ...dropNotes(seen),
-          ]
-        : join(host, wanted)),
-      ...startServices(host, seen),
-      waitFor(via, `waits until ${host.name} is ready`, (now) => readiness(now, host)),
-      ...(changesList ? adviceOn(wanted) : []),
-    ],
-    options,
-  );
-};
+  return [
+    ...(options.package === undefined ? [] : [installation(host, options.package)]),
+    ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
+    ...(copy === undefined ? [] : equip(copy, withoutIn(options))),
+    ...(changesList
+      ? [
+          ...changeList(seen, { wanted, note, subject }),
+          endMaintenance(seen, note),
+          ...dropNotes(seen),
+        ]
+      : join(host, wanted)),
+    ...startServices(host, seen),
+    {
+      kind: 'await-newcomer',
+      host: via,
+      name,
+      runsServices,
+      title: `waits until ${name} is ready`,
+    },
+    ...(changesList ? adviceOn(wanted) : []),
+  ];
+}
 
-async function listWith(node: WantedNode, present: List, wantsVote: boolean): Promise<List> {
+async function listWith(
+  executor: Executor,
+  node: WantedNode,
+  present: List,
+  wantsVote: boolean,
+): Promise<List> {
   const listed = present.find(({ name }) => name === node.name);
   if (listed === undefined ? !wantsVote : node.address === undefined) return present;
   const others = present.filter((one) => one !== listed);
-  const { name, address } = (await resolveNodes([...others, node])).at(-1) ?? {
+  const { name, address } = (await executor.resolve([...others, node])).at(-1) ?? {
     name: '',
     address: '',
   };
@@ -117,6 +159,7 @@ async function listWith(node: WantedNode, present: List, wantsVote: boolean): Pr
 
 /** Throws if the host belongs elsewhere, or would take the name of one that works. */
 async function meet(
+  executor: Executor,
   { name, address }: WantedNode,
   wanted: List,
   seen: Survey,
@@ -124,8 +167,8 @@ async function meet(
 ): Promise<Newcomer> {
   const { via, cluster, user } = seen;
   const listed = wanted.find((one) => one.name === name);
-  const host = await hostAt(name, hostOf(address ?? listed?.address), user);
-  const facts = await factsOf(host);
+  const host = await executor.hostAt(name, hostOf(address ?? listed?.address), user);
+  const facts = await executor.facts(host);
   if (typeof facts === 'string')
     throw refused(
       facts,
@@ -176,12 +219,15 @@ function mayVote(certificate: string, cluster: string): boolean {
   return identities.some(({ role }) => role === 'elector');
 }
 
-/** The steps that give the host its certificate and, if it is blank, its koi.yaml. */
-async function certify(host: Newcomer, { via, members }: Survey): Promise<readonly Step[]> {
+async function findAuthority(
+  executor: Executor,
+  host: Newcomer,
+  { via, members }: Survey,
+): Promise<Authority | undefined> {
   const { name, facts, isBlank, votes } = host;
   const { cluster, tls } = via.config;
   if (!isBlank && (typeof tls === 'string' || !votes || mayVote(facts.certificate, cluster)))
-    return [];
+    return undefined;
   if (typeof tls === 'string')
     throw refused(
       'this cluster has no certificates',
@@ -196,54 +242,48 @@ async function certify(host: Newcomer, { via, members }: Survey): Promise<readon
       'restore it from your backup. Without one, see "The CA is lost" in the manual, operation/certificates.md',
     );
   }
-  const node = `${PKI}/nodes/${name}`;
-  const { out: issued } = await ask(holder, `cat ${node}/host.pem`);
-  const issue = words(
-    'koi-setup',
-    'pki',
-    'issue',
-    name,
-    '--runner',
-    ...(votes ? ['--elector'] : []),
-  );
-  const fits = issued.includes('CERTIFICATE') && (!votes || mayVote(issued, cluster));
-  const keepOld = `{ ! test -e ${node} || mv ${node} ${PKI}/nodes/.${name}.$(date +%s); }`;
-  const renew = words('koi-setup', 'pki', 'renew', name, '--new-key');
-  const bundle = on(
-    holder,
-    words('koi-setup', 'pki', 'bundle', name, ...(isBlank ? [] : ['--tls-only'])),
-  );
+  return { holder, issued: await executor.issued(holder, name) };
+}
+
+/** The steps that give the host its certificate and, if it is blank, its koi.yaml. */
+function certify(host: Newcomer, { holder, issued }: Authority, cluster: string): readonly Step[] {
+  const { name, isBlank, votes } = host;
+  const fits = issued !== '' && (!votes || mayVote(issued, cluster));
+  const title = `makes a key and a certificate for ${name} on ${holder.name}`;
   return [
+    fits
+      ? { kind: 'renew-certificate', host: holder, name, title }
+      : { kind: 'issue-certificate', host: holder, name, votes, title },
     {
-      title: `makes a key and a certificate for ${name} on ${holder.name}`,
-      line: on(holder, fits ? renew : inTurn(keepOld, issue)),
-    },
-    {
+      kind: 'copy-bundle',
+      host,
+      from: holder,
+      withConfig: isBlank,
       title: `copies them${isBlank ? ' and koi.yaml' : ''} to ${name}`,
-      line: `${bundle} | ${on(host, 'tar -x -C /etc/koi')}`,
     },
   ];
 }
 
 /** A host that has never run services gets those of a host that does, apart from those named in `without`. */
-async function equip(
+async function findServices(
+  executor: Executor,
   host: Newcomer,
   { via, members, cluster }: Survey,
   without: readonly string[],
-): Promise<readonly Step[]> {
+): Promise<ServiceCopy | undefined> {
   const { name, facts } = host;
   const runners = [via, ...members].filter((one) => runs(one.facts, 'runner'));
   const model = runners.find(({ config }) => config.runner.mode === 'active') ?? runners[0];
-  if (!host.runsServices || model === undefined) return [];
+  if (!host.runsServices || model === undefined) return undefined;
   const present = facts.config ?? via.config;
   if (isHeard(cluster, name, 'runner') || runs(facts, 'runner')) {
-    if (without.every((service) => present.runner.differs.includes(service))) return [];
+    if (without.every((service) => present.runner.differs.includes(service))) return undefined;
     throw refused(
       `${name} runs services already`,
       'remove them there, and set runner.mode and runner.differs in its koi.yaml',
     );
   }
-  const source = await sourceAt(model);
+  const source = await sourceAt(executor, model);
   const unknown = without.find((service) => !source.services.includes(service));
   if (unknown !== undefined)
     throw refused(
@@ -256,29 +296,27 @@ async function equip(
     differs: [...present.runner.differs, ...without],
   };
   const config = without.length === 0 ? present : { ...present, runner };
-  const write = {
-    title: `makes ${name} passive`,
-    line: on(host, words('koi-setup', 'write-without', ...without)),
+  return await surveyCopy(executor, host, config, source);
+}
+
+function equip(copy: ServiceCopy, services: readonly string[]): readonly Step[] {
+  const { host } = copy;
+  const write: Step = {
+    kind: 'write-without',
+    host,
+    services,
+    title: `makes ${host.name} passive`,
   };
-  return [
-    ...(without.length === 0 ? [] : [write]),
-    ...(await stageOn(host, config, source)),
-    takeOn(host, config, source, false),
-  ];
+  return [...(services.length === 0 ? [] : [write]), ...stageOn(copy), takeOn(copy, false)];
 }
 
 /** The list of the other hosts stays as it is. */
 function join(host: Newcomer, wanted: List): readonly Step[] {
   const { facts, name, votes } = host;
   const isCurrent = facts.config !== undefined && isSameList(facts.config.electors, wanted);
-  const start = {
-    title: `starts koi-elector on ${name}`,
-    line: on(host, 'systemctl enable --now koi-elector'),
-  };
-  const stop = {
-    title: `stops koi-elector on ${name}, which has no vote`,
-    line: on(host, 'systemctl disable --now koi-elector'),
-  };
+  const start = enable(host, 'elector');
+  const title = `stops koi-elector on ${name}, which has no vote`;
+  const stop: Step = { kind: 'disable', host, daemon: 'elector', title };
   return [
     ...(isCurrent ? [] : [writeList(host, wanted)]),
     ...(!votes && runs(facts, 'elector') ? [stop] : []),
@@ -292,29 +330,11 @@ function startServices(host: Newcomer, { cluster, via }: Survey): readonly Step[
   if (!host.runsServices) return [];
   const wasStopped =
     host.isBlank && cluster?.runners.some((one) => one.name === name && one.stopped);
-  return [
-    { title: `starts koi-runner on ${name}`, line: on(host, 'systemctl enable --now koi-runner') },
-    ...(wasStopped
-      ? [
-          {
-            title: `starts the services of ${name}`,
-            line: on(via, words('koi-admin', 'start', name)),
-          },
-        ]
-      : []),
-  ];
+  const title = `starts the services of ${name}`;
+  const start: Step = { kind: 'start-services', host: via, name, title };
+  return [enable(host, 'runner'), ...(wasStopped ? [start] : [])];
 }
 
-function readiness(cluster: Cluster, { name, runsServices }: Newcomer): string | undefined {
-  if (!runsServices) return whyNoVote(cluster, name);
-  if (!isHeard(cluster, name, 'runner')) return `the runner of ${name} is not heard`;
-  const trouble = troubleOn(cluster, name, [PROBATION_CHECK]);
-  if (trouble !== undefined) {
-    throw refused(
-      `${name} is a member now, but a service does not work: ${trouble}`,
-      `\`koi-admin failures ${name}\` shows more. koi tries it again by itself`,
-    );
-  }
-  // In maintenance no service starts.
-  return cluster.maintenance ? whyNoVote(cluster, name) : whyNotReady(cluster, name);
+function enable(host: Host, daemon: Daemon): Step {
+  return { kind: 'enable', host, daemons: [daemon], title: `starts koi-${daemon} on ${host.name}` };
 }

@@ -2,17 +2,13 @@
 // (P12).
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ReadReplicaState, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import type { Duration } from '@koi/lib/base/time';
 import { majorityOf } from '@koi/lib/config/timing-rules';
-import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
-import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   isHeard,
+  type List,
   type Member,
   requireReach,
   type Survey,
@@ -21,24 +17,21 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { dropNotes, noteChange, restart, writeList } from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
-import { waitFor, whyNoVote } from '../hosts/host-readiness.ts';
-import { replicaStates } from '../hosts/replica-hosts.ts';
-import { ask, on, words } from '../hosts/shell-host.ts';
-import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { askCluster, SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import type { Step } from '../hosts/host-work.ts';
+import { remark } from '../hosts/setup-steps.ts';
+import { words } from '../hosts/shell-host.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 import { requireName } from '../pki/node-address.ts';
-
-/** If the hosts that are left have every commit, the leader has chosen one by then. */
-const ELECTED_WITHIN: Duration = 10_000;
 
 interface ContinueOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
-export const run: Run<ContinueOptions> = async (session, names, options) => {
+export const prepare: Prepare<ContinueOptions> = async (executor, session, names, options) => {
   const lost = [...new Set(names)].toSorted();
   lost.forEach(requireName);
-  const seen = await survey(session, SSH_SURVEYOR, options, lost);
+  const seen = await survey(session, executor, options, lost);
   const { via, members } = seen;
   const command = words('koi-setup', 'continue-without', ...lost);
   // It replaces any other change that was under way.
@@ -59,37 +52,52 @@ export const run: Run<ContinueOptions> = async (session, names, options) => {
   const risks = risksOf(lost, seen.cluster);
   if (!options.yes && !options.dryRun)
     await confirmByTyping(session, { word: lost.join(' '), needs: 'continue-without', risks });
-  const survivors = wanted.map(({ name }) => name);
-  const steps = [
-    ...(options.yes || options.dryRun ? risks.map((title) => ({ title })) : []),
+  return [
+    ...(options.yes || options.dryRun ? risks.map(remark) : []),
     noteChange(via, { command, hosts: lost.join(' '), destination: '', wasInMaintenance: false }),
-    ...voters.map((host) => ({
-      title: `stops koi-elector on ${host.name}`,
-      line: on(host, 'systemctl stop koi-elector'),
-    })),
-    ...voters.map((host) => ({
-      title: `changes the record of ${host.name}`,
-      line: on(host, words('koi-elector', 'continue-with', ...survivors)),
-    })),
+    ...giveUp(seen, lost, wanted, voters),
+  ];
+};
+
+export const run = commandOn(SSH, prepare);
+
+function giveUp(
+  seen: Survey,
+  lost: readonly string[],
+  wanted: List,
+  voters: readonly Member[],
+): readonly Step[] {
+  const { via, members } = seen;
+  const survivors = wanted.map(({ name }) => name);
+  return [
+    ...voters.map(
+      (host): Step => ({ kind: 'stop-elector', host, title: `stops koi-elector on ${host.name}` }),
+    ),
+    ...voters.map(
+      (host): Step => ({
+        kind: 'continue-with',
+        host,
+        survivors,
+        title: `changes the record of ${host.name}`,
+      }),
+    ),
     ...members.map((host) => writeList(host, wanted)),
     ...voters.map((host) => restart(host, 'elector')),
     ...members.filter(({ facts }) => runs(facts, 'runner')).map((host) => restart(host, 'runner')),
-    waitFor(via, 'waits for a leader', (now) =>
-      survivors.map((name) => whyNoVote(now, name)).find(Boolean),
-    ),
-    electMaster(via, lost),
+    { kind: 'await-votes', host: via, voters: survivors, title: 'waits for a leader' },
+    {
+      kind: 'await-masters',
+      host: via,
+      lost,
+      title: 'waits for a master, and accepts the loss of data if it must',
+    },
     ...dropNotes(seen),
-    {
-      title: 'forgets the lost hosts',
-      line: on(via, `${lost.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
-    },
-    {
-      title:
-        'the cluster goes on. `koi-setup add-host NAME --vote` adds hosts until three vote again',
-    },
+    { kind: 'forget-lost', host: via, names: lost, title: 'forgets the lost hosts' },
+    remark(
+      'the cluster goes on. `koi-setup add-host NAME --vote` adds hosts until three vote again',
+    ),
   ];
-  return await takeShellSteps(session, steps, options);
-};
+}
 
 function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   const { electors } = via.config;
@@ -143,59 +151,4 @@ function lastData(cluster: Cluster | undefined): readonly string[] {
           `${one.name} on ${name} had ${one.data} when it was heard ${reportAge?.seconds ?? 0} s ago`,
       ),
   );
-}
-
-/** If a service waits for data that only the lost hosts may have, the host with the most data goes on without them. */
-function electMaster(via: Member, lost: readonly string[]): Step {
-  let patientUntil: number | undefined;
-  const awaited = async () => {
-    patientUntil ??= performance.now() + ELECTED_WITHIN;
-    const cluster = await askCluster(via);
-    if (cluster === undefined) return 'no elector answers';
-    if (cluster.maintenance)
-      throw refused(
-        'maintenance was on, so nobody is elected',
-        '`koi-admin maintenance off` ends it: then type this command again',
-      );
-    for (const { master, manual, target, waiting, runners, replicated, option } of groupsIn(
-      cluster,
-    )) {
-      const heard = runners.filter(({ state }) => state !== RunnerState.DISCONNECTED);
-      const services = heard.find(
-        ({ name, state }) => name === master && state === RunnerState.MASTER,
-      )?.services;
-      if (
-        manual ||
-        heard.length === 0 ||
-        services?.every((one) => one.state === ServiceState.PROMOTED || one.onProbation)
-      )
-        continue;
-      const isPatient = performance.now() < patientUntil;
-      // A master that died in maintenance is never counted out by the clock.
-      if (lost.includes(master) && !isPatient)
-        await ask(via, words('koi-admin', 'confirm-down', master, ...option, '--yes'));
-      const set = replicated.find(({ inSync }) => inSync.some((name) => lost.includes(name)));
-      if (set === undefined || master !== '' || target !== '' || isPatient)
-        return waiting || 'nobody is master yet';
-      const dataOf = (runner: (typeof heard)[number]) =>
-        runner.services.find(({ name }) => name === set.service)?.data ?? '';
-      // Of hosts with the same data, a standby comes first, then a read replica that has replayed them.
-      const rankOf = (runner: (typeof heard)[number]) =>
-        replicaStates(runner).reduce<number>(
-          (sum, state) => sum + (state === ReadReplicaState.SERVING ? 1 : 2),
-          0,
-        );
-      const [best] = heard.toSorted(
-        (one, other) =>
-          compareServiceData(dataOf(other), dataOf(one)) || rankOf(one) - rankOf(other),
-      );
-      const { errors } = await ask(
-        via,
-        words('koi-admin', 'promote', best?.name ?? '', ...option, '--accept-loss', '--yes'),
-      );
-      return errors.split('\n')[0] || `${best?.name} goes on with the data that it has`;
-    }
-    return undefined;
-  };
-  return { title: 'waits for a master, and accepts the loss of data if it must', awaited };
 }

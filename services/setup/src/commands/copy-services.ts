@@ -3,11 +3,8 @@
 
 import { resolve } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import type { Duration } from '@koi/lib/base/time';
-import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
-import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   isHeard,
@@ -17,17 +14,13 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { troubleOn, waitFor } from '../hosts/host-readiness.ts';
-import { sourceAt, stageOn, surplusOf, takeOn } from '../hosts/service-copy.ts';
-import { on, words } from '../hosts/shell-host.ts';
-import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
-
-/** Long enough for a start and the probation of a service that fails at once. */
-const WATCHED_FOR: Duration = 4_000;
-
-/** The checks that fail because of a service's files. Others fail for a moment while a database starts. */
-const CHECKS = [PROBATION_CHECK, 'addresses'];
+import { FILE_CHECKS } from '../hosts/cluster-waits.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import { troubleOn } from '../hosts/host-readiness.ts';
+import type { Step } from '../hosts/host-work.ts';
+import { sourceAt, stageOn, surplusOf, surveyCopy, takeOn } from '../hosts/service-copy.ts';
+import { remark } from '../hosts/setup-steps.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;
@@ -35,8 +28,8 @@ interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
-export const run: Run<CopyOptions> = async (session, _, options) => {
-  const seen = await survey(session, SSH_SURVEYOR, options);
+export const prepare: Prepare<CopyOptions> = async (executor, session, _, options) => {
+  const seen = await survey(session, executor, options);
   const { via, members, absent } = seen;
   const cluster = ledCluster(seen);
   requireReach(seen);
@@ -48,6 +41,7 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
       'type the command on a host that does, or use --from',
     );
   const source = await sourceAt(
+    executor,
     via,
     options.via === undefined && options.from ? resolve(options.from) : options.from,
   );
@@ -66,19 +60,23 @@ export const run: Run<CopyOptions> = async (session, _, options) => {
   });
   const asks = risks.length > 0 && !options.yes && !options.dryRun;
   if (asks) await confirmByTyping(session, { word: 'delete', needs: '--delete', risks });
-  const steps = [
-    ...(asks ? [] : risks.map((title) => ({ title }))),
+  const copies = await Promise.all(
+    targets.map((host) => surveyCopy(executor, host, host.config, source)),
+  );
+  return [
+    ...(asks ? [] : risks.map(remark)),
     ...[...absent]
       .filter(([name]) => isRunner(name))
-      .map(([name, why]) => ({ title: `leaves out ${name}: ${why}` })),
-    ...(await Promise.all(targets.map((host) => stageOn(host, host.config, source)))).flat(),
-    ...targets.flatMap((host) => [
-      takeOn(host, host.config, source, options.delete === true),
-      ...watch(host, via, cluster),
+      .map(([name, why]) => remark(`leaves out ${name}: ${why}`)),
+    ...copies.flatMap(stageOn),
+    ...copies.flatMap((copy) => [
+      takeOn(copy, options.delete === true),
+      ...watch(copy.host.name, via, cluster),
     ]),
   ];
-  return await takeShellSteps(session, steps, options);
 };
+
+export const run = commandOn(SSH, prepare);
 
 /** The way back of a major upgrade has the old version's settings on purpose. */
 function requireNoUpgrade(cluster: Cluster): void {
@@ -94,26 +92,10 @@ function requireNoUpgrade(cluster: Cluster): void {
   );
 }
 
-function watch({ name }: Member, via: Member, before: Cluster): readonly Step[] {
+function watch(name: string, host: Member, before: Cluster): readonly Step[] {
   if (!isHeard(before, name, 'runner')) return [];
-  const tell = {
-    title: `tells ${name} to read them`,
-    line: on(via, words('koi-admin', 'reconfigure', name)),
-  };
+  const tell: Step = { kind: 'reconfigure', host, name, title: `tells ${name} to read them` };
   // These files may be the repair, and koi tries them by itself.
-  if (before.maintenance || troubleOn(before, name, CHECKS) !== undefined) return [tell];
-  let until: number | undefined;
-  const judge = (cluster: Cluster) => {
-    const trouble = troubleOn(cluster, name, CHECKS);
-    if (trouble !== undefined) {
-      throw refused(
-        trouble,
-        `the hosts after ${name} still have their old services`,
-        `\`koi-admin failures ${name}\` shows more: correct the cause, and type the same command again`,
-      );
-    }
-    until ??= performance.now() + WATCHED_FOR;
-    return performance.now() < until ? `nothing has failed on ${name} so far` : undefined;
-  };
-  return [tell, waitFor(via, `watches ${name} for a moment`, judge)];
+  if (before.maintenance || troubleOn(before, name, FILE_CHECKS) !== undefined) return [tell];
+  return [tell, { kind: 'await-calm', host, name, title: `watches ${name} for a moment` }];
 }

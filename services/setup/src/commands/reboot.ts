@@ -3,9 +3,7 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { majorityOf } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   ledCluster,
@@ -14,18 +12,23 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { REBOOT_DUE, runs } from '../hosts/host-facts.ts';
-import { waitFor, whyNotReady } from '../hosts/host-readiness.ts';
-import { isPaused, onlyFollows, replicaStates } from '../hosts/replica-hosts.ts';
-import { ask, on, words } from '../hosts/shell-host.ts';
-import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
+import { runs } from '../hosts/host-facts.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import type { Step } from '../hosts/host-work.ts';
+import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
+import { remark } from '../hosts/setup-steps.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 
 /** The check by which a service says that it would not start again. */
 const STARTS_AGAIN = 'configuration-starts';
 
-export const run: Run<SurveyOptions> = async (session, names, options) => {
-  const whole = await survey(session, SSH_SURVEYOR, options);
+export const prepare: Prepare<SurveyOptions> = async (executor, session, names, options) => {
+  return planReboots(await survey(session, executor, options), names);
+};
+
+export const run = commandOn(SSH, prepare);
+
+function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
   const cluster = ledCluster(whole);
   const { seen, notes } = withoutAbsentReplicas(whole, cluster, names);
   const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
@@ -36,13 +39,12 @@ export const run: Run<SurveyOptions> = async (session, names, options) => {
     : seen.members.filter(({ name }) => names.length === 0 || names.includes(name));
   requireSafe(seen, cluster, names, due);
   const first = continues
-    ? [{ title: `continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}` }]
-    : due.map((host) => ({
-        title: `marks ${host.name} as due`,
-        line: on(host, `touch ${REBOOT_DUE}`),
-      }));
-  return await takeShellSteps(session, [...notes, ...first, ...plan(seen, cluster, due)], options);
-};
+    ? [remark(`continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}`)]
+    : due.map(
+        (host): Step => ({ kind: 'mark-reboot-due', host, title: `marks ${host.name} as due` }),
+      );
+  return [...notes, ...first, ...oneByOne(seen, cluster, due)];
+}
 
 /** No takeover depends on a read replica, so the others reboot while it is away. */
 function withoutAbsentReplicas(whole: Survey, cluster: Cluster, names: readonly string[]) {
@@ -50,19 +52,10 @@ function withoutAbsentReplicas(whole: Survey, cluster: Cluster, names: readonly 
     (name) => isDispensable(cluster, name) && !names.includes(name),
   );
   const absent = new Map([...whole.absent].filter(([name]) => !away.includes(name)));
-  const notes = away.map((name) => ({
-    title: `leaves out the read replica ${name}: ${whole.absent.get(name)}`,
-  }));
+  const notes = away.map((name) =>
+    remark(`leaves out the read replica ${name}: ${whole.absent.get(name)}`),
+  );
   return { seen: { ...whole, absent }, notes };
-}
-
-/** If it votes, the others must be a majority even while one of them reboots. */
-function isDispensable(cluster: Cluster, host: string): boolean {
-  const { electors } = cluster;
-  if (!onlyFollows(cluster, host)) return false;
-  if (!electors.some(({ name }) => name === host)) return true;
-  const voters = electors.filter(({ name }) => !onlyFollows(cluster, name));
-  return voters.length - 1 >= majorityOf(electors.length);
 }
 
 function requireSafe(
@@ -122,7 +115,7 @@ function requireSafe(
 }
 
 /** The hosts that are no master come first, and this machine as late as possible: its reboot ends the command. */
-function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly Step[] {
+function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly Step[] {
   const groups = groupsIn(cluster).map((group) => ({
     ...group,
     able: group.runners
@@ -156,8 +149,11 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
       if (target === undefined) throw refused(`no other host could take over from ${host.name}`);
       steps.push(
         {
+          kind: 'promote',
+          host: viewer,
+          name: target,
+          group: group.group,
           title: `makes ${target} master`,
-          line: on(viewer, words('koi-admin', 'promote', target, ...group.option, '--wait')),
         },
         allReady(seen, viewer),
       );
@@ -175,24 +171,15 @@ function plan(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly 
   }
 }
 
-function allReady({ members }: Survey, viewer: Member): Step {
-  return waitFor(viewer, 'waits until all hosts are ready', (now) =>
-    members
-      .filter(({ name }) => !isDispensable(now, name))
-      .map(({ name }) => whyNotReady(now, name))
-      .find(Boolean),
-  );
+function allReady({ members }: Survey, host: Member): Step {
+  const names = members.map(({ name }) => name);
+  return { kind: 'await-all-ready', host, names, title: 'waits until all hosts are ready' };
 }
 
 function reboot(host: Member): readonly Step[] {
-  const awaited = async () => {
-    const { out } = await ask(host, `test -e ${REBOOT_DUE} || echo booted`);
-    return out.includes('booted') ? undefined : `${host.name} has not booted yet`;
-  };
   return [
-    // ssh ends with 255 if the host closes the connection first.
-    { title: `reboots ${host.name}`, line: `${on(host, 'systemctl reboot')} || [ $? = 255 ]` },
-    { title: `waits until ${host.name} is back`, awaited },
+    { kind: 'reboot', host, title: `reboots ${host.name}` },
+    { kind: 'await-boot', host, title: `waits until ${host.name} is back` },
   ];
 }
 
@@ -202,9 +189,6 @@ function rebootThisHost(host: Member, left: readonly Member[]): readonly Step[] 
       ? '`koi-admin get-cluster` shows when it is back'
       : `type it again afterwards, for ${left.map(({ name }) => name).join(', ')}`;
   return [
-    {
-      title: `reboots ${host.name}, which ends this command: ${then}`,
-      line: on(host, 'systemctl reboot'),
-    },
+    { kind: 'reboot', host, title: `reboots ${host.name}, which ends this command: ${then}` },
   ];
 }

@@ -2,8 +2,7 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
-import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
-import type { Run } from '@koi/lib/terminal/terminal';
+import { type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
 import {
   groupsIn,
   isHeard,
@@ -21,32 +20,49 @@ import {
   dropNotes,
   endMaintenance,
   noteChange,
-  type Unfinished,
-  unfinishedChange,
 } from '../hosts/elector-list.ts';
-import { factsOf, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
-import { waitFor } from '../hosts/host-readiness.ts';
-import { inTurn, on, overSsh, words } from '../hosts/shell-host.ts';
-import { type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
+import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import type { Executor, Step } from '../hosts/host-work.ts';
+import { remark } from '../hosts/setup-steps.ts';
+import { overSsh, words } from '../hosts/shell-host.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 import { requireName } from '../pki/node-address.ts';
 
 interface RemoveOptions extends SurveyOptions {
   readonly voteOnly?: boolean;
 }
 
-export const run: Run<RemoveOptions> = async (session, [name = ''], options) => {
+/** What the survey has found for the removal of the host `name`. */
+interface Removal {
+  readonly name: string;
+  readonly whole: Survey;
+  /** Undefined: it does not answer. */
+  readonly leaving: Member | undefined;
+  readonly unfinished: Unfinished | undefined;
+}
+
+export const prepare: Prepare<RemoveOptions> = async (executor, session, [name = ''], options) => {
   requireName(name);
-  const { voteOnly = false } = options;
-  const whole = await survey(session, SSH_SURVEYOR, options);
+  const whole = await survey(session, executor, options);
   if (whole.via.name === name)
     throw misused(`type this command on another host than ${name}, or name one with --via`);
   const unfinished = unfinishedChange(whole, name);
-  const cluster = unfinished === undefined ? ledCluster(whole) : whole.cluster;
+  if (unfinished === undefined) ledCluster(whole);
   requireReach(whole);
   const leaving =
     whole.members.find((one) => one.name === name) ??
-    (await forgottenHost(name, whole, unfinished));
+    (await forgottenHost(executor, name, whole, unfinished));
+  return planRemoval({ name, whole, leaving, unfinished }, options.voteOnly === true);
+};
+
+export const run = commandOn(SSH, prepare);
+
+function planRemoval(
+  { name, whole, leaving, unfinished }: Removal,
+  voteOnly: boolean,
+): readonly Step[] {
+  const { cluster } = whole;
   const seen = {
     ...whole,
     members: whole.members.filter((one) => one !== leaving),
@@ -78,33 +94,30 @@ export const run: Run<RemoveOptions> = async (session, [name = ''], options) => 
     voteOnly && leaving
       ? { host: leaving, runsServices: runs(leaving.facts, 'runner') }
       : undefined;
-  return await takeShellSteps(
-    session,
-    [
-      ...(changesList ? [] : [noteChange(seen.via, note)]),
-      ...(voteOnly
-        ? []
-        : [...moveAuthority(name, leaving, seen), ...retireRunner(name, leaving, seen)]),
-      ...(changesList ? changeList(seen, { wanted, note, subject }) : []),
-      ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
-      ...(changesList ? [endMaintenance(seen, note)] : []),
-      ...dropNotes(seen),
-      ...(changesList ? adviceOn(wanted) : []),
-      ...(voteOnly ? [] : [{ title: lastWords(name, leaving) }]),
-    ],
-    options,
-  );
-};
+  return [
+    ...(changesList ? [] : [noteChange(seen.via, note)]),
+    ...(voteOnly
+      ? []
+      : [...moveAuthority(name, leaving, seen), ...retireRunner(name, leaving, seen)]),
+    ...(changesList ? changeList(seen, { wanted, note, subject }) : []),
+    ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
+    ...(changesList ? [endMaintenance(seen, note)] : []),
+    ...dropNotes(seen),
+    ...(changesList ? adviceOn(wanted) : []),
+    ...(voteOnly ? [] : [remark(lastWords(name, leaving))]),
+  ];
+}
 
 /** After an interruption the cluster may not know the host any more. */
 async function forgottenHost(
+  executor: Executor,
   name: string,
   { user, absent }: Survey,
   unfinished: Unfinished | undefined,
 ): Promise<Member | undefined> {
   if (!unfinished?.destination || absent.has(name)) return undefined;
   const host = overSsh(name, unfinished.destination, user);
-  const facts = await factsOf(host);
+  const facts = await executor.facts(host);
   return typeof facts !== 'string' && facts.config?.name === name
     ? { ...host, facts, config: facts.config }
     : undefined;
@@ -119,21 +132,10 @@ function moveAuthority(
   if (typeof via.config.tls === 'string' || members.some(has)) return [];
   if (leaving === undefined || !has(leaving))
     return [
-      { title: `note: no host besides ${name} has the CA in ${PKI}: make sure that you have it` },
+      remark(`note: no host besides ${name} has the CA in ${PKI}: make sure that you have it`),
     ];
-  const unpack = inTurn(
-    `rm -rf ${PKI}.new`,
-    `mkdir -m 700 ${PKI}.new`,
-    `tar -x -p -C ${PKI}.new`,
-    `sync -f ${PKI}.new`,
-    `mv -T ${PKI}.new ${PKI}`,
-  );
-  return [
-    {
-      title: `moves the CA from ${name} to ${via.name}`,
-      line: `${on(leaving, `tar -c -C ${PKI} .`)} | ${on(via, unpack)}`,
-    },
-  ];
+  const title = `moves the CA from ${name} to ${via.name}`;
+  return [{ kind: 'move-authority', host: via, from: leaving, title }];
 }
 
 /** Throws if services would have no host, or would lose data. */
@@ -164,62 +166,30 @@ function retireRunner(
   leaving: Member | undefined,
   { via, cluster }: Survey,
 ): readonly Step[] {
-  const disable =
-    leaving === undefined
-      ? []
-      : [
-          {
-            title: `stops koi-runner on ${name}`,
-            line: on(leaving, 'systemctl disable --now koi-runner'),
-          },
-        ];
+  const title = `stops koi-runner on ${name}`;
+  const disable: readonly Step[] =
+    leaving === undefined ? [] : [{ kind: 'disable', host: leaving, daemon: 'runner', title }];
   if (cluster === undefined || !cluster.runners.some((one) => one.name === name)) return disable;
   const works = isHeard(cluster, name, 'runner');
   if (works) requireSuccessors(cluster, name);
+  const about = { host: via, name };
+  const stop: Step = { kind: 'stop-services', ...about, title: `stops the services of ${name}` };
   return [
-    ...(works
-      ? [
-          {
-            title: `stops the services of ${name}`,
-            line: on(via, words('koi-admin', 'stop', name, '--wait')),
-          },
-        ]
-      : []),
+    ...(works ? [stop] : []),
     ...disable,
-    waitFor(via, `waits until the other hosts do without ${name}`, (now) =>
-      whyStillNeeded(now, name),
-    ),
-    {
-      title: `removes ${name} from the runners`,
-      line: on(via, words('koi-admin', 'forget', name)),
-    },
+    { kind: 'await-unneeded', ...about, title: `waits until the other hosts do without ${name}` },
+    { kind: 'forget', ...about, title: `removes ${name} from the runners` },
   ];
-}
-
-function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
-  if (isHeard(cluster, name, 'runner')) return `${name} is still heard`;
-  for (const { master, waiting, replicated, runners } of groupsIn(cluster)) {
-    const hasOthers = runners.some((one) => one.name !== name);
-    if (master === name) return waiting || `${name} is still master`;
-    const set = replicated.find(({ inSync }) => inSync.includes(name));
-    if (set !== undefined && hasOthers) return waiting || `${set.service} still counts on ${name}`;
-  }
-  return undefined;
 }
 
 function dismiss(host: Member, voteOnly: boolean): Step {
   const { name, config, facts } = host;
   const record = `${config.elector.stateDirectory}/elector-record`;
-  const stop = inTurn('systemctl disable --now koi-elector', words('rm', '-f', record));
-  if (voteOnly) return { title: `stops koi-elector on ${name}`, line: on(host, stop) };
+  if (voteOnly) return { kind: 'remove-vote', host, record, title: `stops koi-elector on ${name}` };
   // The CA of another cluster is none of this command's business.
-  const authority = shareAuthority(facts.authority, facts.trusted) ? [PKI] : [];
-  const files = ['host.key', 'host.pem', 'ca.pem'].map((file) => `/etc/koi/tls/${file}`);
-  const removeKeys = words('rm', '-rf', ...authority, ...files);
-  return {
-    title: `stops koi-elector on ${name}, and removes its keys`,
-    line: on(host, inTurn(stop, removeKeys, `mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`)),
-  };
+  const withAuthority = shareAuthority(facts.authority, facts.trusted);
+  const title = `stops koi-elector on ${name}, and removes its keys`;
+  return { kind: 'dismiss', host, record, withAuthority, title };
 }
 
 function lastWords(name: string, leaving: Member | undefined): string {

@@ -113,11 +113,15 @@ async function memberAt(surveyor: Surveyor, host: Host, via: Member): Promise<Me
   return `${host.destination} is ${config.name} of cluster ${config.cluster}, and not ${host.name}`;
 }
 
-/** The services in no group, and each group. `option` names it to koi-admin. */
+/** The services in no group, and each group. `group` is empty for the former. `option` names it to koi-admin. */
 export function groupsIn(cluster: Cluster) {
   return [
-    { ...cluster, option: [] as readonly string[] },
-    ...cluster.groups.map((group) => ({ ...group, option: ['--group', group.name] })),
+    { ...cluster, group: '', option: [] as readonly string[] },
+    ...cluster.groups.map((group) => ({
+      ...group,
+      group: group.name,
+      option: ['--group', group.name],
+    })),
   ];
 }
 

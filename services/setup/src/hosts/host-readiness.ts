@@ -5,22 +5,6 @@ import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, ReadReplicaState, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
-import type { Host } from './shell-host.ts';
-import type { Step } from './shell-steps.ts';
-import { askCluster } from './ssh-survey.ts';
-
-/** A step that waits until somebody leads, and `missing` finds nothing more. */
-export function waitFor(
-  via: Host,
-  title: string,
-  missing: (cluster: Cluster) => string | undefined,
-): Step {
-  const awaited = async () => {
-    const cluster = await askCluster(via);
-    return cluster === undefined || cluster.leader === '' ? 'nobody leads' : missing(cluster);
-  };
-  return { title, awaited };
-}
 
 /** Why a listed elector does not vote. Undefined if it does. */
 export function whyNoVote({ electors }: Cluster, name: string): string | undefined {

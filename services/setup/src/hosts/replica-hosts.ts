@@ -1,7 +1,9 @@
 // Recognises read replicas in the leader's view. They are never in sync and never ready to take over.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { majorityOf } from '@koi/lib/config/timing-rules';
 import { groupsIn } from './cluster-survey.ts';
 
 /** The state of each service that makes a host a read replica. Empty: the host is none. */
@@ -10,7 +12,7 @@ export function replicaStates({ services }: Runner): readonly ReadReplicaState[]
 }
 
 /** Whether a host only follows, by its last report: no group has it as master or in sync, or could choose it. */
-export function onlyFollows(cluster: Cluster, host: string): boolean {
+function onlyFollows(cluster: Cluster, host: string): boolean {
   const parts = groupsIn(cluster).flatMap(({ runners, master, replicated }) => {
     const runner = runners.find(({ name }) => name === host);
     if (runner === undefined || runner.services.length === 0) return [];
@@ -27,4 +29,13 @@ export function isPaused(cluster: Cluster, host: string): boolean {
       (one) => one.name === host && replicaStates(one).includes(ReadReplicaState.PAUSED),
     ),
   );
+}
+
+/** Whether the others can reboot without a host. If it votes, they must be a majority even while one is away. */
+export function isDispensable(cluster: Cluster, host: string): boolean {
+  const { electors } = cluster;
+  if (!onlyFollows(cluster, host)) return false;
+  if (!electors.some(({ name }) => name === host)) return true;
+  const voters = electors.filter(({ name }) => !onlyFollows(cluster, name));
+  return voters.length - 1 >= majorityOf(electors.length);
 }

@@ -1,11 +1,12 @@
 // Plans the way of services to a host: they are put next to its services directory, checked there, and then moved in.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
-import { refused } from '@koi/lib/terminal/command-failure';
 import { stageOf } from '../own-host/stage-services.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
-import { ask, type Host, on, words } from './shell-host.ts';
-import type { Step } from './shell-steps.ts';
+import type { Executor, Step } from './host-work.ts';
+import { remark } from './setup-steps.ts';
+import type { Host } from './shell-host.ts';
 
 export interface ServiceSource {
   readonly host: Member;
@@ -13,26 +14,32 @@ export interface ServiceSource {
   readonly services: readonly string[];
 }
 
+/** The way of services to one host. */
+export interface ServiceCopy {
+  readonly host: Host;
+  readonly config: Config;
+  readonly source: ServiceSource;
+  readonly passwords: readonly string[];
+}
+
 export async function sourceAt(
+  executor: Executor,
   host: Member,
   directory = host.config.runner.servicesDirectory,
 ): Promise<ServiceSource> {
-  return { host, directory, services: await listOn(host, 'list-services', directory) };
+  return { host, directory, services: await executor.services(host, directory) };
 }
 
-async function listOn(
+export async function surveyCopy(
+  executor: Executor,
   host: Host,
-  command: string,
-  directory: string,
-  skipped: readonly string[] = [],
-): Promise<readonly string[]> {
-  const { succeeded, out, errors } = await ask(
-    host,
-    words('koi-setup', command, directory, ...skipped),
-  );
-  if (!succeeded)
-    throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
-  return out.split('\n').filter(Boolean);
+  config: Config,
+  source: ServiceSource,
+): Promise<ServiceCopy> {
+  // A host gets no password of a service that it lacks on purpose. One that only has other settings does need it.
+  const lacked = config.runner.mode === 'passive' ? config.runner.differs : [];
+  const passwords = await executor.passwords(source.host, source.directory, lacked);
+  return { host, config, source, passwords };
 }
 
 /** The services that a host has by its last report, and would lose by a copy with --delete. */
@@ -56,48 +63,36 @@ function skippedOn(name: string, config: Config, { host }: ServiceSource): reado
 }
 
 /** These steps change nothing that runs. */
-export async function stageOn(
-  host: Host,
-  config: Config,
-  from: ServiceSource,
-): Promise<readonly Step[]> {
-  const { host: source, directory } = from;
+export function stageOn({ host, config, source, passwords }: ServiceCopy): readonly Step[] {
+  const { host: from, directory } = source;
   const { name } = host;
-  const skipped = skippedOn(name, config, from);
-  // A host gets no password of a service that it lacks on purpose. One that only has other settings does need it.
-  const lacked = config.runner.mode === 'passive' ? config.runner.differs : [];
-  const listed = await listOn(source, 'list-passwords', directory, lacked);
-  const passwords = listed.filter((path) => path.startsWith('/'));
-  const pack = on(source, words('tar', '-c', '-C', directory, '.'));
-  const packPasswords = on(
-    source,
-    words('tar', '-c', '-h', '-C', '/', '--', ...passwords.map((path) => path.slice(1))),
-  );
+  const skipped = skippedOn(name, config, source);
+  const copyPasswords: Step = {
+    kind: 'copy-passwords',
+    host,
+    from,
+    files: passwords,
+    title: `copies ${passwords.join(', ')} to ${name}, unless it is there`,
+  };
   return [
     ...(skipped.length === 0
       ? []
-      : [{ title: `leaves ${skipped.join(', ')} on ${name} alone, because of runner.differs` }]),
-    ...(passwords.length === 0 || name === source.name
-      ? []
-      : [
-          {
-            title: `copies ${passwords.join(', ')} to ${name}, unless it is there`,
-            line: `${packPasswords} | ${on(host, 'tar -x -p --skip-old-files -C /')}`,
-          },
-        ]),
+      : [remark(`leaves ${skipped.join(', ')} on ${name} alone, because of runner.differs`)]),
+    ...(passwords.length === 0 || name === from.name ? [] : [copyPasswords]),
     {
+      kind: 'stage-services',
+      host,
+      from,
+      directory,
+      skipped,
       title: `copies the services to ${name}`,
-      line: `${pack} | ${on(host, words('koi-setup', 'stage-services', ...skipped))}`,
     },
-    {
-      title: `checks them on ${name}`,
-      line: on(host, words('koi-admin', 'check-config', '--services', stageOf(config))),
-    },
+    { kind: 'check-services', host, stage: stageOf(config), title: `checks them on ${name}` },
   ];
 }
 
-export function takeOn(host: Host, config: Config, source: ServiceSource, deletes: boolean): Step {
+export function takeOn({ host, config, source }: ServiceCopy, deletes: boolean): Step {
   const skipped = skippedOn(host.name, config, source);
-  const line = words('koi-setup', 'take-services', ...(deletes ? ['--delete'] : []), ...skipped);
-  return { title: `puts them in place on ${host.name}`, line: on(host, line), shows: true };
+  const title = `puts them in place on ${host.name}`;
+  return { kind: 'take-services', host, skipped, deletes, title };
 }

@@ -1,0 +1,33 @@
+// The note by which a command finds a change of the hosts that was interrupted.
+import { refused } from '@koi/lib/terminal/command-failure';
+import type { Survey } from './cluster-survey.ts';
+import { UNFINISHED } from './host-facts.ts';
+
+/** What a command has noted when it began a change. */
+export interface Unfinished {
+  /** The hosts that it is about. */
+  readonly hosts: string;
+  /** Where ssh finds that host. The cluster may have forgotten it by now. */
+  readonly destination: string;
+  readonly wasInMaintenance: boolean;
+  readonly command: string;
+}
+
+/** The change that was interrupted, if any. Throws if it is about other hosts. */
+export function unfinishedChange({ members }: Survey, hosts: string): Unfinished | undefined {
+  const holder = members.find(({ facts }) => facts.unfinished !== '');
+  if (holder === undefined) return undefined;
+  const [command = '', about = '', maintenance, destination = ''] =
+    holder.facts.unfinished.split('\n');
+  if (about === hosts)
+    return { hosts, destination, wasInMaintenance: maintenance === 'on', command };
+  throw refused(
+    `another change is not complete: ${command}`,
+    `type that command again first. ${UNFINISHED} on ${holder.name} notes it`,
+    `if ${about} is gone for good, \`koi-setup remove-host ${about}\` ends the change`,
+  );
+}
+
+export function linesOfNote(note: Unfinished): readonly string[] {
+  return [note.command, note.hosts, note.wasInMaintenance ? 'on' : 'off', note.destination];
+}

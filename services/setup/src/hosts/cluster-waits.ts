@@ -1,0 +1,86 @@
+// Judges the waits of a plan by the leader's view.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Duration } from '@koi/lib/base/time';
+import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { groupsIn, isHeard, isSameList, type List } from './cluster-survey.ts';
+import { troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
+import type { ClusterWait } from './host-work.ts';
+import { isDispensable } from './replica-hosts.ts';
+
+/** Long enough for a start and the probation of a service that fails at once. */
+const WATCHED_FOR: Duration = 4_000;
+
+/** The checks that fail because of a service's files. Others fail for a moment while a database starts. */
+export const FILE_CHECKS = [PROBATION_CHECK, 'addresses'];
+
+/** What is still missing, or undefined. Throws if it will never come. */
+export function whyStillWaiting(
+  wait: ClusterWait,
+  cluster: Cluster | undefined,
+  waited: Duration,
+): string | undefined {
+  if (cluster === undefined || cluster.leader === '') return 'nobody leads';
+  switch (wait.kind) {
+    case 'await-list':
+      return whyOldList(cluster, wait.list, wait.voters) ?? whyNotAllVote(cluster, wait.voters);
+    case 'await-votes':
+      return whyNotAllVote(cluster, wait.voters);
+    case 'await-newcomer':
+      return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
+    case 'await-unneeded':
+      return whyStillNeeded(cluster, wait.name);
+    case 'await-all-ready':
+      return wait.names
+        .filter((name) => !isDispensable(cluster, name))
+        .map((name) => whyNotReady(cluster, name))
+        .find(Boolean);
+    case 'await-calm':
+      requireNoTrouble(cluster, wait.name);
+      return waited < WATCHED_FOR ? `nothing has failed on ${wait.name} so far` : undefined;
+  }
+}
+
+function whyOldList({ electors, leader }: Cluster, wanted: List, voters: readonly string[]) {
+  const list = electors.map(({ name, address, priority }) => ({ name, address, priority }));
+  const isNew = voters.includes(leader) && isSameList(list, wanted);
+  return isNew ? undefined : `${leader} leads with the old list`;
+}
+
+function whyNotAllVote(cluster: Cluster, voters: readonly string[]): string | undefined {
+  return voters.map((name) => whyNoVote(cluster, name)).find(Boolean);
+}
+
+function whyNotServing(cluster: Cluster, name: string): string | undefined {
+  if (!isHeard(cluster, name, 'runner')) return `the runner of ${name} is not heard`;
+  const trouble = troubleOn(cluster, name, [PROBATION_CHECK]);
+  if (trouble !== undefined) {
+    throw refused(
+      `${name} is a member now, but a service does not work: ${trouble}`,
+      `\`koi-admin failures ${name}\` shows more. koi tries it again by itself`,
+    );
+  }
+  // In maintenance no service starts.
+  return cluster.maintenance ? whyNoVote(cluster, name) : whyNotReady(cluster, name);
+}
+
+function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
+  if (isHeard(cluster, name, 'runner')) return `${name} is still heard`;
+  for (const { master, waiting, replicated, runners } of groupsIn(cluster)) {
+    const hasOthers = runners.some((one) => one.name !== name);
+    if (master === name) return waiting || `${name} is still master`;
+    const set = replicated.find(({ inSync }) => inSync.includes(name));
+    if (set !== undefined && hasOthers) return waiting || `${set.service} still counts on ${name}`;
+  }
+  return undefined;
+}
+
+function requireNoTrouble(cluster: Cluster, name: string): void {
+  const trouble = troubleOn(cluster, name, FILE_CHECKS);
+  if (trouble === undefined) return;
+  throw refused(
+    trouble,
+    `the hosts after ${name} still have their old services`,
+    `\`koi-admin failures ${name}\` shows more: correct the cause, and type the same command again`,
+  );
+}

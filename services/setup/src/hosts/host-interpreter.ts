@@ -1,0 +1,76 @@
+// Takes the steps of host-work.ts on an executor: it passes actions on, and has the answers to waits judged.
+import type { Duration } from '@koi/lib/base/time';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { whyStillWaiting } from './cluster-waits.ts';
+import type { Action, Executor, Step, Wait } from './host-work.ts';
+import { judgeMasters } from './master-wait.ts';
+import {
+  type Interpreter,
+  lacking,
+  type Outcome,
+  patiently,
+  type StepOptions,
+  takeSteps,
+} from './setup-steps.ts';
+import { lineOf } from './shell-lines.ts';
+
+/** The actions whose output is for people. */
+const SHOWN: readonly Action['kind'][] = ['take-services', 'collect'];
+
+/** Surveys the hosts, and plans a command. It changes nothing, and throws if the command is not safe. */
+export type Prepare<Options> = (
+  executor: Executor,
+  session: CommandRun,
+  args: readonly string[],
+  options: Options,
+) => Promise<readonly Step[]>;
+
+export function commandOn<Options extends StepOptions>(
+  executor: Executor,
+  prepare: Prepare<Options>,
+): Run<Options> {
+  return async (session, args, options) => {
+    const steps = await prepare(executor, session, args, options);
+    return await takeSteps(session, interpreterOn(executor), steps, options);
+  };
+}
+
+export function interpreterOn(executor: Executor): Interpreter<Action | Wait> {
+  return {
+    clock: executor.clock,
+    commandOf: (work) => (isWait(work) ? undefined : lineOf(work)),
+    attempt: async (work, waited) =>
+      isWait(work) ? lacking(await look(executor, work, waited)) : await act(executor, work),
+  };
+}
+
+function isWait(work: Action | Wait): work is Wait {
+  return work.kind.startsWith('await-');
+}
+
+async function act(executor: Executor, action: Action): Promise<Outcome> {
+  const said = await patiently(executor.clock, () => executor.act(action));
+  if (!said.succeeded) return { kind: 'failed', said };
+  return { kind: 'done', output: SHOWN.includes(action.kind) ? said.out : '' };
+}
+
+/** What is still missing. Undefined: nothing. */
+async function look(executor: Executor, wait: Wait, waited: Duration): Promise<string | undefined> {
+  const { host } = wait;
+  switch (wait.kind) {
+    case 'await-boot':
+      return (await executor.hasBooted(host)) ? undefined : `${host.name} has not booted yet`;
+    case 'await-charter': {
+      if (await executor.hasCharter(host)) return undefined;
+      const wayBack = `\`koi-setup remove-host ${host.name}\` gives it up, and ends maintenance`;
+      return `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`;
+    }
+    case 'await-masters': {
+      const lack = judgeMasters(wait, await executor.cluster(host), waited);
+      const said = lack?.order && (await executor.act(lack.order));
+      return said?.errors.split('\n')[0] || lack?.missing;
+    }
+    default:
+      return whyStillWaiting(wait, await executor.cluster(host), waited);
+  }
+}

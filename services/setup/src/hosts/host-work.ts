@@ -1,0 +1,121 @@
+// The kinds of steps that change the hosts of a cluster, and what an executor must be able to do for them.
+import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
+import type { Unfinished } from './change-note.ts';
+import type { List, Surveyor } from './cluster-survey.ts';
+import type { Clock, StepOf } from './setup-steps.ts';
+import type { Host, Said } from './shell-host.ts';
+
+export type Daemon = 'elector' | 'runner';
+
+export type PackageFormat = '.deb' | '.rpm' | '.tar.gz';
+
+type Names = readonly string[];
+
+/** `host`: where the work is done. */
+type On<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; host: Host } & Fields>;
+
+type InstallAction =
+  | On<'require-koi'>
+  | On<'install', { file: string; format: PackageFormat }>
+  /** Fails if the host trusts a CA that `first` does not have. */
+  | On<'require-no-cluster', { first: Host }>
+  | On<'create-cluster', { cluster: string | undefined; nodes: readonly WantedNode[] }>
+  /** Does nothing if the host has its files. */
+  | On<'copy-first-bundle', { from: Host }>
+  | On<'show-cluster'>;
+
+type CertificateAction =
+  | On<'issue-certificate', { name: string; votes: boolean }>
+  | On<'renew-certificate', { name: string }>
+  | On<'copy-bundle', { from: Host; withConfig: boolean }>
+  | On<'move-authority', { from: Host }>;
+
+type ServiceAction =
+  | On<'write-without', { services: Names }>
+  | On<'copy-passwords', { from: Host; files: Names }>
+  | On<'stage-services', { from: Host; directory: string; skipped: Names }>
+  | On<'check-services', { stage: string }>
+  | On<'take-services', { skipped: Names; deletes: boolean }>;
+
+type ListAction =
+  | On<'write-note', { note: Unfinished }>
+  | On<'remove-note'>
+  | On<'write-electors', { list: List }>
+  /** Changes the record of a stopped elector (P12). */
+  | On<'continue-with', { survivors: Names }>
+  /** Disables the elector, and removes its record. */
+  | On<'remove-vote', { record: string }>
+  /** Also removes the host's keys and its koi.yaml. */
+  | On<'dismiss', { record: string; withAuthority: boolean }>;
+
+type DaemonAction =
+  /** Starts them now, unless they run, and at each boot. */
+  | On<'enable', { daemons: readonly Daemon[] }>
+  | On<'disable', { daemon: Daemon }>
+  | On<'restart', { daemon: Daemon }>
+  | On<'enable-and-restart-elector'>
+  | On<'stop-elector'>
+  | On<'mark-reboot-due'>
+  | On<'reboot'>;
+
+/** Commands of koi-admin. `name`: the host that they are about. `group`: empty for the services in no group. */
+type Order =
+  | On<'maintenance', { isOn: boolean }>
+  | On<'start-services', { name: string }>
+  | On<'stop-services', { name: string }>
+  | On<'reconfigure', { name: string }>
+  | On<'forget', { name: string }>
+  /** A refusal is no failure. */
+  | On<'forget-lost', { names: Names }>
+  | On<'promote', { name: string; group: string }>
+  | On<'confirm-down', { name: string; group: string }>
+  | On<'accept-loss', { name: string; group: string }>;
+
+type ReportAction =
+  | On<'collect', { folder: string; since: string }>
+  | Readonly<{ kind: 'write-archive'; file: string; folder: string; name: string }>;
+
+export type Action =
+  | InstallAction
+  | CertificateAction
+  | ServiceAction
+  | ListAction
+  | DaemonAction
+  | Order
+  | ReportAction;
+
+/** Waits that are judged by the leader's view, for which `host` is asked. */
+export type ClusterWait =
+  | On<'await-list', { list: List; voters: Names }>
+  | On<'await-votes', { voters: Names }>
+  | On<'await-newcomer', { name: string; runsServices: boolean }>
+  | On<'await-unneeded', { name: string }>
+  | On<'await-all-ready', { names: Names }>
+  /** Fails if a service of that host does. */
+  | On<'await-calm', { name: string }>;
+
+export type Wait =
+  | ClusterWait
+  | On<'await-charter'>
+  | On<'await-boot'>
+  /** Gives orders if a group waits for the lost hosts. */
+  | On<'await-masters', { lost: Names }>;
+
+export type Step = StepOf<Action | Wait>;
+
+/** The only way from a command to the hosts. */
+export interface Executor extends Surveyor {
+  readonly clock: Clock;
+  act(action: Action): Promise<Said>;
+  /** Gives each node an address. */
+  resolve(nodes: readonly WantedNode[]): Promise<readonly ResolvedNode[]>;
+  /** The names of the services in a directory. */
+  services(host: Host, directory: string): Promise<Names>;
+  /** The password files of those services, outside the directory. */
+  passwords(host: Host, directory: string, skipped: Names): Promise<Names>;
+  /** The certificate that the CA on a host has made for `name`. Empty: there is none. */
+  issued(host: Host, name: string): Promise<string>;
+  hasCharter(host: Host): Promise<boolean>;
+  /** Whether the host answers, and has booted since it was marked as due. */
+  hasBooted(host: Host): Promise<boolean>;
+}

@@ -1,0 +1,179 @@
+// Turns each action into the shell command that ssh's executor runs, and that --dry-run prints.
+import { join } from 'node:path';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { linesOfNote } from './change-note.ts';
+import { PKI, REBOOT_DUE, UNFINISHED } from './host-facts.ts';
+import type { Action, PackageFormat } from './host-work.ts';
+import { type Host, inTurn, on, words } from './shell-host.ts';
+
+/** The path of the copied package. Only root can write there, so nobody else can replace the package. */
+const PACKAGE = '/var/cache/koi-package';
+
+const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
+  '.deb': `apt-get install -y ${PACKAGE}.deb`,
+  '.rpm': `if command -v dnf; then dnf install -y ${PACKAGE}.rpm; else rpm -U --replacepkgs ${PACKAGE}.rpm; fi`,
+  '.tar.gz': `mkdir ${PACKAGE} && tar -xzf ${PACKAGE}.tar.gz -C ${PACKAGE} && ${PACKAGE}/*/install`,
+};
+
+const UNPACK_BUNDLE = 'tar -x -C /etc/koi';
+
+type Lines = { readonly [Kind in Action['kind']]: (action: Action & { kind: Kind }) => string };
+
+const LINES: Lines = {
+  'require-koi'({ host }) {
+    const missing = words('koi is not installed on this host: install it with --package');
+    return `${on(host, 'command -v koi-elector')} >/dev/null || { echo ${missing} >&2; false; }`;
+  },
+  install({ host, file, format }) {
+    const line = inTurn(
+      `rm -rf ${PACKAGE}*`,
+      `cat >${PACKAGE}${format}`,
+      INSTALLERS[format],
+      `rm -r ${PACKAGE}*`,
+    );
+    return `${on(host, line)} <${words(file)}`;
+  },
+  'require-no-cluster'({ host, first }) {
+    const trusted = on(host, 'cat /etc/koi/tls/ca.pem 2>/dev/null; true');
+    const own = on(first, `cat ${PKI}/ca.pem 2>/dev/null; true`);
+    const why = words(
+      `${host.name} belongs to a cluster already, and ${first.name} does not have its CA.`,
+      'To bring back a host that was installed anew, type on a host that works: koi-setup add-host NAME',
+      `If another host has ${PKI}, name it first. ` +
+        'If that is lost, see "The CA is lost" in the manual, operation/certificates.md.',
+    );
+    // The second line of a certificate has its serial number, which is random.
+    const compare = `trusted=$(${trusted} | sed -n 2p); [ -z "$trusted" ] || ${own} | grep -qxF -- "$trusted"`;
+    return `${compare} || { printf '%s\\n' ${why} >&2; false; }`;
+  },
+  'create-cluster'({ host, cluster, nodes }) {
+    const named = nodes.map(({ name, address }) => (address ? `${name}=${address}` : name));
+    const called = cluster === undefined ? '' : `--cluster ${cluster} `;
+    // The hosts may have a release without koi-setup.
+    const init = `koi-admin pki init ${called}--name ${host.name} ${named.join(' ')}`;
+    return on(host, `test -e ${PKI}/ca.pem || ${init}`);
+  },
+  'copy-first-bundle'({ host, from }) {
+    const has = on(host, 'test -e /etc/koi/tls/host.key');
+    const pack = on(from, `koi-admin pki bundle ${host.name}`);
+    return `${has} || ${pack} | ${on(host, UNPACK_BUNDLE)}`;
+  },
+  'show-cluster'({ host }) {
+    const look = 'koi-admin get-cluster';
+    // Exit code 3: there is no leader yet.
+    const wait = `for try in $(seq 60); do ${look} --check >/dev/null 2>&1; [ $? = 3 ] || break; sleep 0.5; done`;
+    return on(host, `${wait}; ${look}`);
+  },
+
+  'issue-certificate'({ host, name, votes }) {
+    const node = `${PKI}/nodes/${name}`;
+    const keepOld = `{ ! test -e ${node} || mv ${node} ${PKI}/nodes/.${name}.$(date +%s); }`;
+    const roles = votes ? ['--runner', '--elector'] : ['--runner'];
+    return on(host, inTurn(keepOld, words('koi-setup', 'pki', 'issue', name, ...roles)));
+  },
+  'renew-certificate': ({ host, name }) => setup(host, 'pki', 'renew', name, '--new-key'),
+  'copy-bundle'({ host, from, withConfig }) {
+    const pack = setup(from, 'pki', 'bundle', host.name, ...(withConfig ? [] : ['--tls-only']));
+    return `${pack} | ${on(host, UNPACK_BUNDLE)}`;
+  },
+  'move-authority'({ host, from }) {
+    const unpack = inTurn(
+      `rm -rf ${PKI}.new`,
+      `mkdir -m 700 ${PKI}.new`,
+      `tar -x -p -C ${PKI}.new`,
+      `sync -f ${PKI}.new`,
+      `mv -T ${PKI}.new ${PKI}`,
+    );
+    return `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`;
+  },
+
+  'write-without': ({ host, services }) => setup(host, 'write-without', ...services),
+  'copy-passwords'({ host, from, files }) {
+    const pack = words('tar', '-c', '-h', '-C', '/', '--', ...files.map((path) => path.slice(1)));
+    return `${on(from, pack)} | ${on(host, 'tar -x -p --skip-old-files -C /')}`;
+  },
+  'stage-services'({ host, from, directory, skipped }) {
+    const pack = on(from, words('tar', '-c', '-C', directory, '.'));
+    return `${pack} | ${setup(host, 'stage-services', ...skipped)}`;
+  },
+  'check-services': ({ host, stage }) => admin(host, 'check-config', '--services', stage),
+  'take-services': ({ host, skipped, deletes }) =>
+    setup(host, 'take-services', ...(deletes ? ['--delete'] : []), ...skipped),
+
+  'write-note'({ host, note }) {
+    const print = words('printf', '%s\\n', ...linesOfNote(note));
+    return on(host, `${print} >${UNFINISHED} && sync ${UNFINISHED}`);
+  },
+  'remove-note': ({ host }) => on(host, `rm -f ${UNFINISHED}`),
+  'write-electors'({ host, list }) {
+    const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
+    return setup(host, 'write-electors', ...entries);
+  },
+  'continue-with': ({ host, survivors }) =>
+    on(host, words('koi-elector', 'continue-with', ...survivors)),
+  'remove-vote': ({ host, record }) => on(host, removeVote(record)),
+  dismiss({ host, record, withAuthority }) {
+    const files = ['host.key', 'host.pem', 'ca.pem'].map((file) => `/etc/koi/tls/${file}`);
+    const removeKeys = words('rm', '-rf', ...(withAuthority ? [PKI] : []), ...files);
+    const moveConfig = `mv ${CONFIG_FILE} ${CONFIG_FILE}.removed`;
+    return on(host, inTurn(removeVote(record), removeKeys, moveConfig));
+  },
+
+  enable: ({ host, daemons }) =>
+    on(host, `systemctl enable --now ${daemons.map((one) => `koi-${one}`).join(' ')}`),
+  disable: ({ host, daemon }) => on(host, `systemctl disable --now koi-${daemon}`),
+  restart: ({ host, daemon }) => on(host, `systemctl restart koi-${daemon}`),
+  'enable-and-restart-elector': ({ host }) =>
+    on(host, 'systemctl enable koi-elector && systemctl restart koi-elector'),
+  'stop-elector': ({ host }) => on(host, 'systemctl stop koi-elector'),
+  'mark-reboot-due': ({ host }) => on(host, `touch ${REBOOT_DUE}`),
+  reboot({ host }) {
+    const line = on(host, 'systemctl reboot');
+    // ssh ends with 255 if the host closes the connection first.
+    return host.destination === '' ? line : `${line} || [ $? = 255 ]`;
+  },
+
+  maintenance: ({ host, isOn }) => admin(host, 'maintenance', isOn ? 'on' : 'off', '--wait'),
+  'start-services': ({ host, name }) => admin(host, 'start', name),
+  'stop-services': ({ host, name }) => admin(host, 'stop', name, '--wait'),
+  reconfigure: ({ host, name }) => admin(host, 'reconfigure', name),
+  forget: ({ host, name }) => admin(host, 'forget', name),
+  'forget-lost': ({ host, names }) =>
+    on(host, `${names.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
+  promote: ({ host, name, group }) => admin(host, 'promote', name, ...inGroup(group), '--wait'),
+  'confirm-down': ({ host, name, group }) =>
+    admin(host, 'confirm-down', name, ...inGroup(group), '--yes'),
+  'accept-loss': ({ host, name, group }) =>
+    admin(host, 'promote', name, ...inGroup(group), '--accept-loss', '--yes'),
+
+  // A host that fails at this has its error in the report.
+  collect({ host, folder, since }) {
+    const pack = setup(host, 'collect', `--since=${since}`);
+    const missing = words(join(folder, 'missing.txt'));
+    const unpack = words('tar', '-x', '--no-same-owner', '-C', folder);
+    return `if { ${pack} | ${unpack}; } 2>${missing}; then rm ${missing}; else cat ${missing}; fi`;
+  },
+  'write-archive': ({ file, folder, name }) =>
+    `umask 077 && ${words('tar', '-c', '-z', '-f', file, '-C', folder, name)}`,
+};
+
+export function lineOf(action: Action): string {
+  // TypeScript cannot see that the function and the action are of the same kind.
+  return (LINES[action.kind] as (action: Action) => string)(action);
+}
+
+function setup(host: Host, ...all: readonly string[]): string {
+  return on(host, words('koi-setup', ...all));
+}
+
+function admin(host: Host, ...all: readonly string[]): string {
+  return on(host, words('koi-admin', ...all));
+}
+
+function inGroup(group: string): readonly string[] {
+  return group === '' ? [] : ['--group', group];
+}
+
+function removeVote(record: string): string {
+  return inTurn('systemctl disable --now koi-elector', words('rm', '-f', record));
+}

@@ -1,0 +1,57 @@
+// The executor for real hosts: each action and each question is a shell command.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { resolveNodes } from '../pki/node-address.ts';
+import { PKI, REBOOT_DUE } from './host-facts.ts';
+import type { Executor } from './host-work.ts';
+import { REAL_CLOCK } from './setup-steps.ts';
+import { ask, type Host, runLine, words } from './shell-host.ts';
+import { lineOf } from './shell-lines.ts';
+import { SSH_SURVEYOR } from './ssh-survey.ts';
+
+export const SSH: Executor = {
+  ...SSH_SURVEYOR,
+  clock: REAL_CLOCK,
+  act: (action) => runLine(lineOf(action)),
+  resolve: (nodes) => resolveNodes(nodes),
+  services: (host, directory) => listOn(host, 'list-services', directory, []),
+  async passwords(host, directory, skipped) {
+    const listed = await listOn(host, 'list-passwords', directory, skipped);
+    return listed.filter((path) => path.startsWith('/'));
+  },
+  async issued(host, name) {
+    const { out } = await ask(host, `cat ${PKI}/nodes/${name}/host.pem`);
+    return out.includes('CERTIFICATE') ? out : '';
+  },
+  async hasCharter(host) {
+    const { out } = await ask(host, 'koi-admin local -o json');
+    return /"charterTerm":"[1-9]/.test(out);
+  },
+  async hasBooted(host) {
+    const { out } = await ask(host, `test -e ${REBOOT_DUE} || echo booted`);
+    return out.includes('booted');
+  },
+};
+
+/** Its actions have the terminal, so people see an installation at work. The machine needs no bash for them. */
+export const ATTENDED_SSH: Executor = {
+  ...SSH,
+  async act(action) {
+    const [code] = await once(spawn('sh', ['-c', lineOf(action)], { stdio: 'inherit' }), 'exit');
+    return { succeeded: code === 0, code, out: '', errors: '' };
+  },
+};
+
+async function listOn(
+  host: Host,
+  command: string,
+  directory: string,
+  skipped: readonly string[],
+): Promise<readonly string[]> {
+  const line = words('koi-setup', command, directory, ...skipped);
+  const { succeeded, out, errors } = await ask(host, line);
+  if (!succeeded)
+    throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
+  return out.split('\n').filter(Boolean);
+}
