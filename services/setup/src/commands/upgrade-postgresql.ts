@@ -4,11 +4,10 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
-import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
-import { printNotes, type Step, takeShellSteps } from '../hosts/shell-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
-import { adoptionSteps, askIdentity } from '../upgrade/adoption-steps.ts';
+import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
+import { adoptionSteps } from '../upgrade/adoption-steps.ts';
 import {
   backSteps,
   convertSteps,
@@ -16,20 +15,22 @@ import {
   openSteps,
   tendSteps,
 } from '../upgrade/conversion-steps.ts';
-import { askGroup } from '../upgrade/database-group.ts';
+import { SSH_UPGRADE } from '../upgrade/ssh-upgrade.ts';
 import { commandOf, courseOf } from '../upgrade/upgrade-course.ts';
+import type { UpgradeExecutor } from '../upgrade/upgrade-executor.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
+import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
 import {
   chooseWayBack,
   databaseIn,
   describeMoves,
   describePlan,
-  isStrict,
   movesIn,
   requireCalm,
 } from '../upgrade/upgrade-plan.ts';
+import type { Step } from '../upgrade/upgrade-steps.ts';
 
-interface UpgradeOptions extends SurveyOptions {
+export interface UpgradeOptions extends SurveyOptions {
   readonly programs?: string;
   readonly wayBack?: string;
   readonly finish?: boolean;
@@ -42,8 +43,10 @@ interface UpgradeOptions extends SurveyOptions {
 interface Job {
   readonly session: CommandRun;
   readonly options: UpgradeOptions;
+  readonly executor: UpgradeExecutor;
   readonly seen: Survey;
   readonly hosts: UpgradeHosts;
+  readonly interpreter: UpgradeInterpreter;
   readonly version: number;
 }
 
@@ -51,15 +54,25 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
   if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
   if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
     throw misused('--programs needs an absolute path with letters, digits and /._+-');
-  const seen = await survey(session, SSH_SURVEYOR, options);
+  return await upgradePostgresql(session, SSH_UPGRADE, Number(written), options);
+};
+
+export async function upgradePostgresql(
+  session: CommandRun,
+  executor: UpgradeExecutor,
+  version: number,
+  options: UpgradeOptions,
+): Promise<undefined> {
+  const seen = await survey(session, executor, options);
   ledCluster(seen);
-  const job = { session, options, seen, hosts: new UpgradeHosts(seen), version: Number(written) };
-  const { hosts, version } = job;
+  const hosts = new UpgradeHosts(executor, seen);
+  const interpreter = new UpgradeInterpreter(hosts, executor.clock, () => session.terminal.wall());
+  const job = { session, options, executor, seen, hosts, interpreter, version };
   await hosts.look();
   const wish = options.finish ? 'finish' : options.goBack ? 'go-back' : 'upgrade';
   const course = courseOf(wish, version, hosts.stored);
   if (course.kind === 'refuse') throw refused(course.text, course.remedy);
-  if (course.kind === 'nothing') return await take(job, [{ title: course.text }]);
+  if (course.kind === 'nothing') return await take(job, [remark(course.text)]);
   if (course.kind === 'begin')
     return await (options.adopt === undefined
       ? begin(job, course.number)
@@ -76,10 +89,10 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
   await goBack(job, upgrade);
   if (wish === 'go-back' || options.dryRun) return undefined;
   throw refused('the interrupted upgrade has gone back', `\`${commandOf(upgrade)}\` begins anew`);
-};
+}
 
-function take({ session, options }: Job, steps: readonly Step[]): Promise<undefined> {
-  return takeShellSteps(session, steps, options);
+function take({ session, interpreter, options }: Job, steps: readonly Step[]): Promise<undefined> {
+  return takeSteps(session, interpreter, steps, options);
 }
 
 /** Prints sentences, also in a dry run, and then asks. */
@@ -90,7 +103,7 @@ async function confirm(
   notes: readonly string[],
 ): Promise<void> {
   const { session, options } = job;
-  await takeShellSteps(session, [{ title }], {});
+  await takeSteps(session, job.interpreter, [remark(title)], {});
   printNotes(session, notes);
   if (options.yes || options.dryRun) return;
   await confirmByTyping(session, { word, needs: 'upgrade-postgresql', risks: [] });
@@ -103,11 +116,8 @@ async function checkHosts(
   primary: string,
 ) {
   const { session, hosts, version, options } = job;
-  await takeShellSteps(
-    session,
-    [{ title: `checks PostgreSQL ${version} on ${names.join(', ')}` }],
-    {},
-  );
+  const title = `checks PostgreSQL ${version} on ${names.join(', ')}`;
+  await takeSteps(session, job.interpreter, [remark(title)], {});
   const programs = options.programs?.replace(/(.)\/+$/, '$1');
   return await onAll(names, (name) =>
     hosts.request(name, { step, version, programs, isPrimary: name === primary }),
@@ -125,7 +135,7 @@ async function begin(job: Job, number: number): Promise<undefined> {
   const answers = await checkHosts(job, 'check', names, primary);
   const moves = movesIn(answers);
   if (Object.values(moves).every(({ old }) => old.version === version))
-    return await take(job, [{ title: `all hosts have PostgreSQL ${version} already` }]);
+    return await take(job, [remark(`all hosts have PostgreSQL ${version} already`)]);
   const odd = names.find((name) => moves[name]?.old.version !== moves[primary]?.old.version);
   if (odd !== undefined)
     throw refused(
@@ -149,7 +159,7 @@ async function begin(job: Job, number: number): Promise<undefined> {
     describePlan(upgrade, answers, hosts),
   );
   if (options.dryRun) return undefined;
-  const now = await askGroup(hosts, service);
+  const now = await hosts.group(service);
   if (
     now.epoch !== group.epoch ||
     now.manual ||
@@ -161,19 +171,19 @@ async function begin(job: Job, number: number): Promise<undefined> {
     );
 
   // From here on, the end of this process would leave the database down.
-  const conversion = { upgrade, isCancelled: false };
-  outlastTerminal();
+  const { conversion } = job.interpreter;
+  job.executor.outlastTerminal();
   session.terminal.onInterrupt(() => {
     if (conversion.isCancelled) process.exit(130);
     conversion.isCancelled = true;
   });
   try {
-    await take(job, convertSteps(hosts, conversion, group, isStrict(group, service)));
-    await take(job, openSteps(hosts, conversion.upgrade));
+    await take(job, convertSteps(upgrade, group));
+    await take(job, openSteps(hosts, conversion.withFindings(upgrade)));
   } catch (error) {
     await recover(job, error);
   }
-  return await take(job, tendSteps(hosts, conversion.upgrade));
+  return await take(job, tendSteps(hosts, conversion.withFindings(upgrade)));
 }
 
 /** Does at once what the command would do if it were typed again. Throws unless that is to continue. */
@@ -201,7 +211,7 @@ async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
       `risk: ${wayBack} has no standby until the other hosts have copied it`,
     ]);
   }
-  outlastTerminal();
+  job.executor.outlastTerminal();
   await take(job, steps);
 }
 
@@ -228,7 +238,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
       'if you want to lose them, type `koi-admin demote --wait` first',
     );
   }
-  const identity = await askIdentity(hosts, primary, service);
+  const identity = await hosts.identity(primary, service);
   const moves = movesIn(await checkHosts(job, 'check-converted', names, primary));
   const others = names.filter((name) => name !== primary).join(', ');
   await confirm(
@@ -241,5 +251,5 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
       'all services of these hosts stop for a moment, and maintenance ends',
     ],
   );
-  return await take(job, adoptionSteps(hosts, database, { primary, moves, version }, identity));
+  return await take(job, adoptionSteps(database, { primary, moves, version }, identity));
 }

@@ -85,7 +85,7 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
 }
 
 /** The settings that the service has after this step; undefined if it does not change them. */
-function settingsAfter(request: UpgradeRequest, host: string): LayoutSettings | undefined {
+export function settingsAfter(request: UpgradeRequest, host: string): LayoutSettings | undefined {
   if (request.step === 'adopt') return request.move.nextSettings;
   if (request.step === 'open') return request.upgrade.moves[host]?.nextSettings;
   return request.step === 'undo' ? request.upgrade.moves[host]?.oldSettings : undefined;

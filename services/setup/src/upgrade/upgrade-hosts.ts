@@ -1,6 +1,7 @@
 // Reaches the hosts during a major upgrade, and remembers what each has stored. Any of them may die meanwhile.
-
+import { fromJsonString } from '@bufbuild/protobuf';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
   parseUpgradeJson,
@@ -14,15 +15,13 @@ import {
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
-import { ask, type Host, on, overSsh, runLine, type Said, words } from '../hosts/shell-host.ts';
-import { runPatiently } from '../hosts/shell-steps.ts';
-import { askCluster } from '../hosts/ssh-survey.ts';
+import { patiently } from '../hosts/setup-steps.ts';
+import { type Host, overSsh, type Said } from '../hosts/shell-host.ts';
+import { type DatabaseGroup, groupWith } from './database-group.ts';
+import type { HostRequest, Order, UpgradeExecutor } from './upgrade-executor.ts';
 
 /** Clients may be waiting, and ssh itself would wait for a dead host for hours. */
 const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
-
-/** A step goes on when its command is killed. The next one waits for it. */
-const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
 
 /** A login may print something first. */
 function lastLine({ out }: Said): string {
@@ -62,11 +61,13 @@ export class UpgradeHosts {
   readonly facts = new Map<string, UpgradeFacts>();
   /** The others, each with the reason. */
   readonly absent: Map<string, string>;
+  readonly #executor: UpgradeExecutor;
   readonly #hosts: ReadonlyMap<string, Host>;
   readonly #voters: readonly string[];
   #turn = 0;
 
-  constructor({ members, absent, user, via }: Survey) {
+  constructor(executor: UpgradeExecutor, { members, absent, user, via }: Survey) {
+    this.#executor = executor;
     const options = IMPATIENT.flatMap((option) => ['-o', option]);
     this.#hosts = new Map(
       members.map((one) => [
@@ -86,7 +87,7 @@ export class UpgradeHosts {
 
   async look(): Promise<void> {
     const answers = await onAll([...this.#hosts.keys()], (name) =>
-      ask(this.#host(name), 'koi-setup describe-postgresql'),
+      this.#executor.describe(this.#host(name)),
     );
     this.facts.clear();
     for (const [name, said] of answers) {
@@ -106,7 +107,7 @@ export class UpgradeHosts {
   }
 
   async request(name: string, request: UpgradeRequest): Promise<UpgradeAnswer> {
-    return this.#answer(name, await runLine(this.#line(name, request)));
+    return this.#answer(name, await this.#executor.request({ host: this.#host(name), request }));
   }
 
   /** The host stores the upgrade first. */
@@ -121,33 +122,56 @@ export class UpgradeHosts {
   /** Sends the old primary's new files to a standby. That host's own stage stays as it is. */
   async link(name: string, upgrade: Upgrade): Promise<void> {
     const own = this.facts.get(upgrade.primary)?.upgrade ?? upgrade;
-    const pack = this.#line(upgrade.primary, this.#storing(upgrade.primary, 'pack', own));
-    const link = this.#line(name, this.#storing(name, 'link', upgrade));
-    this.#answer(name, await runLine(`${pack} | ${link}`));
+    const pack = this.#addressed(upgrade.primary, 'pack', own);
+    const link = this.#addressed(name, 'link', upgrade);
+    this.#answer(name, await this.#executor.pipe(pack, link));
   }
 
   /** Runs koi-admin on a host that votes. */
-  admin(...line: readonly string[]): Promise<Said> {
-    return runPatiently(on(this.#viewer, words('koi-admin', ...line)));
+  admin(order: Order): Promise<Said> {
+    const viewer = this.#viewer;
+    return patiently(this.#executor.clock, () => this.#executor.order(viewer, order));
   }
 
-  async order(...line: readonly string[]): Promise<readonly string[]> {
-    const said = await this.admin(...line);
+  /** Throws if the order is refused. */
+  async order(order: Order): Promise<void> {
+    const said = await this.admin(order);
     if (!said.succeeded)
       throw refused(said.errors.replaceAll(/^koi-admin: \w+: /gm, '') || said.out);
-    return [];
   }
 
   /** Undefined: nobody leads. */
   async cluster(): Promise<Cluster | undefined> {
-    const cluster = await askCluster(this.#viewer);
+    const cluster = await this.#executor.cluster(this.#viewer);
     // The next question goes to another host, in case this one has died.
     if (cluster === undefined) this.#turn += 1;
     return cluster?.leader === '' ? undefined : cluster;
   }
 
-  ask(name: string, line: string): Promise<Said> {
-    return ask(this.#host(name), line);
+  /** Throws if nobody leads. */
+  async group(service: string): Promise<DatabaseGroup> {
+    const cluster = await this.cluster();
+    if (cluster === undefined)
+      throw refused('nobody leads', 'start electors until a majority is connected');
+    return groupWith(service, cluster);
+  }
+
+  /** What the cluster calls its database: the first word of the text that the last primary has stored. */
+  async identity(name: string, service: string): Promise<string> {
+    const { out } = await this.#executor.local(this.#host(name));
+    const values = out
+      .split('\n')
+      .filter((line) => line.startsWith('{'))
+      .map((line) => fromJsonString(GetLocalResponseSchema, line, { ignoreUnknownFields: true }))
+      .flatMap(({ runner, groups }) =>
+        [runner, ...groups].flatMap((one) => one?.bulletin?.values ?? []),
+      );
+    const [identity] = /^\d+/.exec(values.find((one) => one.service === service)?.text ?? '') ?? [];
+    if (identity !== undefined) return identity;
+    throw refused(
+      `koi-runner on ${name} knows of no earlier primary`,
+      'start it. A cluster that has never had a primary takes these data with first-host',
+    );
   }
 
   get #viewer(): Host {
@@ -170,13 +194,8 @@ export class UpgradeHosts {
     return { step, upgrade, expected: standingOf(facts?.upgrade) };
   }
 
-  #line(name: string, request: UpgradeRequest): string {
-    // Statistics take long, and must not delay the way back. Several standbys may read the patch at once.
-    const lock = request.step === 'tend' || request.step === 'pack' ? [] : ONE_AT_A_TIME;
-    return on(
-      this.#host(name),
-      words(...lock, 'koi-setup', 'upgrade-step', JSON.stringify(request)),
-    );
+  #addressed(name: string, step: UpgradeStep, upgrade: Upgrade): HostRequest {
+    return { request: this.#storing(name, step, upgrade), host: this.#host(name) };
   }
 
   #answer(name: string, said: Said): UpgradeAnswer {

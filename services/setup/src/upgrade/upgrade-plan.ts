@@ -1,13 +1,12 @@
 // Checks the cluster and each host before an upgrade, and says what will happen.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { CommitPolicy } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import type { Move, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
-import { type DatabaseGroup, groupWith } from './database-group.ts';
+import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
 import { commandOf } from './upgrade-course.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
@@ -75,11 +74,6 @@ export function chooseWayBack({ service, group }: Database, named: string | unde
       without,
     );
   return wayBack;
-}
-
-export function isStrict({ runners, master }: DatabaseGroup, service: string): boolean {
-  const own = runners.find(({ name }) => name === master)?.services;
-  return own?.find(({ name }) => name === service)?.replication?.commits === CommitPolicy.STRICT;
 }
 
 export function movesIn(answers: ReadonlyMap<string, UpgradeAnswer>): Record<string, Move> {

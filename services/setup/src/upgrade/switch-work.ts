@@ -1,0 +1,92 @@
+// Takes the steps that give hosts the new data or the old ones again, and that remove the old ones.
+import { unreachable } from '@koi/lib/base/assert';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
+import type { SwitchWork } from './upgrade-steps.ts';
+
+type WorkOf<Kind> = Extract<SwitchWork, { kind: Kind }>;
+
+/** For a host for which clients do not wait. If its data cannot be linked, the agent copies the primary. */
+async function bringAlong(hosts: UpgradeHosts, name: string, upgrade: Upgrade) {
+  const { end } = await hosts.take(name, 'stop', upgrade);
+  const isLinked = end === upgrade.end && hosts.facts.has(upgrade.primary);
+  const failure = isLinked ? await hosts.link(name, upgrade).catch(messageOf) : undefined;
+  await hosts.take(name, 'open', upgrade);
+  await hosts.order({ kind: 'reconfigure', name });
+  if (isLinked && failure === undefined) return [`${name} has linked its data`];
+  return [`${name} copies the primary, unless it has the new data${failure ? `: ${failure}` : ''}`];
+}
+
+async function noteUpgraded(hosts: UpgradeHosts, work: WorkOf<'note-upgraded'>) {
+  const { upgrade, keeper, ready, later } = work;
+  if (keeper !== undefined) await hosts.take(keeper, 'keep', upgrade);
+  const upgraded: Upgrade = { ...upgrade, stage: 'upgraded' };
+  await hosts.takeOnAll(ready, 'note', upgraded);
+  const notes = await onAll(later, async (name) => {
+    const told = await bringAlong(hosts, name, upgrade);
+    await hosts.take(name, 'note', upgraded);
+    return told;
+  });
+  return [...notes.values()].flat();
+}
+
+async function undo(hosts: UpgradeHosts, { upgrade, names, demotes }: WorkOf<'undo'>) {
+  for (const name of names) await hosts.take(name, 'note', upgrade);
+  if (demotes) {
+    const { option } = await hosts.group(upgrade.service);
+    await hosts.order({ kind: 'demote', waits: true, option });
+  }
+  const answers = await hosts.takeOnAll(names, 'undo', upgrade);
+  await hosts.takeOnAll(names, 'note', { ...upgrade, stage: 'returning' });
+  await hosts.order({ kind: 'reconfigure' });
+  return notesOf(answers);
+}
+
+/** `refusal`: the message if there is none. */
+async function primaryOf(hosts: UpgradeHosts, service: string, refusal: string): Promise<string> {
+  const { master, isServed } = await hosts.group(service);
+  if (!isServed) throw refused(refusal, '`koi-admin why` shows the cause');
+  return master;
+}
+
+/** Resolves with sentences for people. */
+export async function switchData(
+  hosts: UpgradeHosts,
+  work: SwitchWork,
+): Promise<readonly string[]> {
+  const { upgrade } = work;
+  const { service } = upgrade;
+  switch (work.kind) {
+    case 'open':
+      // No host may start it while another would still go back without asking.
+      await hosts.takeOnAll(work.unaware, 'note', upgrade);
+      await hosts.takeOnAll(work.names, 'open', upgrade);
+      await hosts.order({ kind: 'reconfigure' });
+      return [];
+    case 'note-upgraded':
+      return await noteUpgraded(hosts, work);
+    case 'tend': {
+      const primary = await primaryOf(hosts, service, `${service} has no primary`);
+      return (await hosts.take(primary, 'tend', upgrade)).notes;
+    }
+    case 'undo':
+      return await undo(hosts, work);
+    case 'note-gone-back':
+      await hosts.takeOnAll(work.names, 'note', upgrade);
+      return [work.result];
+    case 'give-up-way-back':
+      await primaryOf(hosts, service, `${service} has no primary, so the old data stay`);
+      for (const name of work.names) await hosts.take(name, 'note', upgrade);
+      return [];
+    case 'bring-along':
+      return await bringAlong(hosts, work.name, upgrade);
+    case 'clean':
+      await hosts.takeOnAll(work.names, 'clean', upgrade);
+      await hosts.takeOnAll(work.names, 'note', { ...upgrade, stage: 'finished' });
+      return [];
+    default:
+      return unreachable(work);
+  }
+}

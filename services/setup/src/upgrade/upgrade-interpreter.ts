@@ -1,0 +1,93 @@
+// Gives the steps of a major upgrade their meaning. It is the same code for real hosts and for hosts in memory.
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import type { WallTime } from '@koi/lib/base/time';
+import { whyNotReady } from '../hosts/host-readiness.ts';
+import { type Clock, type Interpreter, lacking, type Outcome } from '../hosts/setup-steps.ts';
+import { adoptData } from './adoption-work.ts';
+import { Conversion } from './conversion-work.ts';
+import { groupWith, whyNotStopped } from './database-group.ts';
+import { switchData } from './switch-work.ts';
+import type { Order } from './upgrade-executor.ts';
+import type { UpgradeHosts } from './upgrade-hosts.ts';
+import type { Serve, UpgradeWork } from './upgrade-steps.ts';
+
+export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
+  readonly clock: Clock;
+  readonly conversion: Conversion;
+  readonly #hosts: UpgradeHosts;
+  /** The steps that have cleared failures. Each does so only once. */
+  readonly #recovered = new Set<Serve>();
+  #foundTasks: readonly string[] = [];
+
+  constructor(hosts: UpgradeHosts, clock: Clock, wall: () => WallTime) {
+    this.clock = clock;
+    this.conversion = new Conversion(hosts, wall);
+    this.#hosts = hosts;
+  }
+
+  /** The commands of a step depend on the answers of the hosts. */
+  commandOf(): undefined {
+    return undefined;
+  }
+
+  async attempt(work: UpgradeWork): Promise<Outcome> {
+    const hosts = this.#hosts;
+    switch (work.kind) {
+      case 'prepare':
+      case 'demote':
+      case 'compare':
+      case 'convert':
+      case 'link':
+      case 'note-open':
+        return { kind: 'done', notes: await this.conversion.take(work) };
+      case 'stop-services':
+      case 'adopt':
+        return { kind: 'done', notes: await adoptData(hosts, work) };
+      case 'tend':
+        this.#foundTasks = await switchData(hosts, work);
+        return { kind: 'done' };
+      case 'list-tasks':
+        return { kind: 'done', notes: [...this.#foundTasks, ...work.tasks] };
+      case 'serve':
+        return lacking(await this.#serve(work));
+      case 'await-stopped':
+        return lacking(whyNotStopped(await hosts.group(work.service), work.names));
+      case 'await-ready': {
+        const cluster = await hosts.cluster();
+        if (cluster === undefined) return lacking('nobody leads');
+        return lacking(work.names.map((name) => whyNotReady(cluster, name)).find(Boolean));
+      }
+      default:
+        return { kind: 'done', notes: await switchData(hosts, work) };
+    }
+  }
+
+  /**
+   * Resolves with what is missing. The order ends manual mode in the same commit as it accepts a loss. So a command that
+   * is typed again never accepts a second one.
+   */
+  async #serve(work: Serve): Promise<string | undefined> {
+    const { service, candidates, acceptsLoss } = work;
+    const cluster = await this.#hosts.cluster();
+    if (cluster === undefined) return 'nobody leads';
+    if (cluster.maintenance) return 'maintenance is on: `koi-admin maintenance off` ends it';
+    const { manual, isServed, runners, option, waiting } = groupWith(service, cluster);
+    if (isServed && !manual) return undefined;
+    // A service fails if its settings have changed much later than its data.
+    if (!this.#recovered.has(work) && runners.some(({ state }) => state === RunnerState.FAILED)) {
+      this.#recovered.add(work);
+      await this.#hosts.admin({ kind: 'recover', option });
+    }
+    if (!manual) return waiting || 'nobody is primary yet';
+    const name = candidates.find((candidate) =>
+      runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),
+    );
+    if (name === undefined && candidates.length > 0) return `${candidates[0]} is not heard`;
+    const order: Order =
+      name === undefined
+        ? { kind: 'elect', option }
+        : { kind: 'promote', name, acceptsLoss, option };
+    const { errors } = await this.#hosts.admin(order);
+    return errors.split('\n')[0]?.replace('koi-admin: error: ', '') || 'nobody is primary yet';
+  }
+}

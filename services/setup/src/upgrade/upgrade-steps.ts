@@ -1,0 +1,78 @@
+// The kinds of steps in the plans of a major upgrade. upgrade-interpreter.ts says what each one does.
+import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import type { StepOf } from '../hosts/setup-steps.ts';
+
+type Names = readonly string[];
+
+/** The words that name the database's group to koi-admin. */
+export type GroupOption = readonly string[];
+
+/** These steps hand their findings to the next ones, and Ctrl-C ends the command before any of them. */
+export type ConversionWork = { readonly upgrade: Upgrade } & (
+  | { readonly kind: 'prepare'; readonly standbys: Names }
+  | { readonly kind: 'demote'; readonly option: GroupOption }
+  /** `needsStandby`: commits need a standby besides the way back. */
+  | { readonly kind: 'compare'; readonly standbys: Names; readonly needsStandby: boolean }
+  | { readonly kind: 'convert' }
+  /** `epoch`: that of the old primary. */
+  | { readonly kind: 'link'; readonly epoch: bigint }
+  | { readonly kind: 'note-open'; readonly names: Names }
+);
+
+/** These steps need nothing but what the hosts have stored. Each host stores `upgrade` before it works. */
+export type SwitchWork = {
+  readonly upgrade: Upgrade;
+} & /** `unaware`: the hosts in sync that have not stored the stage yet. */
+(
+  | { readonly kind: 'open'; readonly unaware: Names; readonly names: Names }
+  /** `keeper` keeps the old data, `ready` need only the new stage, and `later` still have the old version. */
+  | {
+      readonly kind: 'note-upgraded';
+      readonly keeper: string | undefined;
+      readonly ready: Names;
+      readonly later: Names;
+    }
+  | { readonly kind: 'tend' }
+  /** `demotes`: the new version may be the primary. */
+  | { readonly kind: 'undo'; readonly names: Names; readonly demotes: boolean }
+  | { readonly kind: 'note-gone-back'; readonly names: Names; readonly result: string }
+  | { readonly kind: 'give-up-way-back'; readonly names: Names }
+  | { readonly kind: 'bring-along'; readonly name: string }
+  | { readonly kind: 'clean'; readonly names: Names }
+);
+
+export type AdoptionWork =
+  | { readonly kind: 'stop-services'; readonly names: Names; readonly option: GroupOption }
+  /** `identity`: what the cluster calls its database. */
+  | ({
+      readonly kind: 'adopt';
+      readonly names: Names;
+      readonly option: GroupOption;
+      readonly identity: string;
+    } & Pick<Upgrade, 'primary' | 'moves'>);
+
+/** Ends the manual mode in which the command has put the group, and waits for a primary. */
+export interface Serve {
+  readonly kind: 'serve';
+  readonly service: string;
+  /** The hosts that may be promoted, the best first. None: koi chooses. */
+  readonly candidates: Names;
+  readonly acceptsLoss: boolean;
+}
+
+export type UpgradeWork =
+  | ConversionWork
+  | SwitchWork
+  | AdoptionWork
+  | Serve
+  | { readonly kind: 'await-stopped'; readonly service: string; readonly names: Names }
+  | { readonly kind: 'await-ready'; readonly names: Names }
+  /** Prints what `tend` has found, and then these tasks. */
+  | { readonly kind: 'list-tasks'; readonly tasks: readonly string[] };
+
+export type Step = StepOf<UpgradeWork>;
+
+export function untilReady(names: Names): Step {
+  const title = `waits until ${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} ready`;
+  return { kind: 'await-ready', title, names };
+}
