@@ -31,6 +31,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
     ),
   });
   const before = await look();
+  await startNewSegment(cluster);
   const traffic = await Promise.all(hosts.map((host) => receivedBy(cluster, host)));
   const rows = Number(await sql(cluster, 'a', 'select count(*) from deed'));
   await watchClients(cluster);
@@ -126,6 +127,18 @@ async function filesOf(cluster: GuestCluster, host: string): Promise<string> {
   const line = `find -L ${DATA}/ -type f \\( -name PG_VERSION -printf '%i %T@ %p\\n' -o -path '*/pg_wal/*' \
     -o -size +1M -name '[0-9]*' -printf '%i %p\\n' \\) | sort`;
   return await cluster.guest(host).type(line);
+}
+
+/**
+ * A standby that connects gets the present WAL segment again from its start, and a takeover has several connections.
+ * Near the end of a segment, they would add up to the traffic of a copy.
+ */
+async function startNewSegment(cluster: GuestCluster): Promise<void> {
+  await sql(cluster, 'a', 'select pg_switch_wal()');
+  await cluster.untilTrue('both standbys have the whole segment', async () => {
+    const count = 'select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_lsn()';
+    return (await sql(cluster, 'a', count)) === '2' || undefined;
+  });
 }
 
 /** How many bytes a host has received from the network since it has booted. */
