@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
+import { asPostgres, BIN } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 
 /** A cluster with one archive that takes no second file of a name. It is out of reach while the file `away` exists. */
@@ -93,4 +94,30 @@ test('an old primary that stops at once archives its last WAL, or says that it c
   rmSync(away);
   t.is(trial.run('a', 'stop', planned).code, 0);
   t.true(existsSync(join(archive, segment)));
+});
+
+test('a standby from a backup does not replay what the old primary archived after the histories parted', async (t) => {
+  const { trial, archive } = await archivingTrial(t);
+  const backup = trial.fileOf('a', 'backup');
+  asPostgres('mkdir', '-m', '700', backup);
+  const socket = trial.fileOf('a', 'sockets');
+  const reset = trial.configure('a', 'pg_hba.conf', 'local replication all peer');
+  asPostgres(`${BIN}/pg_basebackup`, '-h', socket, '-D', backup, '-c', 'fast', '--no-sync');
+  reset();
+  trial.write('a', '1');
+  for (const host of ['b', 'c'] as const) trial.kill(host);
+  trial.sql('a', "set synchronous_commit = local; insert into deed values ('lost')");
+  const segment = trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
+  await trial.until('a archives', () => existsSync(join(archive, segment)), []);
+  trial.kill('a');
+  for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
+  trial.mustPromote('b');
+
+  trial.kill('c');
+  trial.files.write(trial.fileOf('c', 'data.koi'), 'broken\n');
+  trial.enter('c', [], { restore: `cp -aT ${backup}` });
+  await trial.untilFollows('c');
+  t.regex(trial.said('c'), /restores a backup to /);
+  t.notRegex(trial.said('c'), /of no use/);
+  t.is(trial.rows('c'), '1');
 });

@@ -6,6 +6,7 @@ import { fitSettings, settingIn, settingLines, withoutSetting } from './server-s
 import {
   commandFor,
   endOfTimeline,
+  forkSegments,
   freeTimeline,
   lsnOf,
   offsetOf,
@@ -36,6 +37,13 @@ test('the segments before a fork continue over the end of 4 GB', (t) => {
     segmentsBefore({ history: 2, offset: 0x1_0100_0028n }, '0000000100000000000000FF', 0x100_0000n),
     ['0000000200000000000000FF', '000000020000000100000000'],
   );
+});
+
+test('each earlier timeline has a segment with its fork, also one that forks at its first byte', (t) => {
+  t.deepEqual(forkSegments('1\t0/3000060\tone\n\n17\t1/0\tother\n', 0x100_0000n), [
+    '000000010000000000000003',
+    '000000110000000100000000',
+  ]);
 });
 
 test('a command gets its file as from PostgreSQL', (t) => {

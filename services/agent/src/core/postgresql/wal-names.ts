@@ -68,6 +68,13 @@ export function segmentName(timeline: number, number: bigint, segmentBytes: bigi
   return `${hex(timeline)}${hex(number / perFile)}${hex(number % perFile)}`;
 }
 
+/** The segment in which each earlier timeline ends. Its file may continue with records that the history has left out. */
+export function forkSegments(history: string, segmentBytes: bigint): readonly string[] {
+  return forksIn(history).map((fork) =>
+    segmentName(fork.history, fork.offset / segmentBytes, segmentBytes),
+  );
+}
+
 /** The names of the segments of a timeline from the one named `first` on, before the one that has `end`. */
 export function segmentsBefore(
   end: Position,

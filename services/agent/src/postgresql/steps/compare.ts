@@ -43,10 +43,13 @@ export async function askMaster(
   }
 }
 
+export function historyOf(log: PrimaryLog): string {
+  return Buffer.from(log.history, 'hex').toString('latin1');
+}
+
 /** How far the master's log goes in a timeline; undefined if it has never had that one. */
 export function masterEndOf(timeline: number, log: PrimaryLog): bigint | undefined {
-  const history = Buffer.from(log.history, 'hex').toString('latin1');
-  return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, history);
+  return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, historyOf(log));
 }
 
 export async function compare(

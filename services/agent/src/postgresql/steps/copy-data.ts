@@ -20,7 +20,7 @@ import { outputOf } from '../../io/programs.ts';
 import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import { numberFrom, textsFrom } from '../server/server-questions.ts';
+import { numberFrom, type PrimaryLog, textsFrom } from '../server/server-questions.ts';
 import { restoreBackup } from './restore-backup.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { stopServer } from './stop-server.ts';
@@ -98,11 +98,12 @@ async function copyBackup(
   instance: Instance,
   wal: string | undefined,
   spaces: readonly string[],
+  log: PrimaryLog,
   task: JobTask,
 ): Promise<boolean> {
   const copy = newCopyIn(instance.data);
   try {
-    await restoreBackup(instance, copy, wal, task);
+    await restoreBackup(instance, { copy, wal }, log, task);
     return true;
   } catch (error) {
     task.signal.throwIfAborted();
@@ -159,13 +160,18 @@ export async function placeData(instance: Instance, task: JobTask): Promise<void
   await writeMark(instance.data, { state: 'good' }, task);
 }
 
-export async function copyData(instance: Instance, master: Master, task: JobTask): Promise<void> {
+export async function copyData(
+  instance: Instance,
+  master: Master,
+  log: PrimaryLog,
+  task: JobTask,
+): Promise<void> {
   const { data, settings } = instance;
   await makeDirectory(data, task);
   await removeTree(newCopyIn(data));
   const spaces = await checkCopy(instance, master.name, task);
   const wal = await findWalDisk(data);
-  if (settings.restore === '' || !(await copyBackup(instance, wal?.next, spaces, task))) {
+  if (settings.restore === '' || !(await copyBackup(instance, wal?.next, spaces, log, task))) {
     await copyPrimary(instance, instance.assignment.master ?? master, wal?.next, task);
   }
   await rm(join(newCopyIn(data), STANDING_SLOTS), { force: true });

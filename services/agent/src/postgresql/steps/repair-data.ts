@@ -63,5 +63,5 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
   }
   if (state === 'astray' && (await rewind(instance, master, log, task)))
     await writeMark(data, { state: 'rewound' }, task);
-  else await copyData(instance, master, task);
+  else await copyData(instance, master, log, task);
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
+import { forkSegments } from '../../core/postgresql/wal-names.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { makeDirectory } from '../../io/data-directory.ts';
 import { namesIn, replaceDurably, writtenAt } from '../../io/owned-files.ts';
@@ -14,7 +15,8 @@ import { openLocal } from '../server/local-session.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { PROCESS_NAMES, postmasterOf, signalServer } from '../server/postmaster.ts';
 import type { Places } from '../server/server-places.ts';
-import { LOOK, textsFrom } from '../server/server-questions.ts';
+import { LOOK, type PrimaryLog, textsFrom } from '../server/server-questions.ts';
+import { historyOf } from './compare.ts';
 import { configurationText, walMax } from './configure.ts';
 import { argumentsOf, commandLineOf, raisedSettings } from './start-server.ts';
 
@@ -25,6 +27,16 @@ const stillMaxWithCommand: Duration = 300_000;
 const AUTO_SETTINGS = textsFrom(
   `select encode(pg_read_binary_file('postgresql.auto.conf'), 'hex')`,
 );
+
+/**
+ * If the archive does not have the first segment of a timeline yet, PostgreSQL takes the same segment of the timeline
+ * before, and replays it beyond the fork. So the replay gets none of these: the primary sends them, up to the fork.
+ */
+async function hideForkSegments(instance: Instance, copy: string, log: PrimaryLog): Promise<void> {
+  const names = forkSegments(historyOf(log), log.segmentBytes);
+  instance.run.write('forks', names.map((name) => `${name}\n`).join(''));
+  for (const name of names) await rm(join(copy, 'pg_wal', name), { force: true });
+}
 
 /** Without clients, an archive or a name that counts as a standby. It follows whichever host is the primary. */
 async function replayArguments(
@@ -53,6 +65,9 @@ async function replayArguments(
       `${conninfoOf(settings, others)} target_session_attrs=read-write application_name=koi.new`,
     ],
   ]);
+  const restore = all.get('restore_command');
+  if (restore !== undefined)
+    all.set('restore_command', `grep -qxF %f ${run.pathOf('forks')} && exit 1; ${restore}`);
   return argumentsOf(places.data, all);
 }
 
@@ -124,8 +139,8 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
 /** Makes the copy in `copy`, with its WAL in `wal` if that is given. Rejects with why the backup is of no use. */
 export async function restoreBackup(
   instance: Instance,
-  copy: string,
-  wal: string | undefined,
+  { copy, wal }: { readonly copy: string; readonly wal: string | undefined },
+  log: PrimaryLog,
   task: JobTask,
 ): Promise<void> {
   const { restore } = instance.settings;
@@ -139,6 +154,7 @@ export async function restoreBackup(
   }
   await rm(join(copy, 'recovery.signal'), { force: true });
   await writeFile(join(copy, 'standby.signal'), '');
+  await hideForkSegments(instance, copy, log);
   task.progress('replays the WAL since the backup');
   await replay(instance, copy, task);
   // The tool has left its own settings there.
