@@ -43,7 +43,11 @@ export class CalmChecker implements Observer {
   }
 
   /** Runs the simulation for `duration` without faults. The cluster must be healthy at the start. */
-  pass(cluster: Cluster, duration: number): void {
+  pass(
+    cluster: Cluster,
+    duration: number,
+    runTo = (moment: number) => this.#sim.run(moment),
+  ): void {
     const sim = this.#sim;
     if (sim.violation !== undefined) return;
     const said = new Map<string, number>();
@@ -51,7 +55,7 @@ export class CalmChecker implements Observer {
     const before = JSON.stringify(calm);
     this.#said = said;
     sim.say('calm', `for ${Math.round(duration)} ms`);
-    sim.run(sim.now + duration);
+    runTo(sim.now + duration);
     this.#said = undefined;
     this.passed += duration;
     if (sim.violation !== undefined) return;

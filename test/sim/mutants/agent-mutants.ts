@@ -1,5 +1,5 @@
 // Mutants of the database agent's decisions. Most of them need an administrator's mistake to do harm.
-import { agent, type Mutant, storms } from './mutant.ts';
+import { agent, type Mutant } from './mutant.ts';
 
 const confirmers = agent('rules/confirmers.ts');
 const follow = agent('rules/follow-rules.ts');
@@ -28,8 +28,8 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     name: 'a configuration with a mistake is no failed check',
     rule: 'A4',
     edits: [readiness('[...situation.checks, ...common,', '[...common,')],
-    trap: storms(20, 1),
-    promise: 'what is READY takes over',
+    trap: { scenario: 'a-standby-has-a-mistake-in-its-configuration' },
+    promise: { mustHold: 'the leader does not say READY at the end' },
   },
   {
     name: 'a login that fails is no failed check',
@@ -110,15 +110,15 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
       ),
     ],
-    trap: storms(291, 1),
+    trap: { scenario: 'a-power-cut-takes-the-relay-log' },
     promise: LOSS,
   },
   {
     name: 'a fourth host joins although the server waits for only one standby',
     rule: 'D1',
     edits: [agent('facts/traits.ts')('inSyncMax: 3,', 'inSyncMax: 4,')],
-    trap: storms(125, 1),
-    promise: 'a cluster comes back',
+    trap: { scenario: 'four-hosts-of-mysql' },
+    promise: { mustHold: 'the leader says READY at the end' },
   },
   {
     name: 'a replay that a takeover has to wait for may stand still for a minute',
@@ -129,8 +129,8 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'traits.stepsAwaitReplay && stillFor >= replayStillMax + awaitedReplayStillMax',
       ),
     ],
-    trap: storms(116, 1),
-    promise: 'what is READY takes over',
+    trap: { scenario: 'a-statement-holds-up-the-replay' },
+    promise: { mustHold: 'the leader does not say READY at the end' },
   },
   {
     name: 'a standby whose promotion was cut short tells its position as the end of the log',

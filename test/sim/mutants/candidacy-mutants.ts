@@ -78,7 +78,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'const term = Math.max(1, this.#dependencies.voter.highestTerm);',
       ),
     ],
-    trap: { seeds: { from: 1, count: 20 } },
+    trap: { scenario: 'a-leader-returns-with-a-new-term' },
     promise: 'what is committed is never lost',
   },
   {
@@ -90,7 +90,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'if (claim.grants.size + 2 < majority(options)) return;',
       ),
     ],
-    trap: { seeds: { from: 1, count: 20 } },
+    trap: { scenario: 'a-term-is-granted-once' },
     promise: 'what is committed is never lost',
   },
 ];

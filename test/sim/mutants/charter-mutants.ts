@@ -12,7 +12,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'a version is acknowledged before it is durable',
     rule: 'C1',
     edits: [voter('this.#charterWrite, now, onDurable);', '0, now, onDurable);')],
-    trap: { seeds: { from: 1, count: 10 } },
+    trap: { scenario: 'first-election' },
     promise: 'durable before sent',
   },
   {
@@ -43,7 +43,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'return indexes[0] ?? 0;',
       ),
     ],
-    trap: { seeds: { from: 1, count: 10 } },
+    trap: { scenario: 'nothing-is-told-before-its-commit' },
     promise: 'maintenance is committed before it is told',
   },
   {
@@ -137,7 +137,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'this.draft = { ...inherited, version: { term, index: 0 } };\n    this.committed = this.draft;',
       ),
     ],
-    trap: { seeds: { from: 1, count: 10 } },
+    trap: { scenario: 'nothing-is-told-before-its-commit' },
     promise: 'maintenance is committed before it is told',
   },
   {

@@ -35,7 +35,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'a grant leaves before it is durable',
     rule: 'P2',
     edits: [voter(', this.#grantWrite, now, (then) => {', ', 0, now, (then) => {')],
-    trap: { seeds: { from: 1, count: 10 } },
+    trap: { scenario: 'first-election' },
     promise: 'durable before sent',
   },
   {
@@ -102,7 +102,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         '    if (to !== this.#options.name) this.binding.bind(to, term, now);\n',
       ),
     ],
-    trap: { seeds: { from: 1, count: 20 } },
+    trap: { scenario: 'highest-returns' },
     promise: 'at most one valid leader lease',
   },
   {
@@ -198,7 +198,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (claim.leading && now < 0) {',
       ),
     ],
-    trap: { seeds: { from: 2, count: 1 } },
+    trap: { scenario: 'leader-cut-from-all' },
     promise: 'no assignment without a majority',
   },
   {
@@ -309,7 +309,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'const fewer = false;',
       },
     ],
-    trap: { seeds: { from: 1, count: 10 } },
+    trap: { scenario: 'a-calm-cluster' },
     promise: 'in calm messages keep their rate',
   },
   {
@@ -322,7 +322,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'this.#except = [];',
       },
     ],
-    trap: { seeds: { from: 1, count: 20 } },
+    trap: { scenario: 'a-calm-cluster' },
     promise: 'in calm messages keep their rate',
   },
   {
@@ -335,7 +335,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'const fewer = this.#isCalm(now);',
       },
     ],
-    trap: { seeds: { from: 1, count: 1 } },
+    trap: { scenario: 'a-calm-cluster' },
     promise: 'in calm messages keep their rate',
   },
 ];

@@ -6,10 +6,6 @@ const CORE = 'services/elector/src/core';
 const charter = editorOf(`${CORE}/choice/group-charter.ts`);
 const leaderState = editorOf(`${CORE}/mastership/leader-state.ts`);
 
-/** Storms in which every host has a second service group. */
-const storms = (from: number, count: number) =>
-  ({ seeds: { from, count, grouped: true } }) as const;
-
 export const GROUP_MUTANTS: readonly Mutant[] = [
   {
     name: 'a new leader counts out the earlier master of a group without the residue',
@@ -20,7 +16,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
         'assumedLease: new AssumedLease(options.times, isMain ? residue : -3_000, startedAt),',
       ),
     ],
-    trap: storms(1, 10),
+    trap: { scenario: 'residue-protects-every-group' },
     promise: 'at most one promoted runner',
   },
   {
@@ -32,14 +28,14 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
         'whole.propose(wholeChange(whole.committed ?? whole.draft, group, change), now, (charter, then) =>',
       ),
     ],
-    trap: storms(91, 1),
-    promise: 'a cluster comes back',
+    trap: { scenario: 'two-orders-for-a-group-at-once' },
+    promise: { mustHold: 'r-e.web is standby at the end' },
   },
   {
     name: 'each group counts its own epochs, and starts again if it was forgotten',
     rule: 'M3',
     edits: [charter('groupEpoch: Math.max(whole.groupEpoch ?? 0, epoch),', 'groupEpoch: epoch,')],
-    trap: storms(34, 20),
+    trap: { scenario: 'a-forgotten-group-returns' },
     promise: 'only committed epochs are released',
   },
 ];

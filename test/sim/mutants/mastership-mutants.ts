@@ -200,7 +200,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'const epoch = Math.max(draft.epoch, this.#roster.highestEpoch(), 1);',
       ),
     ],
-    trap: { seeds: { from: 1, count: 20 } },
+    trap: { scenario: 'master-host-dies' },
     promise: 'epochs of different holders rise',
   },
   {

@@ -49,7 +49,7 @@ export const PROXY_MUTANTS: readonly Mutant[] = [
     name: 'a proxy that was started again is not told of the master',
     rule: 'M14',
     edits: [transitions('    service.knownNews = undefined;\n', '')],
-    trap: { seeds: { from: 260, count: 40, proxies: true } },
-    promise: 'no proxy goes on holding its clients',
+    trap: { scenario: 'a-proxy-is-started-again' },
+    promise: { mustHold: 'r-a runs master-promoted twice' },
   },
 ];

@@ -18,8 +18,8 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         instead: 'waitMin: 100_000 * heartbeat,',
       },
     ],
-    trap: { seeds: { from: 1, count: 10 } },
-    promise: 'a cluster comes back',
+    trap: { scenario: 'leader-restarts' },
+    promise: { mustHold: 'all is well at the end' },
   },
   {
     name: 'a lease starts when it arrives',

@@ -27,8 +27,11 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
   about('receives (records|no records)', ({ name }, servers, what) => {
     servers.hang(name, what === 'records' ? 0 : Number.POSITIVE_INFINITY);
   }),
-  about('replays no records', (server) => {
-    server.isReplayStuck = true;
+  about('replays (records|no records)', (server, _servers, what) => {
+    server.isReplayStuck = what !== 'records';
+  }),
+  about('has a mistake in its configuration', ({ configuration }) => {
+    configuration.hasMistake = true;
   }),
   about(`names (${RUNNER}|nobody) as a read replica`, ({ name }, servers, named) => {
     const database = servers.named(name);

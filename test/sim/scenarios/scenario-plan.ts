@@ -50,6 +50,7 @@ const FLAGS = [
   'plain-status',
   'all-scripts',
   'mysql',
+  'unasked',
 ] as const;
 
 const COMMIT_POLICIES: readonly CommitPolicy[] = ['available', 'strict', 'off'];
@@ -104,6 +105,7 @@ export function parseCluster(line: Line): ScenarioPlan {
     grouped: wish.list('group').length > 0,
     commits,
     isMysql: flags.has('mysql'),
+    unasked: flags.has('unasked'),
     replicas: {
       hosts: wish.list('read-replicas'),
       delay: wish.duration('delay'),

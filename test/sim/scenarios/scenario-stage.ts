@@ -1,6 +1,7 @@
 // Runs the cluster of one story with all checkers, and passes its events to the trace, the commands and the promises.
 // Time advances in small steps, so that a story can stop at any event.
 import { AdoptionChecker } from '../checkers/adoption-checker.ts';
+import { CalmChecker } from '../checkers/calm.ts';
 import { CharterChecker } from '../checkers/charter-checker.ts';
 import { DurabilityChecker } from '../checkers/durability-checker.ts';
 import { checkersOfGroup } from '../checkers/group-checkers.ts';
@@ -43,6 +44,7 @@ export class ScenarioStage {
   readonly serving: ServingWatch;
   readonly leases: LeaseWatch;
   readonly reports = new ReportCount();
+  readonly #calm: CalmChecker;
   readonly #spectators: Spectator[] = [];
   /** The orders given so far; an outcome is undefined until the answer arrives. */
   readonly orders: { readonly text: string; outcome: Outcome | undefined }[] = [];
@@ -55,6 +57,7 @@ export class ScenarioStage {
     this.leaders = new LeaderChecker(sim);
     this.masters = new MasterChecker(sim, false);
     this.serving = new ServingWatch(sim);
+    this.#calm = new CalmChecker(sim);
     const leases = new LeaseEndChecker(sim);
     const observers: Observer[] = [
       this.leaders,
@@ -68,6 +71,7 @@ export class ScenarioStage {
       ]),
       new PublicRoleChecker(sim),
       ...(plan.grouped === true ? checkersOfGroup(sim, new MasterChecker(sim, false)) : []),
+      this.#calm,
       this.serving,
       this.reports,
       this.chronicle,
@@ -128,6 +132,11 @@ export class ScenarioStage {
   /** Runs the simulation for `duration`. */
   run(duration: number): void {
     this.#runTo(this.sim.now + duration);
+  }
+
+  /** The same, but nothing may change, and no daemon may send more messages than its heartbeats need. */
+  runInCalm(duration: number): void {
+    this.#calm.pass(this.cluster, duration, (moment) => this.#runTo(moment));
   }
 
   /** Runs until the condition holds, for at most `patience`. Returns whether it does. */
