@@ -20,11 +20,13 @@ export type ConversionWork = { readonly upgrade: Upgrade } & (
 );
 
 /** These steps need nothing but what the hosts have stored. Each host stores `upgrade` before it works. */
-export type SwitchWork = {
-  readonly upgrade: Upgrade;
-} & /** `unaware`: the hosts in sync that have not stored the stage yet. */
-(
-  | { readonly kind: 'open'; readonly unaware: Names; readonly names: Names }
+export type SwitchWork = { readonly upgrade: Upgrade } & (
+  | {
+      readonly kind: 'open';
+      /** The hosts in sync that have not stored the stage yet. */
+      readonly unaware: Names;
+      readonly names: Names;
+    }
   /** `keeper` keeps the old data, `ready` need only the new stage, and `later` still have the old version. */
   | {
       readonly kind: 'note-upgraded';
