@@ -69,6 +69,7 @@ function giveUp(
 ): readonly Step[] {
   const { via, members } = seen;
   const survivors = wanted.map(({ name }) => name);
+  const runners = members.filter(({ facts }) => runs(facts, 'runner'));
   return [
     ...voters.map(
       (host): Step => ({ kind: 'stop-elector', host, title: `stops koi-elector on ${host.name}` }),
@@ -83,12 +84,13 @@ function giveUp(
     ),
     ...members.map((host) => writeList(host, wanted)),
     ...voters.map((host) => restart(host, 'elector')),
-    ...members.filter(({ facts }) => runs(facts, 'runner')).map((host) => restart(host, 'runner')),
+    ...runners.map((host) => restart(host, 'runner')),
     { kind: 'await-votes', host: via, voters: survivors, title: 'waits for a leader' },
     {
       kind: 'await-masters',
       host: via,
       lost,
+      runners: runners.map(({ name }) => name),
       title: 'waits for a master, and accepts the loss of data if it must',
     },
     ...dropNotes(seen),

@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { whyStillWaiting } from './cluster-waits.ts';
 import type { Action, Executor, Step, Wait } from './host-work.ts';
-import { judgeMasters } from './master-wait.ts';
+import { attemptMasters } from './master-wait.ts';
 import {
   type Interpreter,
   lacking,
@@ -39,8 +39,7 @@ export function interpreterOn(executor: Executor): Interpreter<Action | Wait> {
   return {
     clock: executor.clock,
     commandOf: (work) => (isWait(work) ? undefined : lineOf(work)),
-    attempt: async (work, waited) =>
-      isWait(work) ? lacking(await look(executor, work, waited)) : await act(executor, work),
+    attempt: (work, waited) => (isWait(work) ? look(executor, work, waited) : act(executor, work)),
   };
 }
 
@@ -54,23 +53,23 @@ async function act(executor: Executor, action: Action): Promise<Outcome> {
   return { kind: 'done', output: SHOWN.includes(action.kind) ? said.out : '' };
 }
 
-/** What is still missing. Undefined: nothing. */
-async function look(executor: Executor, wait: Wait, waited: Duration): Promise<string | undefined> {
+async function look(executor: Executor, wait: Wait, waited: Duration): Promise<Outcome> {
   const { host } = wait;
   switch (wait.kind) {
     case 'await-boot':
-      return (await executor.hasBooted(host)) ? undefined : `${host.name} has not booted yet`;
+      return lacking(
+        (await executor.hasBooted(host)) ? undefined : `${host.name} has not booted yet`,
+      );
     case 'await-charter': {
-      if (await executor.hasCharter(host)) return undefined;
+      if (await executor.hasCharter(host)) return { kind: 'done' };
       const wayBack = `\`koi-setup remove-host ${host.name}\` gives it up, and ends maintenance`;
-      return `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`;
+      return lacking(
+        `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`,
+      );
     }
-    case 'await-masters': {
-      const lack = judgeMasters(wait, await executor.cluster(host), waited);
-      const said = lack?.order && (await executor.act(lack.order));
-      return said?.errors.split('\n')[0] || lack?.missing;
-    }
+    case 'await-masters':
+      return await attemptMasters(executor, wait);
     default:
-      return whyStillWaiting(wait, await executor.cluster(host), waited);
+      return lacking(whyStillWaiting(wait, await executor.cluster(host), waited));
   }
 }

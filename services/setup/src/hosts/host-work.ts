@@ -69,7 +69,8 @@ type Order =
   | On<'forget-lost', { names: Names }>
   | On<'promote', { name: string; group: string }>
   | On<'confirm-down', { name: string; group: string }>
-  | On<'accept-loss', { name: string; group: string }>;
+  /** The leader chooses the host, and gives up data only if it must (D11). */
+  | On<'accept-loss', { group: string }>;
 
 type ReportAction =
   | On<'collect', { folder: string; since: string }>
@@ -98,8 +99,8 @@ export type Wait =
   | ClusterWait
   | On<'await-charter'>
   | On<'await-boot'>
-  /** Gives orders if a group waits for the lost hosts. */
-  | On<'await-masters', { lost: Names }>;
+  /** Gives orders if a group waits for the lost hosts. `runners`: those that are left. */
+  | On<'await-masters', { lost: Names; runners: Names }>;
 
 export type Step = StepOf<Action | Wait>;
 

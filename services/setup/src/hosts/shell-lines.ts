@@ -143,8 +143,8 @@ const LINES: Lines = {
   promote: ({ host, name, group }) => admin(host, 'promote', name, ...inGroup(group), '--wait'),
   'confirm-down': ({ host, name, group }) =>
     admin(host, 'confirm-down', name, ...inGroup(group), '--yes'),
-  'accept-loss': ({ host, name, group }) =>
-    admin(host, 'promote', name, ...inGroup(group), '--accept-loss', '--yes'),
+  'accept-loss': ({ host, group }) =>
+    admin(host, 'promote', '--accept-loss', '--yes', ...inGroup(group)),
 
   // A host that fails at this has its error in the report.
   collect({ host, folder, since }) {
