@@ -16,9 +16,7 @@ test.after.always(() => thread.end());
 async function playWith(edits: readonly Edit[]) {
   const sources = applyEdits(edits);
   if (typeof sources === 'string') throw new Error(sources);
-  const [line] = await thread.tryOut({ sources, trap: SAMPLE.trap });
-  if (line === undefined) throw new Error('nothing was played');
-  return line;
+  return await thread.tryOut({ sources, story: SAMPLE.story });
 }
 
 test.serial('the edits of one mutant are gone for the next one', async (t) => {
@@ -38,7 +36,7 @@ test.serial('an edit that does not fit is reported', async (t) => {
 });
 
 test.serial('a story that fails without the mutant catches nothing', async (t) => {
-  const result = await runMutant({ ...SAMPLE, trap: { scenario: 'no-such-story' } }, thread);
+  const result = await runMutant({ ...SAMPLE, story: 'no-such-story' }, thread);
   t.is(result.verdict, 'story fails');
 });
 

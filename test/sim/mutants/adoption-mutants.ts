@@ -28,7 +28,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         '{ ...found, leaseEnd: LOST_RECORD.lease.leaseEnd, demoteGrace:',
       ),
     ],
-    trap: { scenario: 'adopted-within-its-lease' },
+    story: 'adopted-within-its-lease',
     promise: 'a process that has heard no leader disturbs nothing',
   },
   {
@@ -40,7 +40,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'if (lease.epoch > 0) return record;',
       ),
     ],
-    trap: { scenario: 'adopted-within-its-lease' },
+    story: 'adopted-within-its-lease',
     promise: 'a process that has heard no leader disturbs nothing',
   },
   {
@@ -52,14 +52,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'Math.max(renewal.end, lease.leaseEnd) + 1_600',
       ),
     ],
-    trap: { scenario: 'adopted-and-cut-off' },
+    story: 'adopted-and-cut-off',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
     name: 'a new process does not know the epoch',
     rule: 'M6',
     edits: [ownLease('{ ...found, demoteGrace:', '{ ...found, epoch: 0, demoteGrace:')],
-    trap: { scenario: 'adopted-and-cut-off' },
+    story: 'adopted-and-cut-off',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -71,14 +71,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         '{ ...found, maintenance: LOST_RECORD.lease.maintenance, demoteGrace:',
       ),
     ],
-    trap: { scenario: 'the-deadman-rests-in-maintenance' },
+    story: 'the-deadman-rests-in-maintenance',
     promise: 'a process that has heard no leader disturbs nothing',
   },
   {
     name: 'a new process does not know of an unfinished demotion',
     rule: 'M6',
     edits: [scheduler('this.goingDown = found?.goingDown ?? false;', 'this.goingDown = false;')],
-    trap: { scenario: 'a-demotion-outlives-its-daemon' },
+    story: 'a-demotion-outlives-its-daemon',
     promise: { mustHold: 'nobody is master at the end' },
   },
   {
@@ -90,7 +90,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         "return 'all';",
       ),
     ],
-    trap: { scenario: 'adopted-and-cut-off' },
+    story: 'adopted-and-cut-off',
     promise: 'a process that has heard no leader disturbs nothing',
   },
   {
@@ -99,7 +99,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     edits: [
       service('Object.assign(this, seen);', 'Object.assign(this, seen, { promoted: false });'),
     ],
-    trap: { scenario: 'adopted-and-cut-off' },
+    story: 'adopted-and-cut-off',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -111,7 +111,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'this.#list = new ServiceList(this.#say);',
       ),
     ],
-    trap: { scenario: 'adopted-and-cut-off' },
+    story: 'adopted-and-cut-off',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -123,7 +123,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         '',
       ),
     ],
-    trap: { scenario: 'killed-in-a-promote' },
+    story: 'killed-in-a-promote',
     promise: { mustHold: 'r-e is master at the end' },
   },
   {
@@ -139,14 +139,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
       reason: 'the result of its demote is unknown',`,
       ),
     ],
-    trap: { scenario: 'killed-before-its-demote' },
+    story: 'killed-before-its-demote',
     promise: 'at most one promoted runner',
   },
   {
     name: 'a service is started before its first status',
     rule: 'M6',
     edits: [service('return rises && !this.proven ? undefined : step;', 'return step;')],
-    trap: { scenario: 'without-a-record-status-decides' },
+    story: 'without-a-record-status-decides',
     promise: 'what runs is not started again',
     cover: {
       argument:
@@ -160,7 +160,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     name: 'a backup is standby before its first status',
     rule: 'M6',
     edits: [service('const seen = this.proven || this.promoted;', 'const seen = true;')],
-    trap: { scenario: 'a-restarted-backup-whose-status-hangs' },
+    story: 'a-restarted-backup-whose-status-hangs',
     promise: { mustHold: 'the gap is at most 2950 ms' },
   },
   {
@@ -172,14 +172,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         "  if (action.length > 0) return action === 'demote';\n",
       ),
     ],
-    trap: { scenario: 'found-long-past-its-lease' },
+    story: 'found-long-past-its-lease',
     promise: { mustHold: 'the hook of r-d is never called' },
   },
   {
     name: 'a script starts before it is recorded',
     rule: 'M6',
     edits: [runner('return [...kept, ...this.#effects];', 'return [...this.#effects, ...kept];')],
-    trap: { scenario: 'killed-before-its-record' },
+    story: 'killed-before-its-record',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -195,7 +195,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     ];`,
       ),
     ],
-    trap: { scenario: 'killed-before-the-end-of-maintenance-is-kept' },
+    story: 'killed-before-the-end-of-maintenance-is-kept',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -207,14 +207,14 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         "if (!deepEqual(update, this.#keptLease, new Set(['end']))",
       ),
     ],
-    trap: { scenario: 'adopted-within-its-lease' },
+    story: 'adopted-within-its-lease',
     promise: { mustHold: 'r-e is never disturbed' },
   },
   {
     name: 'a new session gets an assignment before its first report',
     rule: 'M6',
     edits: [orders('if (isAnew && entry.report === undefined) return;', '')],
-    trap: { scenario: 'adopted-within-its-lease' },
+    story: 'adopted-within-its-lease',
     promise: { mustHold: 'r-e is never disturbed' },
   },
   {
@@ -226,7 +226,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         'return entry.session === charter.masterSession;',
       ),
     ],
-    trap: { scenario: 'adopted-within-its-lease' },
+    story: 'adopted-within-its-lease',
     promise: { mustHold: 'r-e is never disturbed' },
   },
   {
@@ -238,7 +238,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
         '    detach: (_input, now) => {\n      if (now >= 0) return this.#onStop(now);\n',
       ),
     ],
-    trap: { scenario: 'detached-and-back' },
+    story: 'detached-and-back',
     promise: 'who was told to detach touches nothing',
   },
   {
@@ -247,7 +247,7 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
     edits: [
       runner('    if (shutdown.detached) {\n', '    if (shutdown.detached && this.#exited) {\n'),
     ],
-    trap: { scenario: 'detached-and-not-back' },
+    story: 'detached-and-not-back',
     promise: 'who was told to detach touches nothing',
     cover: {
       argument:

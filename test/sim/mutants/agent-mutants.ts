@@ -21,28 +21,28 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
           'if (isReset || areConfirmersInForce(situation)) return undefined;',
       ),
     ],
-    trap: { scenario: 'the-settings-of-a-primary-are-reset' },
+    story: 'the-settings-of-a-primary-are-reset',
     promise: LOSS,
   },
   {
     name: 'a configuration with a mistake is no failed check',
     rule: 'A4',
     edits: [readiness('[...situation.checks, ...common,', '[...common,')],
-    trap: { scenario: 'a-standby-has-a-mistake-in-its-configuration' },
+    story: 'a-standby-has-a-mistake-in-its-configuration',
     promise: { mustHold: 'the leader does not say READY at the end' },
   },
   {
     name: 'a login that fails is no failed check',
     rule: 'A4',
     edits: [readiness('(answers(situation) ? loginResult(situation) : undefined)', 'undefined')],
-    trap: { scenario: 'a-standby-has-another-password' },
+    story: 'a-standby-has-another-password',
     promise: { mustHold: 'the leader does not say READY at the end' },
   },
   {
     name: 'a foreign receiver counts as the standby whose name it has',
     rule: 'A8',
     edits: [confirmers('needed: needed + impostors.length', 'needed')],
-    trap: { scenario: 'a-foreign-receiver-has-the-name-of-a-standby' },
+    story: 'a-foreign-receiver-has-the-name-of-a-standby',
     promise: LOSS,
   },
   {
@@ -54,7 +54,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'const { state, role, history } = data.mark;\nif (data.isThere) return false;',
       ),
     ],
-    trap: { scenario: 'a-standby-is-promoted-by-hand' },
+    story: 'a-standby-is-promoted-by-hand',
     promise: LOSS,
   },
   {
@@ -70,14 +70,14 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         "if (String(finding) === '') {",
       ),
     ],
-    trap: { scenario: 'an-old-primary-has-other-records' },
+    story: 'an-old-primary-has-other-records',
     promise: LOSS,
   },
   {
     name: 'commits wait for the present members alone while others are proposed',
     rule: 'D2',
     edits: [confirmers('next.length > 0 ? next : members', 'members')],
-    trap: { scenario: 'a-standby-joins-a-busy-primary' },
+    story: 'a-standby-joins-a-busy-primary',
     promise: LOSS,
   },
   {
@@ -89,7 +89,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'needed === undefined || situation.now > 0',
       ),
     ],
-    trap: { scenario: 'the-next-master-fetches-commits' },
+    story: 'the-next-master-fetches-commits',
     promise: LOSS,
   },
   {
@@ -98,7 +98,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     edits: [
       primary('isLost && identity !== undefined ? { identity, history, epoch } : kept', 'kept'),
     ],
-    trap: { scenario: 'killed-in-the-first-promotion-of-a-database' },
+    story: 'killed-in-the-first-promotion-of-a-database',
     promise: { mustHold: 'the leader says READY at the end' },
   },
   {
@@ -110,14 +110,14 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
       ),
     ],
-    trap: { scenario: 'a-power-cut-takes-the-relay-log' },
+    story: 'a-power-cut-takes-the-relay-log',
     promise: LOSS,
   },
   {
     name: 'a fourth host joins although the server waits for only one standby',
     rule: 'D1',
     edits: [agent('facts/traits.ts')('inSyncMax: 3,', 'inSyncMax: 4,')],
-    trap: { scenario: 'four-hosts-of-mysql' },
+    story: 'four-hosts-of-mysql',
     promise: { mustHold: 'the leader says READY at the end' },
   },
   {
@@ -129,7 +129,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         'traits.stepsAwaitReplay && stillFor >= replayStillMax + awaitedReplayStillMax',
       ),
     ],
-    trap: { scenario: 'a-statement-holds-up-the-replay' },
+    story: 'a-statement-holds-up-the-replay',
     promise: { mustHold: 'the leader does not say READY at the end' },
   },
   {
@@ -141,7 +141,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
         '',
       ),
     ],
-    trap: { scenario: 'a-standby-is-demoted-before-its-promotion' },
+    story: 'a-standby-is-demoted-before-its-promotion',
     promise: LOSS,
   },
 ];

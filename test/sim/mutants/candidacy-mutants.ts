@@ -20,14 +20,14 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     edits: [
       candidacy('export const STAGGER_HEARTBEATS = 0.15;', 'export const STAGGER_HEARTBEATS = 0;'),
     ],
-    trap: { scenario: 'five-electors-take-turns' },
+    story: 'five-electors-take-turns',
     promise: { mustHold: 'nobody leads for at most 1.2 s' },
   },
   {
     name: 'an elector that can ask nobody stands and answers',
     rule: 'P4',
     edits: [HEARD_IS_ENOUGH],
-    trap: { scenario: 'a-high-elector-that-nobody-lets-in' },
+    story: 'a-high-elector-that-nobody-lets-in',
     promise: { mustHold: 'nobody leads for at most 150 ms' },
   },
   {
@@ -39,14 +39,14 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'this.#dependencies.voter.disk.problem.length >= 0',
       ),
     ],
-    trap: { scenario: 'a-returning-elector-with-a-bad-disk' },
+    story: 'a-returning-elector-with-a-bad-disk',
     promise: { mustHold: 'nobody leads for at most 150 ms' },
   },
   {
     name: 'others always defer to an elector that answers but never claims',
     rule: 'P5',
     edits: [candidacy('this.#passedOver = this.#deferredTo;', 'this.#passedOver = new Set();')],
-    trap: { scenario: 'a-high-elector-that-nobody-lets-in' },
+    story: 'a-high-elector-that-nobody-lets-in',
     promise: { mustHold: 'e-c leads at the end' },
     cover: {
       argument:
@@ -66,7 +66,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.#dependencies.options.times.heartbeat;',
       ),
     ],
-    trap: { scenario: 'a-claim-has-an-end' },
+    story: 'a-claim-has-an-end',
     promise: { mustHold: 'e-b leads at the end' },
   },
   {
@@ -78,7 +78,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'const term = Math.max(1, this.#dependencies.voter.highestTerm);',
       ),
     ],
-    trap: { scenario: 'a-leader-returns-with-a-new-term' },
+    story: 'a-leader-returns-with-a-new-term',
     promise: 'what is committed is never lost',
   },
   {
@@ -90,7 +90,7 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
         'if (claim.grants.size + 2 < majority(options)) return;',
       ),
     ],
-    trap: { scenario: 'a-term-is-granted-once' },
+    story: 'a-term-is-granted-once',
     promise: 'what is committed is never lost',
   },
 ];

@@ -12,14 +12,14 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     name: 'a version is acknowledged before it is durable',
     rule: 'C1',
     edits: [voter('this.#charterWrite, now, onDurable);', '0, now, onDurable);')],
-    trap: { scenario: 'first-election' },
+    story: 'first-election',
     promise: 'durable before sent',
   },
   {
     name: 'a version of a lower term is stored',
     rule: 'C1',
     edits: [voter('if (charter.version.term < this.term) return false;', '')],
-    trap: { scenario: 'a-late-store-of-an-old-leader' },
+    story: 'a-late-store-of-an-old-leader',
     promise: 'what is committed is never lost',
   },
   {
@@ -31,7 +31,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'if (this.#closed) return;',
       ),
     ],
-    trap: { scenario: 'an-acknowledgement-of-an-earlier-term' },
+    story: 'an-acknowledgement-of-an-earlier-term',
     promise: 'what is committed is never lost',
   },
   {
@@ -43,7 +43,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'return indexes[0] ?? 0;',
       ),
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'maintenance is committed before it is told',
   },
   {
@@ -55,7 +55,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'if (this.draft.version.index < 0) {',
       ),
     ],
-    trap: { scenario: 'an-empty-disk-under-a-leader' },
+    story: 'an-empty-disk-under-a-leader',
     promise: { mustHold: 'all disks agree at the end' },
   },
   {
@@ -72,7 +72,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         return;`,
       },
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'what is committed is never lost',
   },
   {
@@ -85,7 +85,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         instead: 'if (held && leaderState.replication.committed !== undefined) {',
       },
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'what is committed is never lost',
   },
   {
@@ -98,7 +98,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         instead: 'charter: voter.charter,',
       },
     ],
-    trap: { scenario: 'succession-by-grants' },
+    story: 'succession-by-grants',
     promise: 'what is committed is never lost',
   },
   {
@@ -112,7 +112,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
           'charter: newestOf([...this.#dependencies.peers.listed().map((p) => p.told?.charter), voter.charter]),',
       },
     ],
-    trap: { scenario: 'succession-by-grants' },
+    story: 'succession-by-grants',
     promise: 'what is committed is never lost',
   },
   {
@@ -125,7 +125,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         instead: 'const charter = claims && boundTo !== peer.name ? voter.charter : undefined;',
       },
     ],
-    trap: { scenario: 'succession-by-a-repeated-grant' },
+    story: 'succession-by-a-repeated-grant',
     promise: 'what is committed is never lost',
   },
   {
@@ -137,7 +137,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'this.draft = { ...inherited, version: { term, index: 0 } };\n    this.committed = this.draft;',
       ),
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'maintenance is committed before it is told',
   },
   {
@@ -150,7 +150,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         instead: 'if (checksum(body) === file) {',
       },
     ],
-    trap: { scenario: 'a-damaged-file' },
+    story: 'a-damaged-file',
     promise: 'a damaged file is refused',
   },
   {
@@ -159,7 +159,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     edits: [
       voter("if (this.charter === undefined && this.#peers.hearsCharter(now)) return 'empty';", ''),
     ],
-    trap: { scenario: 'an-empty-disk-beside-an-old-one' },
+    story: 'an-empty-disk-beside-an-old-one',
     promise: 'what is committed is never lost',
   },
   {
@@ -171,7 +171,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'this.#peers.listed().flatMap((peer: Peer) => peer.told ?? []);',
       ),
     ],
-    trap: { scenario: 'an-empty-disk-beside-an-old-one' },
+    story: 'an-empty-disk-beside-an-old-one',
     promise: 'what is committed is never lost',
   },
   {
@@ -183,7 +183,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'return change({ manual: true, target: undefined, master: undefined }, charter',
       ),
     ],
-    trap: { scenario: 'demote-frees-nobody' },
+    story: 'demote-frees-nobody',
     promise: 'at most one promoted runner',
   },
   {
@@ -195,7 +195,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'return change({ stopped, master: undefined }, runner',
       ),
     ],
-    trap: { scenario: 'stop-frees-nobody' },
+    story: 'stop-frees-nobody',
     promise: 'at most one promoted runner',
   },
   {
@@ -207,7 +207,7 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
         'return change({ target: runner, manual: false, inSync, master: undefined }, runner',
       ),
     ],
-    trap: { scenario: 'promote-frees-nobody' },
+    story: 'promote-frees-nobody',
     promise: 'at most one promoted runner',
   },
 ];

@@ -30,7 +30,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
     name: 'a promote that declines counts as failed',
     rule: 'M10',
     edits: [scriptOutcome("  if (hasDeclined(action, end, reported)) return 'declined';\n", '')],
-    trap: { scenario: 'a-promote-that-declines' },
+    story: 'a-promote-that-declines',
     promise: { mustHold: 'nobody ever fails' },
   },
   {
@@ -40,7 +40,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
       assignments('if (report.declined !== undefined) return', 'if (report.epoch < 0) return'),
       assignments("  if (report.mode === 'passive') return 'it turned passive';\n", ''),
     ],
-    trap: { scenario: 'a-promote-that-declines' },
+    story: 'a-promote-that-declines',
     promise: { mustHold: 'r-b is master at the end' },
   },
   {
@@ -52,7 +52,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
         'compare: () => 0,',
       ),
     ],
-    trap: { scenario: 'who-declined-is-asked-last' },
+    story: 'who-declined-is-asked-last',
     promise: { mustHold: 'r-a is master at the end' },
   },
   {
@@ -64,14 +64,14 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
         'return this.#text;',
       ),
     ],
-    trap: { scenario: 'all-decline' },
+    story: 'all-decline',
     promise: { mustHold: 'r-a is master at the end' },
   },
   {
     name: 'a host that has declined is asked again at once',
     rule: 'M10',
     edits: [declining('DECLINE_PAUSE: Duration = 2_000;', 'DECLINE_PAUSE: Duration = 0;')],
-    trap: { scenario: 'all-decline' },
+    story: 'all-decline',
     promise: { mustHold: 'at most 20 epochs' },
   },
   {
@@ -83,7 +83,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
         'lease.record.epoch === this.#epoch',
       ),
     ],
-    trap: { scenario: 'a-decliner-loses-its-lease' },
+    story: 'a-decliner-loses-its-lease',
     promise: { mustHold: 'r-d is master at the end' },
   },
 ];
@@ -95,7 +95,7 @@ const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       preferences('compare: (a, b) => compareData(a.report, b.report),', 'compare: () => 0,'),
     ],
-    trap: { scenario: 'a-stale-copy-is-up-longest' },
+    story: 'a-stale-copy-is-up-longest',
     promise: { mustHold: 'r-b is master at the end' },
   },
   {
@@ -103,7 +103,7 @@ const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [dataQuestion('    this.#asked += 1;\n', '')],
     // After a silent master, the request to seal (D3) brings new answers as well.
-    trap: { scenario: 'a-choice-waits-for-the-data' },
+    story: 'a-choice-waits-for-the-data',
     promise: { mustHold: 'r-a is master at the end' },
   },
   {
@@ -115,7 +115,7 @@ const DATA_MUTANTS: readonly Mutant[] = [
         'if (promoted === undefined) return undefined;',
       ),
     ],
-    trap: { scenario: 'a-choice-waits-for-the-data' },
+    story: 'a-choice-waits-for-the-data',
     promise: { mustHold: 'r-a is master at the end' },
   },
 ];
@@ -130,7 +130,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
         'return undefined;',
       ),
     ],
-    trap: { scenario: 'a-value-outlives-its-master' },
+    story: 'a-value-outlives-its-master',
     promise: { mustHold: 's1 of r-b knows step-7 at the end' },
   },
   {
@@ -142,7 +142,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
         'this.#publisher.take(entry, now);',
       ),
     ],
-    trap: { scenario: 'only-the-master-keeps-a-value' },
+    story: 'only-the-master-keeps-a-value',
     promise: { mustHold: 'the cluster keeps from-b of s1 at the end' },
     cover: {
       argument:
@@ -157,7 +157,7 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     name: 'a former master still reports the value that it wanted to keep',
     rule: 'M10',
     edits: [HANDS_NOTHING_OVER],
-    trap: { scenario: 'a-value-that-came-too-late' },
+    story: 'a-value-that-came-too-late',
     promise: { mustHold: 'the cluster keeps new of s1 at the end' },
   },
 ];
@@ -167,21 +167,21 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     name: 'the first failed status counts, whatever fall is',
     rule: 'M11',
     edits: [statusSchedule('return this.#bad >= fall;', 'return this.#bad >= Math.min(1, fall);')],
-    trap: { scenario: 'a-bad-status-that-passes' },
+    story: 'a-bad-status-that-passes',
     promise: { mustHold: 'nobody ever fails' },
   },
   {
     name: 'failed statuses count together although others between them succeeded',
     rule: 'M11',
     edits: [statusSchedule('    this.#bad = 0;\n    this.#good += 1;\n', '    this.#good += 1;\n')],
-    trap: { scenario: 'a-bad-status-that-passes' },
+    story: 'a-bad-status-that-passes',
     promise: { mustHold: 'nobody ever fails' },
   },
   {
     name: 'with fall no failed status counts',
     rule: 'M11',
     edits: [statusSchedule('return this.#bad >= fall;', 'return fall === 1;')],
-    trap: { scenario: 'three-bad-answers-in-a-row' },
+    story: 'three-bad-answers-in-a-row',
     promise: { mustHold: 'r-b is master at the end' },
   },
   {
@@ -190,49 +190,49 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     edits: [
       statusSchedule('return this.#good >= rise;', 'return this.#good >= Math.min(1, rise);'),
     ],
-    trap: { scenario: 'a-backup-proves-itself' },
+    story: 'a-backup-proves-itself',
     promise: { mustHold: 'r-b is never promoted' },
   },
   {
     name: 'after a restart of koi-runner a backup needs new good statuses',
     rule: 'M11',
     edits: [scriptTransitions('isProved || wasPromotable ||', 'isProved ||')],
-    trap: { scenario: 'a-restart-needs-no-new-proof' },
+    story: 'a-restart-needs-no-new-proof',
     promise: { mustHold: 'the gap is at most 2950 ms' },
   },
   {
     name: 'a status that a service requests waits for the next round',
     rule: 'M11',
     edits: [inputRouter('=> this.#parts.supervision.demandStatusOf(service)', '=> void service')],
-    trap: { scenario: 'a-status-that-is-asked-for' },
+    story: 'a-status-that-is-asked-for',
     promise: { mustHold: 'r-b is master at the end' },
   },
   {
     name: 'before-demote does not run',
     rule: 'M11',
     edits: [permission('if (!holding || declined ||', 'if (holding || declined ||')],
-    trap: { scenario: 'before-a-planned-demotion' },
+    story: 'before-a-planned-demotion',
     promise: { mustHold: 'r-c runs before-demote once' },
   },
   {
     name: 'before-demote runs after a failure',
     rule: 'M11',
     edits: [permission("return reason === 'planned' || reason === 'shutdown';", 'return true;')],
-    trap: { scenario: 'no-checkpoint-after-a-failure' },
+    story: 'no-checkpoint-after-a-failure',
     promise: { mustHold: 'r-c never runs before-demote' },
   },
   {
     name: 'before-demote runs although another service has declined',
     rule: 'M11',
     edits: [permission('if (!holding || declined ||', 'if (!holding ||')],
-    trap: { scenario: 'one-of-two-declines' },
+    story: 'one-of-two-declines',
     promise: { mustHold: 'r-c never runs before-demote' },
   },
   {
     name: 'before-demote has no timeout',
     rule: 'M11',
     edits: [options("'before-demote': 10_000,", "'before-demote': 10_000_000,")],
-    trap: { scenario: 'a-checkpoint-that-hangs' },
+    story: 'a-checkpoint-that-hangs',
     promise: { mustHold: 'r-b is master at the end' },
   },
   {
@@ -244,7 +244,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
         'return undefined;',
       ),
     ],
-    trap: { scenario: 'a-lease-ends-during-a-checkpoint' },
+    story: 'a-lease-ends-during-a-checkpoint',
     promise: { mustHold: "r-c is down within 300 ms of its lease's end" },
   },
   {
@@ -253,14 +253,14 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     edits: [
       scheduler("    if (action === 'master-changed') service.knownMaster = orders.follows;\n", ''),
     ],
-    trap: { scenario: 'backups-hear-of-a-new-master' },
+    story: 'backups-hear-of-a-new-master',
     promise: { mustHold: 'r-a runs master-changed twice' },
   },
   {
     name: 'a new process runs master-changed again for the same master',
     rule: 'M11',
     edits: [service('      ...(this.knownMaster && { knownMaster: this.knownMaster }),\n', '')],
-    trap: { scenario: 'backups-hear-of-a-new-master' },
+    story: 'backups-hear-of-a-new-master',
     promise: { mustHold: 'r-a runs master-changed twice' },
   },
 ];

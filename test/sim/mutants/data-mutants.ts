@@ -21,7 +21,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'if (situation.now > 0) return undefined;',
       ),
     ],
-    trap: { scenario: 'a-busy-standby-is-chosen' },
+    story: 'a-busy-standby-is-chosen',
     promise,
   },
   {
@@ -30,7 +30,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       snapshot('confirmers: configuration.settled', 'confirmers: configuration.wanted.confirmers'),
     ],
-    trap: { scenario: 'a-standby-joins-a-busy-primary' },
+    story: 'a-standby-joins-a-busy-primary',
     promise,
   },
   {
@@ -39,28 +39,28 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       agent('rules/replication-progress.ts')('isStreaming && flushed >= barrier.offset && ', ''),
     ],
-    trap: { scenario: 'a-standby-joins-without-the-last-commits' },
+    story: 'a-standby-joins-without-the-last-commits',
     promise,
   },
   {
     name: 'the proposed hosts are members before commits wait for them',
     rule: 'D2',
     edits: [keeper('return change({ next: aim });', 'return change({ members: aim });')],
-    trap: { scenario: 'a-standby-joins-a-busy-primary' },
+    story: 'a-standby-joins-a-busy-primary',
     promise,
   },
   {
     name: 'the proposed hosts become members without the proof that commits wait for them',
     rule: 'D2',
     edits: [keeper('set.next.length > 0 && inForce === set.number', 'set.next.length > 0')],
-    trap: { scenario: 'a-standby-joins-a-busy-primary' },
+    story: 'a-standby-joins-a-busy-primary',
     promise,
   },
   {
     name: 'a standby leaves the set while the master is silent',
     rule: 'D2',
     edits: [keeper('told, draft, holder.heardAt);', 'told, draft, now);')],
-    trap: { scenario: 'the-master-dies-while-a-standby-lags' },
+    story: 'the-master-dies-while-a-standby-lags',
     promise: { mustHold: 'r-a is master at the end' },
   },
   {
@@ -72,7 +72,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'if (!isChangedByHand(situation)) return { ...server.position, offset: server.replayed };',
       ),
     ],
-    trap: { scenario: 'a-standby-has-not-replayed-everything' },
+    story: 'a-standby-has-not-replayed-everything',
     promise,
   },
   {
@@ -85,7 +85,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
       ),
       snapshot('source === undefined && link === undefined && data.last === server.memory', 'true'),
     ],
-    trap: { scenario: 'a-commit-after-the-seal' },
+    story: 'a-commit-after-the-seal',
     promise,
   },
   {
@@ -97,14 +97,14 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'return commits === undefined || members.length > 0 ? 1 : 0;',
       ),
     ],
-    trap: { scenario: 'a-member-has-an-empty-disk' },
+    story: 'a-member-has-an-empty-disk',
     promise,
   },
   {
     name: 'the chosen host need not have what another one has',
     rule: 'D4',
     edits: [sealed("set.end ?? (set.commits === 'off' ? undefined : most(sealed))", 'set.end')],
-    trap: { scenario: 'the-next-master-fetches-commits' },
+    story: 'the-next-master-fetches-commits',
     promise,
   },
   {
@@ -116,14 +116,14 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'return { ...set, ...NOTHING, end: set.end, number: nextNumber(input.charter), members, needed };',
       ),
     ],
-    trap: { scenario: 'the-next-master-fetches-commits' },
+    story: 'the-next-master-fetches-commits',
     promise,
   },
   {
     name: 'without a set, hosts with less than the most become members',
     rule: 'D6',
     edits: [sealed('compareServiceData(data, best) === 0', 'compareServiceData(data, best) <= 0')],
-    trap: { scenario: 'the-first-primary-ends-before-there-is-a-set' },
+    story: 'the-first-primary-ends-before-there-is-a-set',
     promise,
   },
   {
@@ -132,14 +132,14 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       agent('decide.ts')("hasNothing && { position: '0' }", "hasNothing && { position: '1.0' }"),
     ],
-    trap: { scenario: 'a-member-has-an-empty-disk' },
+    story: 'a-member-has-an-empty-disk',
     promise,
   },
   {
     name: 'a member without data counts as sealed',
     rule: 'D8',
     edits: [sealed("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
-    trap: { scenario: 'a-member-has-an-empty-disk' },
+    story: 'a-member-has-an-empty-disk',
     promise,
   },
   {
@@ -151,7 +151,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'if (intact) return answers;',
       ),
     ],
-    trap: { scenario: 'a-standby-is-set-back' },
+    story: 'a-standby-is-set-back',
     promise,
   },
   {
@@ -163,21 +163,21 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         "if ('durable' in message.body && !peer) rosters",
       ),
     ],
-    trap: { scenario: 'a-standby-is-set-back' },
+    story: 'a-standby-is-set-back',
     promise,
   },
   {
     name: "a read replica joins the set if the master's file does not name it",
     rule: 'D10',
     edits: [keeper('report === undefined || isReadReplica(report)', 'report === undefined')],
-    trap: { scenario: 'a-read-replica-only-follows' },
+    story: 'a-read-replica-only-follows',
     promise: { mustHold: 'r-d is master at the end' },
   },
   {
     name: 'a read replica is chosen while it is still in the set',
     rule: 'D10',
     edits: [replicas('!isOnlyMember(runner, charter);', 'charter.inSync.length === 0;')],
-    trap: { scenario: 'a-member-becomes-a-read-replica' },
+    story: 'a-member-becomes-a-read-replica',
     promise: { mustHold: 'r-b is master at the end' },
     cover: {
       argument:
@@ -196,7 +196,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
         'members !== next',
       ),
     ],
-    trap: { scenario: 'a-delayed-replica-takes-over-after-a-loss' },
+    story: 'a-delayed-replica-takes-over-after-a-loss',
     promise: { mustHold: 'r-f is master at the end' },
   },
 ];

@@ -14,28 +14,28 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     name: 'an elector accepts any list, whatever its charter names',
     rule: 'P1',
     edits: [voter('return added + removed > LIST_DIFFERENCE_MAX;', 'return false;')],
-    trap: { scenario: 'the-list-changes-by-two' },
+    story: 'the-list-changes-by-two',
     promise: 'at most one valid leader lease',
   },
   {
     name: 'the survivors of a lost majority skip no epochs',
     rule: 'P12',
     edits: [lostMajority('newestEpoch(charter) + SKIPPED_EPOCHS,', 'newestEpoch(charter),')],
-    trap: { scenario: 'a-lost-majority-comes-back' },
+    story: 'a-lost-majority-comes-back',
     promise: 'epochs of different holders rise',
   },
   {
     name: 'electors that were given up ignore the charter that a survivor shows',
     rule: 'P12',
     edits: [voter('newestOf([this.charter, ...shown])?.electors;', 'this.charter?.electors;')],
-    trap: { scenario: 'given-up-electors-boot-together' },
+    story: 'given-up-electors-boot-together',
     promise: 'at most one valid leader lease',
   },
   {
     name: 'a grant leaves before it is durable',
     rule: 'P2',
     edits: [voter(', this.#grantWrite, now, (then) => {', ', 0, now, (then) => {')],
-    trap: { scenario: 'first-election' },
+    story: 'first-election',
     promise: 'durable before sent',
   },
   {
@@ -51,7 +51,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (term > this.#record.grantedTerm || to !== this.#record.grantedTo ||',
       ),
     ],
-    trap: { scenario: 'a-term-is-granted-once' },
+    story: 'a-term-is-granted-once',
     promise: 'what is committed is never lost',
   },
   {
@@ -61,7 +61,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       voter('if (term < this.term) return true;', ''),
       voter('if (term > this.#record.grantedTerm ||', 'if (term !== this.#record.grantedTerm ||'),
     ],
-    trap: { scenario: 'a-claim-of-a-lower-term' },
+    story: 'a-claim-of-a-lower-term',
     promise: 'what is committed is never lost',
   },
   {
@@ -74,14 +74,14 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'this.binding.bind(to, term, now);\n      onDurable(then);',
       ),
     ],
-    trap: { scenario: 'a-disk-slower-than-two-claims' },
+    story: 'a-disk-slower-than-two-claims',
     promise: 'at most one valid leader lease',
   },
   {
     name: 'a binding ignores the drift of the clocks',
     rule: 'P3',
     edits: [lease('this.#length = boundFor(times);', 'this.#length = times.leaderLease;')],
-    trap: { scenario: 'a-binding-outlasts-a-slow-clock' },
+    story: 'a-binding-outlasts-a-slow-clock',
     promise: 'at most one valid leader lease',
   },
   {
@@ -90,7 +90,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       lease('this.#length = boundFor(times);', 'this.#length = times.leaderLease + times.drift;'),
     ],
-    trap: { scenario: 'a-binding-outlasts-a-slow-clock' },
+    story: 'a-binding-outlasts-a-slow-clock',
     promise: 'at most one valid leader lease',
   },
   {
@@ -102,7 +102,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         '    if (to !== this.#options.name) this.binding.bind(to, term, now);\n',
       ),
     ],
-    trap: { scenario: 'highest-returns' },
+    story: 'highest-returns',
     promise: 'at most one valid leader lease',
   },
   {
@@ -114,7 +114,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'return false;',
       ),
     ],
-    trap: { scenario: 'a-granter-that-starts-abstains' },
+    story: 'a-granter-that-starts-abstains',
     promise: 'at most one valid leader lease',
   },
   {
@@ -126,7 +126,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'return 0;',
       ),
     ],
-    trap: { scenario: 'residue-of-a-resigned-term' },
+    story: 'residue-of-a-resigned-term',
     promise: 'at most one promoted runner',
   },
   {
@@ -138,7 +138,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (this.#held?.term === term) this.#held = undefined;\n    this.#full.delete(term);',
       ),
     ],
-    trap: { scenario: 'residue-of-a-resigned-term' },
+    story: 'residue-of-a-resigned-term',
     promise: 'at most one promoted runner',
   },
   {
@@ -150,7 +150,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         '    if (this.#held?.to === to) this.#full.delete(this.#held.term);\n    this.#held = { to, term, until };\n',
       ),
     ],
-    trap: { scenario: 'residue-of-the-same-leader' },
+    story: 'residue-of-the-same-leader',
     promise: 'at most one promoted runner',
     cover: {
       argument:
@@ -174,7 +174,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'return this.binding.residue(term, now);',
       ),
     ],
-    trap: { scenario: 'residue-of-a-granter-that-restarted' },
+    story: 'residue-of-a-granter-that-restarted',
     promise: 'at most one promoted runner',
   },
   {
@@ -186,7 +186,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         '    claim.lease.sent(grant.round, now);\n    claim.lease.grantedBy(from.name, grant.round);\n',
       ),
     ],
-    trap: { scenario: 'a-lease-counts-from-the-round' },
+    story: 'a-lease-counts-from-the-round',
     promise: 'no assignment without a majority',
   },
   {
@@ -198,7 +198,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (claim.leading && now < 0) {',
       ),
     ],
-    trap: { scenario: 'leader-cut-from-all' },
+    story: 'leader-cut-from-all',
     promise: 'no assignment without a majority',
   },
   {
@@ -210,7 +210,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (now < 0 && this.#claim?.leading',
       ),
     ],
-    trap: { scenario: 'leader-and-master-deaf' },
+    story: 'leader-and-master-deaf',
     promise: { mustHold: 'the gap is at most 1400 ms' },
   },
   {
@@ -222,7 +222,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         "if (refusal.reason !== 'digest' || refusal.term !== this.term || !peers.agrees(from)) return;",
       ),
     ],
-    trap: { scenario: 'a-leader-that-one-cannot-follow' },
+    story: 'a-leader-that-one-cannot-follow',
     promise: { mustHold: 'e-a leads at the end' },
   },
   {
@@ -234,7 +234,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         'if (refusal.term !== this.term || !peers.agrees(from)) return;',
       ),
     ],
-    trap: { scenario: 'an-empty-disk-under-a-leader' },
+    story: 'an-empty-disk-under-a-leader',
     promise: { mustHold: 'at most 1 term' },
   },
   {
@@ -247,7 +247,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'if (report.highestTerm < 0) {',
       },
     ],
-    trap: { scenario: 'all-terms-are-forgotten' },
+    story: 'all-terms-are-forgotten',
     promise: { mustHold: 'all is well at the end' },
   },
   {
@@ -260,7 +260,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: '    if (voter.binding.to(now) === undefined) voter.binding.free(term);\n',
       },
     ],
-    trap: { scenario: 'a-resignation-frees-at-once' },
+    story: 'a-resignation-frees-at-once',
     promise: { mustHold: 'nobody leads for at most 60 ms' },
   },
   {
@@ -273,7 +273,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'export const PREEMPT_INTERVAL: Duration = 0;',
       },
     ],
-    trap: { scenario: 'preempt-unstable' },
+    story: 'preempt-unstable',
     promise: { mustHold: 'at most 2 terms' },
   },
   {
@@ -296,7 +296,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
           '    actByKind(this.#takes, input, now);\n    leadership.expire(now);\n    voter.disk.expire(now);\n',
       },
     ],
-    trap: { scenario: 'a-leader-that-was-paused' },
+    story: 'a-leader-that-was-paused',
     promise: 'no assignment without a majority',
   },
   {
@@ -309,7 +309,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'const fewer = false;',
       },
     ],
-    trap: { scenario: 'a-calm-cluster' },
+    story: 'a-calm-cluster',
     promise: 'in calm messages keep their rate',
   },
   {
@@ -322,7 +322,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'this.#except = [];',
       },
     ],
-    trap: { scenario: 'a-calm-cluster' },
+    story: 'a-calm-cluster',
     promise: 'in calm messages keep their rate',
   },
   {
@@ -335,7 +335,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         instead: 'const fewer = this.#isCalm(now);',
       },
     ],
-    trap: { scenario: 'a-calm-cluster' },
+    story: 'a-calm-cluster',
     promise: 'in calm messages keep their rate',
   },
 ];

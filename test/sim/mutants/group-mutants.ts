@@ -16,7 +16,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
         'assumedLease: new AssumedLease(options.times, isMain ? residue : -3_000, startedAt),',
       ),
     ],
-    trap: { scenario: 'residue-protects-every-group' },
+    story: 'residue-protects-every-group',
     promise: 'at most one promoted runner',
   },
   {
@@ -28,14 +28,14 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
         'whole.propose(wholeChange(whole.committed ?? whole.draft, group, change), now, (charter, then) =>',
       ),
     ],
-    trap: { scenario: 'two-orders-for-a-group-at-once' },
+    story: 'two-orders-for-a-group-at-once',
     promise: { mustHold: 'r-e.web is standby at the end' },
   },
   {
     name: 'each group counts its own epochs, and starts again if it was forgotten',
     rule: 'M3',
     edits: [charter('groupEpoch: Math.max(whole.groupEpoch ?? 0, epoch),', 'groupEpoch: epoch,')],
-    trap: { scenario: 'a-forgotten-group-returns' },
+    story: 'a-forgotten-group-returns',
     promise: 'only committed epochs are released',
   },
 ];

@@ -26,14 +26,14 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       publicRole('now >= since + this.#calledFor * (1 + drift) && now < until', 'now < until'),
     ],
-    trap: { scenario: 'one-host-is-called-master' },
+    story: 'one-host-is-called-master',
     promise: 'one host is called master',
   },
   {
     name: 'a report counts from its arrival',
     rule: 'M12',
     edits: [publicRole('entry.sentAfter + Math.min', 'entry.heardAt + Math.min')],
-    trap: { scenario: 'a-late-report-names-no-master' },
+    story: 'a-late-report-names-no-master',
     promise: 'one host is called master',
   },
   {
@@ -45,14 +45,14 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'Math.min(earnedLease(arrival, times), times.masterLease)',
       ),
     ],
-    trap: { scenario: 'a-leader-without-electors-leases-less' },
+    story: 'a-leader-without-electors-leases-less',
     promise: 'at most one promoted runner',
   },
   {
     name: 'a holder that hears no elector gets a full lease',
     rule: 'M1',
     edits: [leaseLengths('Math.min(earnedLease(arrival, times),', 'Math.min(times.masterLease,')],
-    trap: { scenario: 'master-deaf' },
+    story: 'master-deaf',
     promise: { mustHold: 'the gap is at most 1400 ms' },
   },
   {
@@ -64,7 +64,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'if (!this.#assignments.renewable(entry, now)) {',
       ),
     ],
-    trap: { scenario: 'the-master-is-cut-off-and-hangs' },
+    story: 'the-master-is-cut-off-and-hangs',
     promise: 'at most one promoted runner',
   },
   {
@@ -76,7 +76,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'latest(this.countedOutAt, receivedAt + duration + this.#times.demoteGrace)',
       ),
     ],
-    trap: { scenario: 'the-count-outlasts-slow-clocks' },
+    story: 'the-count-outlasts-slow-clocks',
     promise: 'at most one promoted runner',
   },
   {
@@ -88,7 +88,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'latest(this.countedOutAt, receivedAt + duration * (1 + this.#times.drift))',
       ),
     ],
-    trap: { scenario: 'the-master-is-cut-off-and-hangs' },
+    story: 'the-master-is-cut-off-and-hangs',
     promise: 'at most one promoted runner',
   },
   {
@@ -100,7 +100,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'return residue + delta(times) + times.demoteGrace;',
       ),
     ],
-    trap: { scenario: 'a-new-leader-counts-the-drift' },
+    story: 'a-new-leader-counts-the-drift',
     promise: 'at most one promoted runner',
   },
   {
@@ -112,7 +112,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'return (residue + delta(times)) * (1 + times.drift);',
       ),
     ],
-    trap: { scenario: 'residue-of-a-resigned-term' },
+    story: 'residue-of-a-resigned-term',
     promise: 'at most one promoted runner',
   },
   {
@@ -124,7 +124,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'return downWithin(residue, times);',
       ),
     ],
-    trap: { scenario: 'residue-of-a-resigned-term' },
+    story: 'residue-of-a-resigned-term',
     promise: 'at most one promoted runner',
   },
   {
@@ -136,7 +136,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'return downWithin(delta(times), times);',
       ),
     ],
-    trap: { scenario: 'residue-of-a-resigned-term' },
+    story: 'residue-of-a-resigned-term',
     promise: 'at most one promoted runner',
   },
   {
@@ -149,7 +149,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         instead: 'residue: Math.max(0, ...residues),',
       },
     ],
-    trap: { scenario: 'residue-of-the-new-leader-itself' },
+    story: 'residue-of-the-new-leader-itself',
     promise: 'at most one promoted runner',
   },
   {
@@ -161,7 +161,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'receivedAt + downWithin(duration, this.#times)',
       ),
     ],
-    trap: { scenario: 'a-renewal-shortens-no-bound' },
+    story: 'a-renewal-shortens-no-bound',
     promise: 'at most one promoted runner',
   },
   {
@@ -174,7 +174,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         instead: 'if (input.now < 0) {',
       },
     ],
-    trap: { scenario: 'all-disks-are-replaced' },
+    story: 'all-disks-are-replaced',
     promise: 'at most one promoted runner',
   },
   {
@@ -188,7 +188,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     const lease = this.#lease(entry, replication.draft, now);`,
       ),
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'an epoch is committed before it is leased',
   },
   {
@@ -200,7 +200,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'const epoch = Math.max(draft.epoch, this.#roster.highestEpoch(), 1);',
       ),
     ],
-    trap: { scenario: 'master-host-dies' },
+    story: 'master-host-dies',
     promise: 'epochs of different holders rise',
   },
   {
@@ -212,7 +212,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'const epoch = draft.epoch + 1;',
       ),
     ],
-    trap: { scenario: 'all-disks-are-replaced' },
+    story: 'all-disks-are-replaced',
     promise: 'epochs of different holders rise',
   },
   {
@@ -224,14 +224,14 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'if (this.reasonToGo(entry) !== undefined) return undefined;',
       ),
     ],
-    trap: { scenario: 'a-switchover-waits-for-the-old-master' },
+    story: 'a-switchover-waits-for-the-old-master',
     promise: { mustHold: 'no lease of r-e ends' },
   },
   {
     name: 'a target is given up at the first objection',
     rule: 'M5',
     edits: [selection(' && now < this.#targetGivenUpAt) return;', ' && now < 0) return;')],
-    trap: { scenario: 'switchover-target-silent-for-a-moment' },
+    story: 'switchover-target-silent-for-a-moment',
     promise: { mustHold: 'r-d is master at the end' },
   },
   {
@@ -243,7 +243,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         'return true;',
       ),
     ],
-    trap: { scenario: 'a-second-runner-of-the-same-name' },
+    story: 'a-second-runner-of-the-same-name',
     promise: 'at most one promoted runner',
   },
   {
@@ -256,7 +256,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     const maintenance = { on, change };`,
       ),
     ],
-    trap: { scenario: 'nothing-is-told-before-its-commit' },
+    story: 'nothing-is-told-before-its-commit',
     promise: 'maintenance is committed before it is told',
   },
   {
@@ -265,7 +265,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       selection('    if (draft.maintenance) {\n', '    if (draft.manual && draft.maintenance) {\n'),
     ],
-    trap: { scenario: 'maintenance-lasts-longer-than-any-lease' },
+    story: 'maintenance-lasts-longer-than-any-lease',
     promise: { mustHold: 'r-e is never disturbed' },
     cover: {
       argument:
@@ -278,14 +278,14 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     name: 'a holder that has not acknowledged the end of maintenance is counted out by time',
     rule: 'M8',
     edits: [OWES_NOTHING],
-    trap: { scenario: 'maintenance-counts-nobody-out' },
+    story: 'maintenance-counts-nobody-out',
     promise: 'at most one promoted runner',
   },
   {
     name: 'demoteGrace is not counted from the acknowledgement',
     rule: 'M8',
     edits: [maintenanceChanges('  assumedLease.acknowledged(now);\n', '')],
-    trap: { scenario: 'the-end-of-maintenance-comes-late' },
+    story: 'the-end-of-maintenance-comes-late',
     promise: 'at most one promoted runner',
   },
   {
@@ -298,7 +298,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
         instead: 'if (report.number > 0) return;',
       },
     ],
-    trap: { scenario: 'the-master-misses-the-leader-alone' },
+    story: 'the-master-misses-the-leader-alone',
     promise: { mustHold: 'r-e is never disturbed' },
   },
 ];

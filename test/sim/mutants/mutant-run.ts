@@ -1,5 +1,5 @@
 // Judges one mutant: its story must pass with the unchanged code, and break the expected promise with the mutant.
-import { breach, type Mutant, type Trap, type TrialLine } from './mutant.ts';
+import { breach, type Mutant, type Outcome } from './mutant.ts';
 import { applyEdits, type Sources } from './mutant-sources.ts';
 import type { MutantThread } from './mutant-thread.ts';
 import { typeErrorIn } from './mutant-types.ts';
@@ -15,45 +15,41 @@ export interface MutantResult {
 const unchangedFaults = new Map<string, readonly string[]>();
 
 export async function runMutant(mutant: Mutant, thread: MutantThread): Promise<MutantResult> {
-  const { edits, cover, trap, promise } = mutant;
+  const { edits, cover, story, promise } = mutant;
   const coverEdits = cover?.edits ?? [];
   const [uncovered, sources] = [applyEdits(coverEdits), applyEdits([...edits, ...coverEdits])];
   if (typeof uncovered === 'string') return { verdict: 'not applied', text: uncovered };
   if (typeof sources === 'string') return { verdict: 'not applied', text: sources };
 
-  const [fault] = await faultsOfUnchanged(trap, thread);
+  const [fault] = await faultsOfUnchanged(story, thread);
   if (fault !== undefined) return { verdict: 'story fails', text: `unchanged code: ${fault}` };
 
   if (cover !== undefined) {
     // The first half of the proof: without the cover, the rule alone keeps the promise.
-    const lines = await thread.tryOut({ sources: uncovered, trap, promise });
-    const [early] = lines.flatMap((line) => breach(line, promise) ?? []);
+    const early = breach(await thread.tryOut({ sources: uncovered, story }), promise);
     if (early !== undefined) return { verdict: 'story fails', text: `without the cover: ${early}` };
   }
 
-  const lines = await thread.tryOut({ sources, trap, promise });
-  const [violation] = lines.flatMap((line) => breach(line, promise) ?? []);
-  if (violation === undefined) return explainSurvivor(sources, lines);
-  return { verdict: 'caught', text: `${lines.at(-1)?.run}: ${violation}` };
+  const outcome = await thread.tryOut({ sources, story });
+  const violation = breach(outcome, promise);
+  if (violation === undefined) return explainSurvivor(sources, outcome);
+  return { verdict: 'caught', text: `${story}: ${violation}` };
 }
 
-async function faultsOfUnchanged(trap: Trap, thread: MutantThread): Promise<readonly string[]> {
-  const key = JSON.stringify(trap);
+async function faultsOfUnchanged(story: string, thread: MutantThread): Promise<readonly string[]> {
   const faults =
-    unchangedFaults.get(key) ?? faultsIn(await thread.tryOut({ sources: new Map(), trap }));
-  unchangedFaults.set(key, faults);
+    unchangedFaults.get(story) ?? faultsIn(await thread.tryOut({ sources: new Map(), story }));
+  unchangedFaults.set(story, faults);
   return faults;
 }
 
-function faultsIn(lines: readonly TrialLine[]): readonly string[] {
-  return lines.flatMap(({ run, broken, breakdown }) =>
-    [...broken, breakdown ?? []].flat().map((text) => `${run}: ${text}`),
-  );
+function faultsIn({ broken, breakdown }: Outcome): readonly string[] {
+  return breakdown === undefined ? broken : [...broken, breakdown];
 }
 
 /** The type check takes far longer than a story. It tells whether a survivor's edits have become nonsense. */
-function explainSurvivor(sources: Sources, lines: readonly TrialLine[]): MutantResult {
-  const faults = faultsIn(lines);
+function explainSurvivor(sources: Sources, outcome: Outcome): MutantResult {
+  const faults = faultsIn(outcome);
   const text = faults.length === 0 ? 'nothing broke' : `only ${faults.join('; ')}`;
   const complaint = typeErrorIn(sources);
   if (complaint === undefined) return { verdict: 'survived', text };

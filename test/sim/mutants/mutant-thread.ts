@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { describeError } from '../simulation/describe-error.ts';
-import type { TrialLine, TrialOrder } from './mutant.ts';
+import type { Outcome, TrialOrder } from './mutant.ts';
 
 const WORKER = new URL('./mutant-worker.ts', import.meta.url);
 
@@ -16,16 +16,16 @@ export class MutantThread {
   #worker: Worker | undefined;
 
   /** Runs a trial. A crash, an error in loading the code and an endless run are breakdowns. */
-  async tryOut(order: TrialOrder): Promise<readonly TrialLine[]> {
+  async tryOut(order: TrialOrder): Promise<Outcome> {
     this.#worker ??= new Worker(WORKER, { execArgv: QUIET });
     this.#worker.postMessage(order);
     try {
       const signal = AbortSignal.timeout(TRIAL_MAX);
-      const [lines] = await once(this.#worker, 'message', { signal });
-      return lines;
+      const [outcome] = await once(this.#worker, 'message', { signal });
+      return outcome;
     } catch (error) {
       await this.end();
-      return [{ run: 'the thread', broken: [], breakdown: describeError(error) }];
+      return { broken: [], breakdown: describeError(error) };
     }
   }
 

@@ -54,5 +54,5 @@ function loadMutant(changed: Sources): Promise<Trial> {
 // An exception ends this thread, and the parent reports it.
 parentPort?.on('message', async (order: TrialOrder) => {
   const trial = order.sources.size === 0 ? unchanged : await loadMutant(order.sources);
-  parentPort?.postMessage(trial.tryOut(order));
+  parentPort?.postMessage(trial.tryOut(order.story));
 });

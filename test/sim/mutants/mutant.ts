@@ -1,5 +1,5 @@
-// Defines a mutant: production code without one rule, and the run that must then break a promise. If no run does, the
-// simulator has a gap or the rule is unnecessary.
+// Defines a mutant: production code without one rule, and the story that must then break a promise. If no story
+// can, the simulator has a gap or the rule is unnecessary.
 import type { PromiseName } from '../simulation/promises.ts';
 
 /** One change in one file. `text` must occur there exactly once. */
@@ -20,27 +20,6 @@ export function agent(file: string): (text: string, instead: string) => Edit {
   return editorOf(`services/agent/src/core/${file}`);
 }
 
-export interface Seeds {
-  readonly from: number;
-  readonly count: number;
-  /** Whether hosts have a second service group. */
-  readonly grouped?: true;
-  /** Whether hosts may have proxies. */
-  readonly proxies?: true;
-  /**
-   * Whether to run only storms in which a service replicates its data. `from` and `count` then refer to those storms.
-   */
-  readonly database?: true;
-}
-
-/** The runs that must catch a mutant: some consecutive seeds, or a written story. */
-export type Trap = { readonly seeds: Seeds } | { readonly scenario: string };
-
-/** Storms in which a service of each host replicates its data. */
-export function storms(from: number, count: number): Trap {
-  return { seeds: { from, count, database: true } };
-}
-
 /** A promise that is checked in every run, or one that the story makes. */
 export type Promised = PromiseName | { readonly mustHold: string };
 
@@ -51,7 +30,8 @@ export interface Mutant {
   /** The broken rule in docs/development/PROTOCOL.md, or of the agent; `2` means the charter's text in section 2. */
   readonly rule: string;
   readonly edits: readonly Edit[];
-  readonly trap: Trap;
+  /** A name in test/scenarios. A seed would not do: any new kind of fault turns it into another storm. */
+  readonly story: string;
   /** The promise that must be broken. A run that breaks only another one proves nothing. */
   readonly promise: Promised;
   readonly cover?: Cover;
@@ -67,26 +47,22 @@ export interface Cover {
   readonly edits: readonly Edit[];
 }
 
-/** The result of one run. */
-export interface TrialLine {
-  /** The seed, or the story's name. */
-  readonly run: string;
+/** The result of one play of a story. */
+export interface Outcome {
   /** The broken promises, each with what happened. */
   readonly broken: readonly string[];
   /** Any other reason why the run ended, such as an exception. It proves nothing. */
   readonly breakdown: string | undefined;
 }
 
-/** What to run, and when to stop. */
 export interface TrialOrder {
   /** The new text of each changed file. */
   readonly sources: ReadonlyMap<string, string>;
-  readonly trap: Trap;
-  readonly promise?: Promised;
+  readonly story: string;
 }
 
 /** The text of the broken promise; undefined if it was kept. */
-export function breach({ broken }: TrialLine, promise: Promised): string | undefined {
+export function breach({ broken }: Outcome, promise: Promised): string | undefined {
   const start = typeof promise === 'string' ? `${promise}: ` : `"${promise.mustHold}" `;
   return broken.find((text) => text.startsWith(start));
 }

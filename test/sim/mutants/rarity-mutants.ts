@@ -20,21 +20,21 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
         instead: 'some((at) => at > this.end - this.#length)',
       },
     ],
-    trap: { scenario: 'a-lone-elector' },
+    story: 'a-lone-elector',
     promise: { mustHold: 'term 2 at the end' },
   },
   {
     name: 'after a start an elector ignores the protocol times of its earlier grants',
     rule: 'P3',
     edits: [voter('longer(this.#own, record.reach ?? this.#own)', 'this.#own')],
-    trap: { scenario: 'other-times-one-by-one' },
+    story: 'other-times-one-by-one',
     promise: 'at most one valid leader lease',
   },
   {
     name: 'after a clock stood still every later report counts as late',
     rule: 'M1',
     edits: [leaseLengths('before.replied && report.unanswered === 0 ? since : behind', 'behind')],
-    trap: { scenario: 'a-backup-whose-clocks-stood-still' },
+    story: 'a-backup-whose-clocks-stood-still',
     promise: { mustHold: 'r-f is master at the end' },
   },
   {
@@ -47,7 +47,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
         'isLeasable({ ...entry, report }, options.times, now) || true',
       ),
     ],
-    trap: { scenario: 'a-backup-whose-clocks-stood-still' },
+    story: 'a-backup-whose-clocks-stood-still',
     promise: { mustHold: 'the gap is at most 2800 ms' },
   },
   {
@@ -60,7 +60,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
         instead: 'if (late)',
       },
     ],
-    trap: { scenario: 'a-long-way-to-the-master' },
+    story: 'a-long-way-to-the-master',
     promise: { mustHold: 'r-f is master at the end' },
   },
   {
@@ -73,7 +73,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
         instead: 'return undefined;',
       },
     ],
-    trap: { scenario: 'a-promote-that-never-began' },
+    story: 'a-promote-that-never-began',
     promise: { mustHold: 'r-e is master at the end' },
   },
 ];

@@ -18,14 +18,14 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         instead: 'waitMin: 100_000 * heartbeat,',
       },
     ],
-    trap: { scenario: 'leader-restarts' },
+    story: 'leader-restarts',
     promise: { mustHold: 'all is well at the end' },
   },
   {
     name: 'a lease starts when it arrives',
     rule: 'M1',
     edits: [ownLease('const end = sentAt + lease.duration;', 'const end = now + lease.duration;')],
-    trap: { scenario: 'a-lease-counts-from-the-report' },
+    story: 'a-lease-counts-from-the-report',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -41,7 +41,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         'if (this.#record.epoch === 0 || this.#record.ended) return false;',
       ),
     ],
-    trap: { scenario: 'an-order-in-flight-after-a-release' },
+    story: 'an-order-in-flight-after-a-release',
     promise: 'at most one promoted runner',
   },
   {
@@ -50,7 +50,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     edits: [
       ownLease('if (promoted || told === undefined) return;', 'if (told === undefined) return;'),
     ],
-    trap: { scenario: 'a-switchover-waits-for-the-old-master' },
+    story: 'a-switchover-waits-for-the-old-master',
     promise: 'at most one promoted runner',
   },
   {
@@ -68,7 +68,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
       if (end <= this.#record.leaseEnd) return;`,
       ),
     ],
-    trap: { scenario: 'a-lease-that-ended-is-over' },
+    story: 'a-lease-that-ended-is-over',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
@@ -84,7 +84,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         'return true;',
       ),
     ],
-    trap: { scenario: 'the-master-is-cut-off-and-hangs' },
+    story: 'the-master-is-cut-off-and-hangs',
     promise: 'a lost lease is down within demoteGrace',
     cover: {
       argument:
@@ -108,14 +108,14 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         'const killAt = NEVER;',
       ),
     ],
-    trap: { scenario: 'the-master-is-cut-off-and-hangs' },
+    story: 'the-master-is-cut-off-and-hangs',
     promise: 'a lost lease is down within demoteGrace',
   },
   {
     name: 'a lower term is obeyed',
     rule: 'M7',
     edits: [ownLease('if (assignment.term < this.#term) return false;', '')],
-    trap: { scenario: 'a-late-order-of-an-old-leader' },
+    story: 'a-late-order-of-an-old-leader',
     promise: { mustHold: 'r-e is never disturbed' },
   },
   {
@@ -127,7 +127,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         '',
       ),
     ],
-    trap: { scenario: 'a-late-order-of-the-same-leader' },
+    story: 'a-late-order-of-the-same-leader',
     promise: { mustHold: 'r-e is never disturbed' },
   },
   {
@@ -140,7 +140,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
         instead: '',
       },
     ],
-    trap: { scenario: 'maintenance-lasts-longer-than-any-lease' },
+    story: 'maintenance-lasts-longer-than-any-lease',
     promise: 'in maintenance no script runs',
   },
 ];
