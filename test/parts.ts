@@ -108,7 +108,7 @@ export const PARTS: readonly Part[] = [
     name: 'mysql',
     gate: 'change',
     lane: WAITING,
-    paths: ['test/mysql-family', 'test/nightly-mysql'],
+    paths: ['test/mysql-family'],
     tests: 'failures of real MariaDB and MySQL servers',
     needs: 'root, MariaDB, MySQL and the git history',
   },

@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
-import { testData } from '../mysql-family/data-stories.ts';
-import { MYSQL, MYSQL_PROGRAMS } from '../mysql-family/server-kind.ts';
-import { COPIES, SqlTrial } from '../mysql-family/sql-trial.ts';
+import { testData } from './data-stories.ts';
+import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
+import { COPIES, SqlTrial } from './sql-trial.ts';
 
 const test = skipIfMissing(anyTest.serial, MYSQL.missing);
 
