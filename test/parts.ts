@@ -121,6 +121,14 @@ export const PARTS: readonly Part[] = [
     needs: 'root, PostgreSQL, PgBouncer, Barman, pgBackRest and the git history',
   },
   {
+    name: 'power-cuts',
+    gate: 'change',
+    lane: WAITING,
+    paths: ['test/power-cuts'],
+    tests: 'records, marks, copies and upgrades on disks that lose what was not synced',
+    needs: 'root, loop devices, e2fsprogs and PostgreSQL',
+  },
+  {
     name: 'postgresql-slots',
     gate: 'change',
     lane: WAITING_ON_NEWEST,

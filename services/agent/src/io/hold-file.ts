@@ -1,9 +1,7 @@
 // The file DATA.koi-hold next to the data. Its first line says whether other data replace them, and the rest is for
 // people.
-import { rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import type { Hold } from '../core/facts/snapshot.ts';
-import { replaceDurably, syncPath, textOf, writtenAt } from './owned-files.ts';
+import { removeDurably, replaceDurably, textOf, writtenAt } from './owned-files.ts';
 
 function fileOf(data: string): string {
   return `${data}.koi-hold`;
@@ -27,7 +25,5 @@ export async function writeHold(
 }
 
 export async function removeHold(data: string): Promise<void> {
-  if (readHold(data) === undefined) return;
-  await rm(fileOf(data));
-  await syncPath(dirname(data));
+  if (readHold(data) !== undefined) await removeDurably(fileOf(data));
 }

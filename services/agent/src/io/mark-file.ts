@@ -1,10 +1,9 @@
 // The file DATA.koi next to the data. Its first line is their state, which is all that earlier releases read. A second
 // line has their role, such as "primary 7".
-import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Mark } from '../core/facts/snapshot.ts';
 import type { Task } from './database.ts';
-import { mayAccess, replaceDurably, textOf } from './owned-files.ts';
+import { mayAccess, removeDurably, replaceDurably, textOf } from './owned-files.ts';
 
 const STATES = ['first', 'good', 'astray', 'rewound', 'broken'] as const;
 const ROLES = ['standby', 'primary', 'by-hand'] as const;
@@ -41,7 +40,7 @@ export async function writeMark(
     if (!(await task.asRoot('write-mark', data, state, second)))
       throw new Error(`${file} cannot be written`);
   } else if (state === 'none') {
-    await rm(file, { force: true });
+    await removeDurably(file);
   } else {
     await replaceDurably(file, second === '' ? `${state}\n` : `${state}\n${second}\n`);
   }

@@ -2,6 +2,7 @@
 import {
   accessSync,
   constants,
+  existsSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -79,6 +80,18 @@ export async function writeSynced(
   await using handle = await open(file, flag, mode);
   await handle.writeFile(text, 'latin1');
   await handle.sync();
+}
+
+/** For an empty file that says something by being there. */
+export async function createDurably(file: string): Promise<void> {
+  await writeSynced(file, '');
+  await syncPath(dirname(file));
+}
+
+/** No power cut brings the file back. It need not exist. */
+export async function removeDurably(file: string): Promise<void> {
+  await rm(file, { force: true });
+  if (existsSync(dirname(file))) await syncPath(dirname(file));
 }
 
 /**

@@ -48,6 +48,8 @@ export async function readRecord(directory: string): Promise<ElectorRecord> {
   const file = join(directory, RECORD_FILE);
   // No other elector has relied on a half-written record.
   await rm(join(directory, TEMPORARY_FILE), { force: true });
+  // The last process may have been killed between its rename and its sync, and this one relies on it.
+  await syncDirectory(directory);
   try {
     return decodeRecord(await readFile(file, 'utf8'), file);
   } catch (error) {
@@ -99,6 +101,10 @@ export async function writeRecord(directory: string, record: ElectorRecord): Pro
   await writeFile(temporary, encodeRecord(record), { mode: FILE_MODE, flush: true });
   await rename(temporary, join(directory, RECORD_FILE));
   // Without this, a power cut could bring the old file back, and with it forget a vote.
+  await syncDirectory(directory);
+}
+
+async function syncDirectory(directory: string): Promise<void> {
   const folder = await open(directory, 'r');
   await folder.sync().finally(() => folder.close());
 }

@@ -1,8 +1,7 @@
 // Whether an administrator has stopped a read replica's SQL thread, perhaps just before a mistake. The server forgets
 // that when it restarts or changes its source, so a file in the data directory notes it.
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { replaceDurably } from '../../io/owned-files.ts';
+import { removeDurably, replaceDurably } from '../../io/owned-files.ts';
 import type { Look } from './server-look.ts';
 import type { SqlInstance } from './sql-instance.ts';
 
@@ -25,5 +24,5 @@ export function isPaused(instance: SqlInstance, { channel }: Look): boolean {
 export async function notePause(instance: SqlInstance, isSo: boolean): Promise<void> {
   if (isSo === isPauseNoted(instance)) return;
   const file = instance.inData(FILE);
-  await (isSo ? replaceDurably(file, '') : rm(file, { force: true }));
+  await (isSo ? replaceDurably(file, '') : removeDurably(file));
 }

@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { keptIn } from '../../core/facts/kept-value.ts';
 import { runningValue } from '../../core/postgresql/configuration-facts.ts';
 import type { Task } from '../../io/database.ts';
-import { writeSynced, writtenAt } from '../../io/owned-files.ts';
+import { createDurably, writtenAt } from '../../io/owned-files.ts';
 import type { Instance } from '../server/instance.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
 import { archiveAsStandby, archiveInherited, unarchivedFiles } from './archive.ts';
@@ -91,7 +91,7 @@ const CHORES: readonly Chore[] = [
       const file = instance.inData('standby.signal');
       const isDue =
         instance.look?.isStandby && !instance.assignment.isPromoted && !existsSync(file);
-      return isDue && (() => writeSynced(file, ''));
+      return isDue && (() => createDurably(file));
     },
   },
   {
@@ -99,7 +99,7 @@ const CHORES: readonly Chore[] = [
     name: 'lists-slots',
     due: (instance) => {
       const file = instance.inData(STANDING_SLOTS);
-      return isMaster(instance) && !existsSync(file) && (() => writeSynced(file, ''));
+      return isMaster(instance) && !existsSync(file) && (() => createDurably(file));
     },
   },
   {

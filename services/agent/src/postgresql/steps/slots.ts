@@ -1,12 +1,11 @@
 // Replication slots: those of clients, and with PostgreSQL 17 those of the standbys.
 import { existsSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/facts/read-replica.ts';
 import { quoted, slotOf } from '../../core/postgresql/server-settings.ts';
 import type { Task } from '../../io/database.ts';
-import { namesIn, textOf } from '../../io/owned-files.ts';
+import { namesIn, removeDurably, replaceDurably, textOf } from '../../io/owned-files.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 
@@ -43,7 +42,8 @@ export async function claimSlot(instance: Instance, host: string, task: Task): P
 /** Slots that this standby has now must survive its time as the primary. */
 export async function listStandingSlots(instance: Instance): Promise<void> {
   const file = instance.inData(STANDING_SLOTS);
-  if (!existsSync(file)) await writeFile(file, namesIn(instance.inData('pg_replslot')).join('\n'));
+  if (!existsSync(file))
+    await replaceDurably(file, namesIn(instance.inData('pg_replslot')).join('\n'));
 }
 
 /** The slots of an old primary: their clients use the new one now, and a slot without a client keeps WAL. */
@@ -59,7 +59,7 @@ export async function dropOldSlots(instance: Instance, task: Task): Promise<void
         `unless ${master} has it too, its client needs a new one there, and may have missed changes`,
     );
   }
-  await rm(file, { force: true });
+  await removeDurably(file);
 }
 
 /** Whether a standby has slots of hosts that no longer follow it. */
