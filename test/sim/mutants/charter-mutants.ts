@@ -6,6 +6,7 @@ const CORE = 'services/elector/src/core';
 const voter = editorOf(`${CORE}/leadership/voter.ts`);
 const replication = editorOf(`${CORE}/choice/replication.ts`);
 const verdicts = editorOf(`${CORE}/mastership/order-verdicts.ts`);
+const elector = editorOf(`${CORE}/elector.ts`);
 
 export const CHARTER_MUTANTS: readonly Mutant[] = [
   {
@@ -209,5 +210,12 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     ],
     story: 'promote-frees-nobody',
     promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a write that ends after the leadership still answers its order',
+    rule: 'C1',
+    edits: [elector('    this.#leaderState?.replication.close();\n', '')],
+    story: 'a-write-outlasts-its-leader',
+    promise: 'an order is answered once',
   },
 ];

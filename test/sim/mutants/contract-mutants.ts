@@ -21,6 +21,7 @@ const dataQuestion = editorOf(`${ELECTOR}/choice/data-question.ts`);
 const assignments = editorOf(`${ELECTOR}/mastership/assignments.ts`);
 const mastership = editorOf(`${ELECTOR}/mastership/mastership.ts`);
 const publisher = editorOf(`${ELECTOR}/mastership/bulletin-publisher.ts`);
+const unprovenState = editorOf(`${RUNNER}/service/unproven-state.ts`);
 
 /** A former master continues to report the value that it asked the cluster to keep. */
 const HANDS_NOTHING_OVER = runner('if (!this.promoted) subscriber.handOver();', '');
@@ -160,6 +161,18 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     story: 'a-value-that-came-too-late',
     promise: { mustHold: 'the cluster keeps new of s1 at the end' },
   },
+  {
+    name: "a runner's first assignment lacks the values",
+    rule: 'M10',
+    edits: [
+      publisher(
+        'report !== undefined && report.bulletin === undefined',
+        'report?.bulletin === undefined',
+      ),
+    ],
+    story: 'the-first-host-has-an-empty-disk',
+    promise: { mustHold: 'the leader says READY at the end' },
+  },
 ];
 
 const SCRIPT_MUTANTS: readonly Mutant[] = [
@@ -262,6 +275,47 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     edits: [service('      ...(this.knownMaster && { knownMaster: this.knownMaster }),\n', '')],
     story: 'backups-hear-of-a-new-master',
     promise: { mustHold: 'r-a runs master-changed twice' },
+  },
+  {
+    name: 'a bad status that does not count yet proves that a service runs',
+    rule: 'M11',
+    edits: [scriptTransitions('    service.proven = wasProven;\n', '')],
+    story: 'a-start-times-out-in-maintenance',
+    promise: { mustHold: 'r-d runs start once' },
+  },
+  {
+    name: 'master-changed proves that a service runs',
+    rule: 'M11',
+    edits: [unprovenState("  'master-changed',\n", '')],
+    story: 'a-start-times-out-in-maintenance',
+    promise: { mustHold: 'r-d runs start once' },
+  },
+  {
+    name: 'a service is promotable although its only status since maintenance was bad',
+    rule: 'M11',
+    edits: [
+      scriptTransitions("if (before === 'started' || !wasProven)", "if (before === 'started')"),
+    ],
+    story: 'a-bad-answer-after-maintenance',
+    promise: { mustHold: 'r-d is master at the end' },
+    cover: {
+      argument:
+        'A demoted service does not count as ready before a good status either. Kept because it also holds while ' +
+        'the service is still promoted.',
+      edits: [service('const seen = this.proven || this.promoted;', 'const seen = true;')],
+    },
+  },
+  {
+    name: 'before-demote runs again and again after an interrupted promote',
+    rule: 'M11',
+    edits: [
+      service(
+        "if (this.aim === 'promoted') this.isPrepared",
+        "if (level === 'promoted') this.isPrepared",
+      ),
+    ],
+    story: 'a-promote-is-cut-short-and-wanted-again',
+    promise: { mustHold: 'r-e runs before-demote once' },
   },
 ];
 

@@ -199,4 +199,16 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     story: 'a-delayed-replica-takes-over-after-a-loss',
     promise: { mustHold: 'r-f is master at the end' },
   },
+  {
+    name: 'the first master is chosen before it has reported whether it replicates',
+    rule: 'D4',
+    edits: [
+      sealed(
+        'return report?.services.some(isOpen) === true;',
+        'return now < 0 && report?.services.some(isOpen) === true;',
+      ),
+    ],
+    story: 'the-first-master-waits-for-its-set',
+    promise: { mustHold: 'r-d is never promoted' },
+  },
 ];

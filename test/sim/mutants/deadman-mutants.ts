@@ -9,6 +9,8 @@ const runnerParts = editorOf(`${CORE}/runner-parts.ts`);
 const recordKeeper = editorOf(`${CORE}/record-keeper.ts`);
 const supervision = editorOf(`${CORE}/service/supervision.ts`);
 const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
+const killTransitions = editorOf(`${CORE}/service/kill-transitions.ts`);
+const lostLeaseTimes = editorOf('lib/src/config/lost-lease-times.ts');
 
 /** The runner demotes without asking for the lock. */
 const UNCLAIMED = lostLease(
@@ -109,5 +111,52 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     edits: [runner('detached: frozen || lostLease.yieldsToDeadman', 'detached: frozen')],
     story: 'the-end-leaves-the-deadman-alone',
     promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a failed service counts as stopped when the deadman has demoted it',
+    rule: 'M4',
+    edits: [
+      killTransitions(
+        "service.remaining = stopping ? ['stop', ...left] : left;",
+        'service.remaining = [];',
+      ),
+    ],
+    story: 'the-deadman-demotes-a-failed-service',
+    promise: 'priorities are honoured',
+  },
+  {
+    name: 'a service whose stop has failed is not killed if the deadman has demoted it',
+    rule: 'M4',
+    edits: [
+      killTransitions(
+        "if (outcome !== 'demoted') service.killing = false;",
+        'service.killing = false;',
+      ),
+    ],
+    story: 'the-deadman-demotes-after-a-failed-stop',
+    promise: 'priorities are honoured',
+  },
+  {
+    name: 'the deadman replaces a stuck runner too late if demoteGrace is short',
+    rule: 'M4',
+    edits: [lostLeaseTimes('TAKEOVER_LEFT: Duration = 35;', 'TAKEOVER_LEFT: Duration = 0;')],
+    story: 'a-runner-stuck-in-a-short-grace',
+    promise: 'a lost lease is down within demoteGrace',
+  },
+  {
+    name: 'services are promoted without a status after a deadman that left no result',
+    rule: 'M4',
+    edits: [
+      lostLease(
+        'if (this.#supervision.promoted) this.#supervision.requireProof();\n    else this.#margins',
+        'if (!this.#supervision.promoted) this.#margins',
+      ),
+      lostLease(
+        '      // Nobody knows what the deadman had done by then.\n      this.#supervision.requireProof();\n',
+        '',
+      ),
+    ],
+    story: 'a-deadman-leaves-no-result',
+    promise: { mustHold: 'r-e runs promote once' },
   },
 ];

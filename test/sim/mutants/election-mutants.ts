@@ -338,4 +338,16 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     story: 'a-calm-cluster',
     promise: 'in calm messages keep their rate',
   },
+  {
+    name: 'a leader does not resign when its lease ends',
+    rule: 'P7',
+    edits: [
+      leadership(
+        "      this.#withdraw(claim, now);\n      this.#listener.end('its",
+        "      this.#claim = undefined;\n      this.#listener.end('its",
+      ),
+    ],
+    story: 'a-leader-wakes-as-its-lease-ends',
+    promise: { mustHold: 'r-f is never disturbed' },
+  },
 ];

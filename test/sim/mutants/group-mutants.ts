@@ -5,6 +5,7 @@ const CORE = 'services/elector/src/core';
 
 const charter = editorOf(`${CORE}/choice/group-charter.ts`);
 const leaderState = editorOf(`${CORE}/mastership/leader-state.ts`);
+const commands = editorOf(`${CORE}/mastership/commands.ts`);
 
 export const GROUP_MUTANTS: readonly Mutant[] = [
   {
@@ -37,5 +38,12 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     edits: [charter('groupEpoch: Math.max(whole.groupEpoch ?? 0, epoch),', 'groupEpoch: epoch,')],
     story: 'a-forgotten-group-returns',
     promise: 'only committed epochs are released',
+  },
+  {
+    name: 'confirm-down counts for every group of a host',
+    rule: 'M13',
+    edits: [commands("'recover', 'forget']", "'recover', 'forget', 'confirm-down']")],
+    story: 'confirm-down-leaves-a-running-group-alone',
+    promise: 'at most one promoted runner',
   },
 ];

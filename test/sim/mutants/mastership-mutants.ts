@@ -10,6 +10,7 @@ const maintenanceChanges = editorOf(`${CORE}/mastership/maintenance-changes.ts`)
 const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
 const publicRole = editorOf(`${CORE}/choice/public-role.ts`);
 const orders = editorOf(`${CORE}/mastership/assignments.ts`);
+const sentReports = editorOf('services/runner/src/core/lease/sent-reports.ts');
 
 /** M8 without the wait for a holder that has not acknowledged the end of maintenance. */
 const OWES_NOTHING = selection(
@@ -300,5 +301,19 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     story: 'the-master-misses-the-leader-alone',
     promise: { mustHold: 'r-e is never disturbed' },
+  },
+  {
+    name: 'a new session acknowledges the end of maintenance for the holder',
+    rule: 'M8',
+    edits: [maintenanceChanges('!mayHold(entry, draft) || ', '')],
+    story: 'a-second-runner-after-maintenance',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'the second of two reports at the same moment misses no reply',
+    rule: 'M12',
+    edits: [sentReports('Math.max(UNANSWERED_MIN, now - oldest)', 'now - oldest')],
+    story: 'two-reports-at-the-same-moment',
+    promise: 'one host is called master',
   },
 ];

@@ -6,6 +6,9 @@ const CORE = 'services/runner/src/core';
 
 const ownLease = editorOf(`${CORE}/lease/own-lease.ts`);
 const lostLease = editorOf(`${CORE}/lost-lease/lost-lease-steps.ts`);
+const supervision = editorOf(`${CORE}/service/supervision.ts`);
+const priorityOrder = editorOf(`${CORE}/service/priority-order.ts`);
+const reconnectPolicy = editorOf('lib/src/rpc/reconnect-policy.ts');
 
 export const RUNNER_MUTANTS: readonly Mutant[] = [
   {
@@ -142,5 +145,35 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     ],
     story: 'maintenance-lasts-longer-than-any-lease',
     promise: 'in maintenance no script runs',
+  },
+  {
+    name: 'a failure is forgotten before its service is killed',
+    rule: 'M4',
+    edits: [
+      supervision(
+        "({ state, killing }) => state === 'failing' || killing",
+        "({ state }) => state === 'failing'",
+      ),
+    ],
+    story: 'a-failure-outlasts-its-kill',
+    promise: { mustHold: 'r-e never runs demote' },
+  },
+  {
+    name: 'after maintenance a service counts as running before its status',
+    rule: 'M8',
+    edits: [priorityOrder('const up = lower.up && proven;', 'const { up } = lower;')],
+    story: 'a-start-times-out-in-maintenance',
+    promise: { mustHold: 'r-d runs start once' },
+  },
+  {
+    name: 'the waits before dialling again do not follow the heartbeat',
+    rule: 'M1',
+    edits: [
+      reconnectPolicy('attemptMax: 2.5 * heartbeat,', 'attemptMax: 500,'),
+      reconnectPolicy('waitMin: 0.25 * heartbeat,', 'waitMin: 50,'),
+      reconnectPolicy('waitMax: 2.5 * heartbeat,', 'waitMax: 500,'),
+    ],
+    story: 'a-short-cut-at-fast-times',
+    promise: { mustHold: 'r-f is never disturbed' },
   },
 ];

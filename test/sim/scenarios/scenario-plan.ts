@@ -24,6 +24,8 @@ const DEFAULTS = {
   electors: '3',
   runners: '3',
   times: 'default',
+  grace: '',
+  jitter: '0s',
   priorities: '',
   'runner-priorities': '',
   passive: '',
@@ -72,12 +74,14 @@ export function parseCluster(line: Line): ScenarioPlan {
   const electors = wish.count('electors');
   const runners = wish.count('runners');
   const fast = wish.oneOf('times', 'default', 'fast') === 'fast';
+  const preset = PRESETS[fast ? 'fast' : 'default'];
+  const demoteGrace = wish.value('grace') === '' ? preset.demoteGrace : wish.duration('grace');
   const recoveryDelay = wish.duration('recovery');
   const commits = wish.commits();
   const plan: Plan = {
     seed: wish.number('seed'),
     hosts: layOut(wish, electors, runners),
-    times: PRESETS[fast ? 'fast' : 'default'],
+    times: { ...preset, demoteGrace },
     fast,
     gentle: false,
     lone: false,
@@ -86,7 +90,7 @@ export function parseCluster(line: Line): ScenarioPlan {
     forgetAfter: 1_800_000,
     statusInterval: wish.duration('status'),
     recoveryDelay,
-    weather: { least: LATENCY, jitter: 0, loss: 0, retransmission: LATENCY },
+    weather: { least: LATENCY, jitter: wish.duration('jitter'), loss: 0, retransmission: LATENCY },
     diskSlow: DISK_SLOW,
     manners: {
       slow: 0,
