@@ -7,7 +7,7 @@ import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
-import { adoptionSteps } from '../upgrade/adoption-steps.ts';
+import { adoptionSteps, afterAdoption } from '../upgrade/adoption-steps.ts';
 import {
   backSteps,
   convertSteps,
@@ -22,6 +22,7 @@ import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
 import {
   chooseWayBack,
+  type Database,
   databaseIn,
   describeMoves,
   describePlan,
@@ -113,7 +114,7 @@ async function checkHosts(
   job: Job,
   step: 'check' | 'check-converted',
   names: readonly string[],
-  primary: string,
+  primary: string | undefined,
 ) {
   const { session, hosts, version, options } = job;
   const title = `checks PostgreSQL ${version} on ${names.join(', ')}`;
@@ -232,12 +233,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const database = databaseIn(cluster, hosts);
   const { service, names, group } = database;
   if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);
-  if (group.isServed && !cluster.maintenance) {
-    throw refused(
-      `${group.master} is the primary, and may have taken writes since the conversion`,
-      'if you want to lose them, type `koi-admin demote --wait` first',
-    );
-  }
+  if (group.isServed && !cluster.maintenance) return await endAdoption(job, database);
   const identity = await hosts.identity(primary, service);
   const moves = movesIn(await checkHosts(job, 'check-converted', names, primary));
   const others = names.filter((name) => name !== primary).join(', ');
@@ -251,5 +247,25 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
       'all services of these hosts stop for a moment, and maintenance ends',
     ],
   );
+  const now = await hosts.group(service);
+  if (now.isServed && (!cluster.maintenance || now.epoch !== group.epoch))
+    throw refused(
+      `${now.master} has become the primary since the checks`,
+      'type the command again',
+    );
   return await take(job, adoptionSteps(database, { primary, moves, version }, identity));
+}
+
+/** Throws unless the primary has the new version already, as after an adoption that was interrupted at its end. */
+async function endAdoption(job: Job, { names, group }: Database): Promise<undefined> {
+  const { version } = job;
+  const moves = movesIn(await checkHosts(job, 'check-converted', names, undefined));
+  if (group.needsRestart || names.some((name) => moves[name]?.old.version !== version)) {
+    throw refused(
+      `${group.master} is the primary, and may have taken writes since the conversion`,
+      'if you want to lose them, type `koi-admin demote --wait` first',
+    );
+  }
+  const done = `all hosts have PostgreSQL ${version} already, and ${group.master} is the primary`;
+  return await take(job, [remark(done), ...afterAdoption(names)]);
 }

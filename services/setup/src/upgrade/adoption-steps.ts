@@ -28,6 +28,13 @@ export function adoptionSteps(
       candidates: [primary],
       acceptsLoss: true,
     },
+    ...afterAdoption(names),
+  ];
+}
+
+/** What is left when the converted data have been promoted. */
+export function afterAdoption(names: readonly string[]): readonly Step[] {
+  return [
     {
       kind: 'list-tasks',
       title: 'left to do:',

@@ -32,6 +32,7 @@ function leftOut({ absent }: KnownHosts, upgrade: Upgrade, option: string): read
 /** The steps while clients wait, up to the last moment at which going back loses nothing. */
 export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly Step[] {
   const { primary, inSync, moves, service, version } = upgrade;
+  const standbys = inSync.filter((name) => name !== primary);
   return [
     {
       kind: 'prepare',
@@ -49,7 +50,7 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
       kind: 'compare',
       title: 'stops the servers, and compares their data',
       upgrade,
-      standbys: inSync.filter((name) => name !== primary),
+      standbys,
       needsStandby: isStrict(group, service),
     },
     { kind: 'convert', title: `converts the data of ${primary}`, upgrade },
@@ -63,7 +64,7 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
       kind: 'note-open',
       title: 'notes on the hosts that the new data count',
       upgrade,
-      names: inSync,
+      standbys,
     },
   ];
 }
@@ -175,11 +176,16 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
 }
 
 export function finishSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
-  const { wayBack, version } = stored;
+  const { number, version } = stored;
   const [absent] = [...hosts.absent].filter(([name]) => name in stored.moves);
   if (absent !== undefined)
     throw refused(absent[1], `all hosts take part: repair ${absent[0]}, or remove it`);
-  const upgrade: Upgrade = { ...stored, stage: 'finishing' };
+  // The way back cannot be brought along again after its old data are removed. So that step stores that there is none.
+  const hasSwitched = [...hosts.stored.values()].some(
+    (own) => own?.number === number && own.wayBack === '',
+  );
+  const wayBack = hasSwitched ? '' : stored.wayBack;
+  const upgrade: Upgrade = { ...stored, stage: 'finishing', wayBack };
   const due = hostsBefore('finished', stored, hosts.stored);
   const along: Step = {
     kind: 'bring-along',
@@ -199,7 +205,7 @@ export function finishSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[]
     {
       kind: 'clean',
       title: `removes the data and the configuration of PostgreSQL ${oldVersionOf(stored)}`,
-      upgrade,
+      upgrade: { ...upgrade, wayBack: '' },
       names: due,
     },
     untilReady(answering(hosts, Object.keys(stored.moves))),

@@ -64,7 +64,7 @@ export class Conversion {
       case 'link':
         return await this.#link(upgrade, work.epoch);
       case 'note-open':
-        return await this.#noteOpen(upgrade, work.names);
+        return await this.#noteOpen(upgrade, work.standbys);
       default:
         return unreachable(work);
     }
@@ -93,10 +93,13 @@ export class Conversion {
     return this.#identical.map((name) => `${name} has the new data`);
   }
 
-  async #noteOpen(upgrade: Upgrade, names: readonly string[]) {
+  async #noteOpen(upgrade: Upgrade, standbys: readonly string[]) {
     const openedAt = `${new Date(this.#wall()).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
     this.#found = { ...this.#found, stage: 'open', openedAt };
-    await this.#hosts.takeOnAll(names, 'note', this.withFindings(upgrade));
+    const open = this.withFindings(upgrade);
+    // The primary comes first. If it is gone, it may have the only new data, and the others can still go back.
+    await this.#hosts.take(open.primary, 'note', open);
+    await this.#hosts.takeOnAll(standbys, 'note', open);
     return [`going back loses all writes from now on, ${openedAt}`];
   }
 }

@@ -14,10 +14,13 @@ export function groupWith(service: string, cluster: Cluster) {
   if (group === undefined) throw refused(`no host has reported the service ${service}`);
   const { runners, master, replicated } = group;
   const own = runners.find(({ name }) => name === master)?.services;
+  const primary = own?.find(({ name }) => name === service);
   return {
     ...group,
     inSync: replicated.find((one) => one.service === service)?.inSync ?? [],
-    isServed: own?.find(({ name }) => name === service)?.state === ServiceState.PROMOTED,
+    isServed: primary?.state === ServiceState.PROMOTED,
+    /** Whether the primary runs with other settings than its service has now. */
+    needsRestart: Boolean(primary?.pendingRestart),
   };
 }
 

@@ -16,7 +16,7 @@ export type ConversionWork = { readonly upgrade: Upgrade } & (
   | { readonly kind: 'convert' }
   /** `epoch`: that of the old primary. */
   | { readonly kind: 'link'; readonly epoch: bigint }
-  | { readonly kind: 'note-open'; readonly names: Names }
+  | { readonly kind: 'note-open'; readonly standbys: Names }
 );
 
 /** These steps need nothing but what the hosts have stored. Each host stores `upgrade` before it works. */
