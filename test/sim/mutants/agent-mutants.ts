@@ -144,4 +144,11 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     story: 'a-standby-is-demoted-before-its-promotion',
     promise: LOSS,
   },
+  {
+    name: 'master-changed waits for a master until a host that has declined is elected again',
+    rule: 'D3',
+    edits: [follow("'master-changed' ? 1_000 : 500", "'master-changed' ? 2_000 : 500")],
+    story: 'a-standby-waits-for-a-master-that-declines',
+    promise: { mustHold: 'r-d is master at the end' },
+  },
 ];
