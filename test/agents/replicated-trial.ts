@@ -190,6 +190,10 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     return this.#service(host).log;
   }
 
+  forgetOutput(host: Host): void {
+    this.#service(host).emptyLog();
+  }
+
   tell(): string {
     return HOSTS.map((host) => {
       const file = this.files.logOf(host);

@@ -10,6 +10,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -116,6 +117,10 @@ export class TrialService {
   get log(): string {
     const file = join(this.folder, 'log');
     return existsSync(file) ? readFileSync(file, 'utf8') : '';
+  }
+
+  emptyLog(): void {
+    writeFileSync(join(this.folder, 'log'), '');
   }
 
   /** Removes all files. Processes are not ended. */

@@ -11,16 +11,6 @@ import { COPIES, SqlTrial } from './sql-trial.ts';
 
 let trial: SqlTrial;
 
-/** Waits until both standbys confirm and have everything. Returns the primary, and then them. */
-async function settled(): Promise<readonly [Host, Host, Host]> {
-  const primary = trial.master || 'a';
-  const [one = 'b', other = 'c'] = HOSTS.filter((host) => host !== primary);
-  await trial.untilInStep(...HOSTS);
-  for (const host of [one, other]) await trial.untilConfirmed(host);
-  for (const host of [one, other]) await trial.untilHas(host, primary);
-  return [primary, one, other];
-}
-
 function switchOver(t: ExecutionContext, from: Host, to: Host): void {
   for (const action of ['before-demote', 'demote'] as const)
     t.is(trial.run(from, action, { KOI_REASON: 'planned' }).code, 0);
@@ -62,7 +52,7 @@ export function testActs(kind: ServerKind): void {
       ['a'],
     );
     const { answer } = await trial.beginAlone("insert into shop.deed values ('early')");
-    await settled();
+    await trial.untilFollowed();
     await answer;
     t.is(trial.rows('b'), trial.rows('a'));
     trial.sql('a', 'delete from shop.deed');
@@ -70,7 +60,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('settings that somebody has changed are set back', async (t) => {
-    const [primary, standby] = await settled();
+    const [primary, standby] = await trial.untilFollowed();
     const start = `rpl_semi_sync_${kind.source}`;
     trial.sql(
       primary,
@@ -82,12 +72,12 @@ export function testActs(kind: ServerKind): void {
       trial.sql(primary, `select @@${start}_timeout > 1000, @@sync_binlog, @@${start}_enabled`),
       '1\t1\t1',
     );
-    await settled();
+    await trial.untilFollowed();
     t.is(trial.sql(standby, `select @@${replica}_exec_mode`), 'STRICT');
   });
 
   test('a foreign replica may follow, but not confirm', async (t) => {
-    const [primary] = await settled();
+    const [primary] = await trial.untilFollowed();
     trial.sql(primary, 'create user report; grant replication slave on *.* to report');
     const follow = () => {
       const socket = `--socket=${join(trial.files.folder, primary, 'socket')}`;
@@ -131,22 +121,22 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('FLUSH and MEMORY tables on standbys cost no copy, and a disabled event stays disabled', async (t) => {
-    const [primary, standby, other] = await settled();
+    const [primary, standby, other] = await trial.untilFollowed();
     const before = copies();
     const event = (name: string) =>
       `create event shop.${name} on schedule every 1 day do delete from shop.deed`;
     trial.sql(primary, `${event('runs')}; ${event('rests')}; alter event shop.rests disable`);
     trial.sql(primary, 'create table shop.visit (number int) engine = MEMORY');
-    await settled();
+    await trial.untilFollowed();
     t.is(trial.run(other, 'stop').code, 0);
-    await settled();
+    await trial.untilFollowed();
     t.is(trial.sql(other, 'select count(*) from shop.visit'), '0');
     for (const host of [standby, other]) trial.sql(host, 'flush privileges');
     trial.write(primary, 'after flush');
-    await settled();
+    await trial.untilFollowed();
     trial.sql(standby, 'flush privileges');
     switchOver(t, primary, standby);
-    await settled();
+    await trial.untilFollowed();
     t.is(
       trial.sql(
         standby,
@@ -157,12 +147,12 @@ export function testActs(kind: ServerKind): void {
     t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'warning'), /shop\.visit/);
     trial.sql(standby, 'drop event shop.runs; delete from shop.deed');
     switchOver(t, standby, primary);
-    await settled();
+    await trial.untilFollowed();
     t.is(copies(), before);
   });
 
   test('standbys that a backup or a dump holds up take over with every byte', async (t) => {
-    const [primary, stopped, locked] = await settled();
+    const [primary, stopped, locked] = await trial.untilFollowed();
     const before = copies();
     trial.sql(stopped, `stop ${replica} sql_thread`);
     trial.begin(t, locked, 'lock tables shop.deed read; do sleep(29)');
@@ -180,13 +170,13 @@ export function testActs(kind: ServerKind): void {
     // With both threads stopped, a plain start would delete the relay log.
     trial.sql(stopped, `stop ${replica}`);
     trial.mustPromote(locked);
-    await settled();
+    await trial.untilFollowed();
     for (const host of HOSTS) t.is(trial.sql(host, 'select hex(text) from shop.deed'), bytes, host);
     t.is(copies(), before);
   });
 
   test('a delay is ended, and a source of its own does not keep the old primary from following', async (t) => {
-    const [primary, delayed] = await settled();
+    const [primary, delayed] = await trial.untilFollowed();
     const { source } = kind;
     const change = kind.agent === 'mariadb' ? 'change master' : 'change replication source';
     trial.sql(delayed, `stop ${replica}; ${change} to ${source}_delay = 3600; start ${replica}`);
@@ -199,15 +189,15 @@ export function testActs(kind: ServerKind): void {
     trial.sql(primary, feed[kind.agent]);
     trial.write(primary, 'not delayed');
     t.true((await trial.untilCheck(primary, 'has-no-other-source', 'warning')).includes(address));
-    await settled();
+    await trial.untilFollowed();
     t.regex(trial.said(delayed), /ends the delay of its replication/);
     switchOver(t, primary, delayed);
     t.regex(trial.said(primary), /no longer replicates from/);
-    await settled();
+    await trial.untilFollowed();
   });
 
   test('what a takeover cannot rely on is named', async (t) => {
-    const [primary, standby] = await settled();
+    const [primary, standby] = await trial.untilFollowed();
     if (kind.agent === 'mysql') {
       trial.sql(standby, 'set global offline_mode = 1');
       t.regex(await trial.untilCheck(standby, 'is-online', 'failed'), /offline_mode/);
@@ -228,7 +218,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('the primary continues alone although waiting commits have used all connections', async (t) => {
-    const [primary, ...standbys] = await settled();
+    const [primary, ...standbys] = await trial.untilFollowed();
     for (const host of standbys) trial.kill(host);
     const clients = Array.from({ length: 32 }, (_, row) =>
       trial.begin(t, primary, `insert into shop.deed values (${row})`),
@@ -241,7 +231,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('a restored dump and a new password lock koi out of nothing', async (t) => {
-    const [primary, standby] = await settled();
+    const [primary, standby] = await trial.untilFollowed();
     const table = kind.agent === 'mariadb' ? 'mysql.global_priv' : 'mysql.user';
     trial.sql(
       primary,
@@ -252,16 +242,16 @@ export function testActs(kind: ServerKind): void {
       HOSTS.every((host) => trial.sql(host, accounts) === '2'),
     );
     writeFileSync(join(trial.files.folder, 'password'), 'another\n');
-    await settled();
+    await trial.untilFollowed();
     trial.kill(standby);
-    await settled();
+    await trial.untilFollowed();
     trial.write(primary, 'new password');
     for (const host of HOSTS) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
     t.regex(trial.rows(standby), /new password/);
   });
 
   test('after a reset of the binary log, the next primary has every confirmed row', async (t) => {
-    const [primary, away, next] = await settled();
+    const [primary, away, next] = await trial.untilFollowed();
     trial.kill(away);
     await trial.untilInStep(primary, next);
     const position = (host: Host) => Number(trial.dataOf(host).split('.')[1]);
@@ -269,7 +259,7 @@ export function testActs(kind: ServerKind): void {
     trial.sql(primary, kind.reset);
     const client = trial.begin(t, primary, "insert into shop.deed values ('after the reset')");
     await trial.until('it is confirmed', () => client.exitCode === 0, [primary, next]);
-    await settled();
+    await trial.untilFollowed();
     t.regex(trial.said(primary), /somebody has reset the binary log/);
     t.true(position(primary) > before, 'koi would not count a host that has less than before');
     trial.kill(primary);

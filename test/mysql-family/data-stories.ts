@@ -13,6 +13,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
+import { closeSharedTrial, settledTrial } from './shared-trial.ts';
 import { SqlTrial } from './sql-trial.ts';
 
 const LOGS_EVERYTHING = `general_log = 1
@@ -26,36 +27,36 @@ performance_schema_consumer_events_statements_history_long = ON`;
 
 export function testData(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
+  anyTest.after.always('remove', closeSharedTrial);
 
   test('after a power cut of all hosts, standbys that may have lost rows wait for the last primary', async (t) => {
-    const trial = await SqlTrial.openFor(t, kind);
-    await trial.settle();
+    const { trial, a, b, c } = await settledTrial(t, kind);
     // A standby that has executed everything just continues.
-    trial.cutPower('b');
-    const { code, said } = trial.run('b', 'start');
+    trial.cutPower(b);
+    const { code, said } = trial.run(b, 'start');
     t.is(code, 0, said);
-    trial.write('a', '0');
-    await trial.untilHas('b', 'a');
+    trial.write(a, '0');
+    await trial.untilHas(b, a);
 
-    for (const host of ['b', 'c'] as const) trial.sql(host, `stop ${kind.replica} sql_thread`);
-    trial.write('a', '1');
+    for (const host of [b, c]) trial.sql(host, `stop ${kind.replica} sql_thread`);
+    trial.write(a, '1');
     for (const host of HOSTS) trial.cutPower(host);
     trial.master = '';
     // A standby confirms rows that are not on its disk yet.
-    for (const host of ['b', 'c'] as const) {
+    for (const host of [b, c]) {
       const log = trial.lastRelayLog(host);
       truncateSync(log, statSync(log).size - 100);
       trial.run(host, 'start');
     }
-    t.regex(trial.promote('b').said, /waits for a/);
-    trial.run('a', 'start');
+    t.regex(trial.promote(b).said, new RegExp(`waits for ${a}`));
+    trial.run(a, 'start');
     await trial.until('b has fetched the row', () => {
-      if (trial.promote('b').code === 0) return true;
+      if (trial.promote(b).code === 0) return true;
       // The search continues, as it does with koi.
       trial.leader.seek(false);
       return false;
     });
-    t.is(trial.rows('b'), '0 1');
+    t.is(trial.rows(b), '0 1');
   });
 
   test('a takeover ends the running server, removes accounts that lock koi out, and logs no password', async (t) => {
@@ -83,63 +84,59 @@ export function testData(kind: ServerKind): void {
   });
 
   test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {
-    const trial = await SqlTrial.openFor(t, kind);
-    await trial.settle();
+    const { trial, a, b, c } = await settledTrial(t, kind);
     // The master was silent for a moment, and stays master.
-    for (const host of ['b', 'c'] as const) trial.run(host, 'status', { KOI_SEAL: '1' });
-    for (const host of ['b', 'c'] as const) trial.run(host, 'status');
-    trial.write('a', '1');
-    for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
+    for (const host of [b, c]) trial.run(host, 'status', { KOI_SEAL: '1' });
+    for (const host of [b, c]) trial.run(host, 'status');
+    trial.write(a, '1');
+    for (const host of [b, c]) await trial.untilHas(host, a);
 
     trial.sql(
-      'a',
+      a,
       'create event shop.daily on schedule every 1 day starts now() + interval 1 day do do 1',
     );
-    for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
-    for (const host of ['b', 'c'] as const) trial.sql(host, `stop ${kind.replica} sql_thread`);
-    trial.write('a', '2');
+    for (const host of [b, c]) await trial.untilHas(host, a);
+    for (const host of [b, c]) trial.sql(host, `stop ${kind.replica} sql_thread`);
+    trial.write(a, '2');
     for (const host of HOSTS) trial.kill(host);
     trial.master = '';
-    for (const host of ['b', 'c'] as const) trial.run(host, 'start');
+    for (const host of [b, c]) trial.run(host, 'start');
     // As if the agent had died before it has read the relay log.
-    writeFileSync(`${trial.recordOf('b')}.agent/unprepared`, '');
-    t.is(trial.run('b', 'status', { KOI_SEAL: '1' }).code, 92);
-    trial.run('b', 'start');
-    const host = trial.rows('b') === '1 2' ? 'b' : 'c';
+    writeFileSync(`${trial.recordOf(b)}.agent/unprepared`, '');
+    t.is(trial.run(b, 'status', { KOI_SEAL: '1' }).code, 92);
+    trial.run(b, 'start');
+    const host = trial.rows(b) === '1 2' ? b : c;
     trial.mustPromote(host);
     t.is(trial.rows(host), '1 2');
     const event = 'select status, definer from information_schema.events';
-    await trial.until('the event runs', () => trial.sql(host, event).startsWith('ENABLED'), [
-      'b',
-      'c',
-    ]);
+    await trial.until('the event runs', () => trial.sql(host, event).startsWith('ENABLED'), [b, c]);
     t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
   });
 
   test('a standby that does not follow at a switchover fetches the rest from the old primary', async (t) => {
-    const trial = await SqlTrial.openFor(t, kind);
-    await trial.settle();
-    trial.sql('b', `stop ${kind.replica} io_thread`);
-    trial.write('a', '1');
-    t.is(trial.run('a', 'demote', { KOI_REASON: 'planned' }).code, 0);
-    trial.mustPromote('b');
-    t.is(trial.rows('b'), '1');
+    const { trial, a, b } = await settledTrial(t, kind);
+    trial.sql(b, `stop ${kind.replica} io_thread`);
+    trial.write(a, '1');
+    t.is(trial.run(a, 'demote', { KOI_REASON: 'planned' }).code, 0);
+    trial.mustPromote(b);
+    t.is(trial.rows(b), '1');
     // The old primary must not wait for confirmations of the commits that it executes as a standby.
-    await trial.untilConfirmed('a');
-    trial.write('b', '2');
-    await trial.untilHas('a', 'b');
+    await trial.untilConfirmed(a);
+    trial.write(b, '2');
+    await trial.untilHas(a, b);
 
     // Only a standby shuts down cleanly, as an upgrade needs it.
     const shutdowns = (host: Host) =>
       readFileSync(trial.files.logOf(host), 'utf8').split(/Shutdown complete\b/).length;
     for (const [host, more] of [
-      ['a', 1],
-      ['b', 0],
+      [a, 1],
+      [b, 0],
     ] as const) {
       const before = shutdowns(host);
       t.is(trial.run(host, 'stop', { KOI_REASON: 'planned' }).code, 0);
       t.is(shutdowns(host), before + more, host);
     }
+    trial.master = '';
   });
 
   test('a file that only root can read prevents a takeover, but not a later start', async (t) => {

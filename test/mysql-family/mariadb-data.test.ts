@@ -8,6 +8,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
+import { settledTrial } from './shared-trial.ts';
 import { PASSWORD } from './sql-files.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
@@ -16,42 +17,41 @@ const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 testData(MARIADB);
 
 test('an old primary takes back what nobody has confirmed, or is copied, as an empty host is', async (t) => {
-  const trial = await SqlTrial.openFor(t, MARIADB);
-  await trial.settle();
-  trial.write('a', '1');
-  trial.network.unplug('a');
+  const { trial, a, b, c } = await settledTrial(t, MARIADB);
+  trial.write(a, '1');
+  trial.network.unplug(a);
   await trial.beginAlone("insert into shop.deed values ('unknown to the others')");
-  t.is(trial.rows('a'), '1');
-  trial.kill('a');
-  trial.mustPromote('b');
-  await trial.untilConfirmed('c');
-  trial.network.plug('a');
-  trial.write('b', '2');
-  const before = trial.filesOf('a');
-  const said = trial.said('a').length;
-  await trial.untilHas('a', 'b');
-  t.is(trial.rows('a'), '1 2');
-  t.is(trial.filesOf('a'), before);
-  t.notRegex(trial.said('a').slice(said), COPIES);
+  t.is(trial.rows(a), '1');
+  trial.kill(a);
+  trial.mustPromote(b);
+  await trial.untilConfirmed(c);
+  trial.network.plug(a);
+  trial.write(b, '2');
+  const before = trial.filesOf(a);
+  const said = trial.said(a).length;
+  await trial.untilHas(a, b);
+  t.is(trial.rows(a), '1 2');
+  t.is(trial.filesOf(a), before);
+  t.notRegex(trial.said(a).slice(said), COPIES);
 
-  await trial.untilInStep('a', 'b', 'c');
-  t.is(trial.run('b', 'demote', { KOI_REASON: 'planned' }).code, 0);
-  trial.mustPromote('a');
+  await trial.untilInStep(a, b, c);
+  t.is(trial.run(b, 'demote', { KOI_REASON: 'planned' }).code, 0);
+  trial.mustPromote(a);
   // After a switchover, hosts are in sync before they follow the new primary.
-  for (const host of ['b', 'c'] as const) await trial.untilConfirmed(host);
-  await trial.untilInStep('a', 'b', 'c');
-  trial.network.unplug('a');
+  for (const host of [b, c]) await trial.untilConfirmed(host);
+  await trial.untilInStep(a, b, c);
+  trial.network.unplug(a);
   // MariaDB cannot take back a new table.
   await trial.beginAlone('create table shop.unknown (number int)');
-  trial.kill('a');
-  trial.mustPromote('c');
-  await trial.untilConfirmed('b');
-  trial.write('c', '3');
-  trial.network.plug('a');
-  trial.kill('b');
-  trial.files.wipe('b');
-  for (const host of ['a', 'b'] as const) {
-    await trial.untilHas(host, 'c');
+  trial.kill(a);
+  trial.mustPromote(c);
+  await trial.untilConfirmed(b);
+  trial.write(c, '3');
+  trial.network.plug(a);
+  trial.kill(b);
+  trial.files.wipe(b);
+  for (const host of [a, b]) {
+    await trial.untilHas(host, c);
     t.is(trial.sql(host, 'show tables in shop'), 'deed');
     t.is(trial.rows(host), '1 2 3');
   }
@@ -128,74 +128,73 @@ test('a copy that cannot be written ends with the cause, and is tried again', as
 });
 
 test('commits that the standbys received before they confirmed any do not wait forever', async (t) => {
-  const trial = await SqlTrial.openFor(t, MARIADB);
-  await trial.settle();
+  const { trial, a, b, c } = await settledTrial(t, MARIADB);
   const again = 'stop slave; set global rpl_semi_sync_slave_enabled=0; start slave';
-  for (const host of ['b', 'c'] as const) trial.sql(host, again);
+  for (const host of [b, c]) trial.sql(host, again);
   // MariaDB lets the second one wait for the first, and all others for the second.
   const writers = ['1', '2', '3'].map((text) => {
     const statement = `insert into shop.deed values ('${text}')`;
-    const [command = '', ...words] = trial.files.clientOf('a', statement);
+    const [command = '', ...words] = trial.files.clientOf(a, statement);
     return spawn(command, words, { stdio: 'inherit' });
   });
   t.teardown(() => writers.map((writer) => writer.kill('SIGKILL')));
   await trial.until('they are confirmed', () => writers.every(({ exitCode }) => exitCode === 0));
-  t.is(trial.rows('a'), '1 2 3');
+  t.is(trial.rows(a), '1 2 3');
 });
 
 test('a standby that cannot read its relay log does not seal before it has fetched it again', async (t) => {
-  const trial = await SqlTrial.openFor(t, MARIADB);
-  await trial.settle();
-  trial.sql('b', 'stop slave sql_thread');
-  trial.write('a', 'first');
-  const log = trial.lastRelayLog('b');
-  await trial.until('b has the row', () => readFileSync(log, 'latin1').includes('first'), ['a']);
-  trial.kill('b');
+  const { trial, a, b } = await settledTrial(t, MARIADB);
+  trial.sql(b, 'stop slave sql_thread');
+  trial.write(a, 'first');
+  const log = trial.lastRelayLog(b);
+  await trial.until('b has the row', () => readFileSync(log, 'latin1').includes('first'), [a]);
+  trial.kill(b);
   // Only the checksum shows this damage.
   writeFileSync(log, readFileSync(log, 'latin1').replaceAll('first', 'worst'), 'latin1');
-  const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
+  const alone = trial.run(b, 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
   t.regex(alone.said, /cannot execute its relay log, and fetches it .* is damaged at byte/);
-  trial.network.unplug('b');
-  t.regex(trial.run('b', 'status', { KOI_SEAL: '1' }).said, /may have lost commits.* waits for a/);
-  trial.network.plug('b');
-  await trial.untilHas('b', 'a');
-  t.is(trial.rows('b'), 'first');
+  trial.network.unplug(b);
+  t.regex(
+    trial.run(b, 'status', { KOI_SEAL: '1' }).said,
+    new RegExp(`may have lost commits.* waits for ${a}`),
+  );
+  trial.network.plug(b);
+  await trial.untilHas(b, a);
+  t.is(trial.rows(b), 'first');
 });
 
 test("users order neither copies nor commands of koi's client", async (t) => {
-  const trial = await SqlTrial.openFor(t, MARIADB);
-  await trial.settle();
-  trial.sql('a', "create user guest identified by 'guest'; grant all on shop.* to guest");
-  const login = ['mariadb', '--no-defaults', `--host=${trial.network.addressOf('a')}`];
+  const { trial, a, b, c } = await settledTrial(t, MARIADB);
+  trial.sql(a, "create user guest identified by 'guest'; grant all on shop.* to guest");
+  const login = ['mariadb', '--no-defaults', `--host=${trial.network.addressOf(a)}`];
   const order = (user: string, password: string, host: string) => {
     const statement = `do 'koi copy ${host} 4444 ${'0'.repeat(64)}', sleep(60)`;
     const words = [`--user=${user}`, `--password=${password}`, '-e', statement];
-    return trial.network.start('c', 'env', ...login, ...words);
+    return trial.network.start(c, 'env', ...login, ...words);
   };
-  const before = trial.said('a').length;
   const asked =
     "select count(*) from information_schema.processlist where info like 'do _koi copy%'";
-  order('guest', 'guest', 'c');
-  await trial.untilAnswer('a', asked, '1');
-  trial.run('a', 'status');
+  order('guest', 'guest', c);
+  await trial.untilAnswer(a, asked, '1');
+  trial.run(a, 'status');
   const stranger = order('koi', PASSWORD, 'stranger');
-  await trial.until('it is refused', () => stranger.exitCode === 1, ['a']);
-  t.is(trial.said('a').slice(before), 'refuses a copy for a host that koi does not know yet\n');
+  await trial.until('it is refused', () => stranger.exitCode === 1, [a]);
+  t.is(trial.said(a), 'refuses a copy for a host that koi does not know yet\n');
 
   // The server ends this text at the backslash. The client does not, and takes the next text for its own command.
-  const file = join(trial.files.folder, 'a/ran');
+  const file = join(trial.files.folder, a, 'ran');
   const insert = `insert into shop.deed values ('y\\'), ('\n\\! touch ${file}\n')`;
-  trial.sql('b', 'stop slave sql_thread');
+  trial.sql(b, 'stop slave sql_thread');
   const hex = Buffer.from(insert).toString('hex');
   trial.sql(
-    'a',
+    a,
     `set sql_mode = no_backslash_escapes; execute immediate convert(x'${hex}' using utf8)`,
   );
-  const log = trial.lastRelayLog('b');
-  await trial.until('b has the rows', () => readFileSync(log, 'latin1').includes(file), ['a']);
-  trial.kill('b');
-  trial.run('b', 'start');
+  const log = trial.lastRelayLog(b);
+  await trial.until('b has the rows', () => readFileSync(log, 'latin1').includes(file), [a]);
+  trial.kill(b);
+  trial.run(b, 'start');
   t.false(existsSync(file));
-  await trial.untilHas('b', 'a');
-  t.is(trial.rows('b'), trial.rows('a'));
+  await trial.untilHas(b, a);
+  t.is(trial.rows(b), trial.rows(a));
 });

@@ -8,6 +8,7 @@ import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
+import { settledTrial } from './shared-trial.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
 const test = skipIfMissing(anyTest.serial, MYSQL.missing);
@@ -61,66 +62,64 @@ test('an old primary is copied only if it has commits that nobody has confirmed'
 });
 
 test('a commit that the standbys received before they confirmed any does not wait forever', async (t) => {
-  const trial = await SqlTrial.openFor(t, MYSQL);
-  await trial.settle();
+  const { trial, a, b, c } = await settledTrial(t, MYSQL);
   const reconnect = (confirms: number) => {
     const again = `stop replica; set global rpl_semi_sync_replica_enabled=${confirms}; start replica`;
-    for (const host of ['b', 'c'] as const) trial.sql(host, again);
+    for (const host of [b, c]) trial.sql(host, again);
   };
   reconnect(0);
   const { answer } = await trial.beginAlone("insert into shop.deed values ('1')");
-  for (const host of ['b', 'c'] as const)
-    await trial.untilAnswer(host, 'select text from shop.deed', '1');
+  for (const host of [b, c]) await trial.untilAnswer(host, 'select text from shop.deed', '1');
   // koi's attempts to end the wait are not confirmed either, and must not block later ones.
   const waiting =
     "select count(*) > 0 from information_schema.processlist where info like 'drop proc%'";
-  await trial.until('koi has tried', () => trial.sql('a', waiting) === '1', ['a']);
+  await trial.until('koi has tried', () => trial.sql(a, waiting) === '1', [a]);
   reconnect(1);
-  await trial.until('it is confirmed', () => trial.rows('a') === '1');
+  await trial.until('it is confirmed', () => trial.rows(a) === '1');
   t.is(await answer, 0);
 });
 
 test('half a transaction does not delay a failover', async (t) => {
-  const trial = await SqlTrial.openFor(t, MYSQL);
-  await trial.settle();
-  trial.sql('a', 'create table shop.bulk (number int primary key, text longtext)');
-  for (const host of ['b', 'c'] as const) await trial.untilHas(host, 'a');
+  const { trial, a, b, c } = await settledTrial(t, MYSQL);
+  trial.sql(a, 'create table shop.bulk (number int primary key, text longtext)');
+  for (const host of [b, c]) await trial.untilHas(host, a);
   const slow = 'tc qdisc add dev eth0 root tbf rate 2mbit burst 32k latency 1s'.split(' ');
-  trial.network.run('a', 'env', ...slow);
+  trial.network.run(a, 'env', ...slow);
   const numbers = 'with recursive n (i) as (select 1 union all select i + 1 from n where i < 900)';
   await trial.beginAlone(`insert into shop.bulk ${numbers} select i, repeat('x', 20000) from n`);
-  for (const host of ['b', 'c'] as const) {
+  for (const host of [b, c]) {
     await trial.untilAnswer(host, "select @@global.gtid_owned <> ''", '1');
   }
-  trial.network.unplug('a');
-  trial.kill('a');
+  trial.network.unplug(a);
+  trial.kill(a);
   // The script gives up before MySQL would.
-  trial.mustPromote('b');
-  await trial.untilConfirmed('c');
-  trial.write('b', '1');
-  await trial.untilHas('c', 'b');
-  t.is(trial.sql('c', 'select count(*) from shop.bulk'), '0');
+  trial.mustPromote(b);
+  await trial.untilConfirmed(c);
+  trial.write(b, '1');
+  await trial.untilHas(c, b);
+  t.is(trial.sql(c, 'select count(*) from shop.bulk'), '0');
+  trial.network.run(a, 'env', ...'tc qdisc del dev eth0 root'.split(' '));
+  trial.network.plug(a);
 });
 
 test('a standby keeps a relay log that it cannot execute, until a primary has everything', async (t) => {
-  const trial = await SqlTrial.openFor(t, MYSQL);
-  await trial.settle();
-  trial.sql('a', 'create table shop.old (number int) engine=MyISAM; insert shop.old set number=1');
-  await trial.untilHas('b', 'a');
+  const { trial, a, b } = await settledTrial(t, MYSQL);
+  trial.sql(a, 'create table shop.old (number int) engine=MyISAM; insert shop.old set number=1');
+  await trial.untilHas(b, a);
   const unlogged = 'stop replica sql_thread; set global super_read_only=0; set sql_log_bin=0';
-  trial.sql('b', `${unlogged}; insert into shop.deed values ('first')`);
-  for (const row of ['first', 'second']) trial.write('a', row);
-  const log = trial.lastRelayLog('b');
+  trial.sql(b, `${unlogged}; insert into shop.deed values ('first')`);
+  for (const row of ['first', 'second']) trial.write(a, row);
+  const log = trial.lastRelayLog(b);
   const hasRest = () => readFileSync(log, 'latin1').includes('second');
-  await trial.until('b has both rows', hasRest, ['a']);
-  trial.kill('b');
-  const alone = trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
+  await trial.until('b has both rows', hasRest, [a]);
+  trial.kill(b);
+  const alone = trial.run(b, 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
   t.is(alone.code, 0, alone.said);
   t.true(hasRest());
-  await trial.untilHas('b', 'a');
-  t.regex(trial.said('b'), /cannot execute its relay log, and fetches it from a/);
-  t.is(trial.rows('b'), 'first second');
-  t.is(trial.sql('b', 'select count(*) from shop.old'), '0', 'a copy has only the rows of InnoDB');
+  await trial.untilHas(b, a);
+  t.regex(trial.said(b), new RegExp(`cannot execute its relay log, and fetches it from ${a}`));
+  t.is(trial.rows(b), 'first second');
+  t.is(trial.sql(b, 'select count(*) from shop.old'), '0', 'a copy has only the rows of InnoDB');
 });
 
 test('replication made by hand continues without a copy, in spite of persisted settings', async (t) => {

@@ -31,13 +31,34 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     return trial;
   }
 
-  /** Makes a the first primary, with an empty table `deed`, and waits until all hosts are in sync. */
-  async settle(): Promise<void> {
-    for (const host of HOSTS) this.run(host, 'start');
-    this.mustPromote('a');
-    this.sql('a', 'create database shop; create table shop.deed (text varchar(100) primary key)');
+  /**
+   * Waits for a primary, two standbys in sync and an empty table `deed`. On new hosts, a becomes the primary. Returns
+   * the three hosts, the primary first.
+   */
+  async settle(): Promise<readonly [Host, Host, Host]> {
+    if (this.master === '') {
+      for (const host of HOSTS) this.run(host, 'start');
+      this.mustPromote('a');
+    }
+    const [primary] = await this.untilFollowed();
+    const table = 'create table shop.deed (text varchar(100) primary key)';
+    this.sql(primary, `drop database if exists shop; create database shop; ${table}`);
+    return await this.untilFollowed();
+  }
+
+  /** Waits until both standbys confirm and have everything. Returns the primary, and then them. */
+  async untilFollowed(): Promise<readonly [Host, Host, Host]> {
+    const primary = this.#primary;
+    const [one = 'b', other = 'c'] = HOSTS.filter((host) => host !== primary);
     await this.untilInStep(...HOSTS);
-    for (const host of ['b', 'c'] as const) await this.untilHas(host, 'a');
+    for (const host of [one, other]) await this.untilConfirmed(host);
+    for (const host of [one, other]) await this.untilHas(host, primary);
+    return [primary, one, other];
+  }
+
+  get #primary(): Host {
+    if (this.master === '') throw new Error('nobody is master');
+    return this.master;
   }
 
   sql(host: Host, statement: string): string {
@@ -80,14 +101,14 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     return client;
   }
 
-  /** Starts a statement on a whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
+  /** Starts a statement on the primary whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
   async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
-    const [command = '', ...words] = this.files.clientOf('a', statement);
+    const [command = '', ...words] = this.files.clientOf(this.#primary, statement);
     const client = spawn(command, words, { stdio: 'ignore' });
     const answer = new Promise<number | null>((resolve) => client.once('exit', resolve));
     const state =
       "select count(*) from information_schema.processlist where state like '%semi-sync ACK%'";
-    await this.untilAnswer('a', state, '1');
+    await this.untilAnswer(this.#primary, state, '1');
     return { answer };
   }
 
@@ -120,8 +141,7 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
 
   /** Waits until a standby confirms the commits of the primary. */
   async untilConfirmed(standby: Host): Promise<void> {
-    const { master } = this;
-    if (master === '') throw new Error('nobody is master');
+    const master = this.#primary;
     const followers =
       "select count(*) from information_schema.processlist where command like 'Binlog Dump%'";
     const follows = () => this.sql(master, `${followers} and user = 'koi-${standby}'`) === '1';
