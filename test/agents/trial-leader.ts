@@ -1,6 +1,7 @@
 // Plays the leader in tests of agents that replicate data. The scripts of each host report to it, and the production
 // rules decide which hosts are in sync, which one may be promoted, and with which data.
 import type { Action } from '@koi/lib/base/service-action';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import { Roster } from '../../services/elector/src/core/choice/roster.ts';
@@ -26,7 +27,12 @@ const SERVICE = 'trial';
 /** So long that a host counts as heard until the test removes it. */
 const HEARTBEAT = 1_000_000_000;
 
+/** Longer than the leader waits for seals, and then before it accepts a loss (D7). */
+const SEARCH_LASTS: Duration = 60_000;
+
 export class TrialLeader {
+  /** It passes only in a search for a master. So no test sleeps, and none depends on the machine's speed. */
+  #now: Instant = 0;
   #charter: Charter;
   readonly #options = optionsFor('leader', 1);
   readonly #roster = new Roster({ ...this.#options.times, heartbeat: HEARTBEAT });
@@ -104,7 +110,7 @@ export class TrialLeader {
       replication,
     };
     this.#reports += 1;
-    const now = performance.now();
+    const now = this.#now;
     this.#roster.connect(host, host, '', now);
     this.#roster.report(
       host,
@@ -117,7 +123,7 @@ export class TrialLeader {
 
   /** A host has died. */
   lose(host: string): void {
-    this.#roster.disconnect(host, host, performance.now());
+    this.#roster.disconnect(host, host, this.#now);
     this.#roster.forget(host);
     this.#replicas.set(host, new Replicas());
   }
@@ -131,14 +137,19 @@ export class TrialLeader {
       this.#change({ master: undefined, inSync });
     }
     const isWanted = this.set?.end === undefined;
-    this.#seal.look(isWanted, performance.now());
+    this.#seal.look(isWanted, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(this.#seal.number ?? 0, []);
   }
 
   /** Makes a host master. Returns the reason if the rules do not allow that; undefined if they do. */
   elect(host: string, epoch: number): string | undefined {
-    const seal = { number: this.#seal.number, patientUntil: 0 };
-    const given = { roster: this.#roster, options: this.#options, now: performance.now(), seal };
+    this.#now += SEARCH_LASTS;
+    const given = {
+      roster: this.#roster,
+      options: this.#options,
+      now: this.#now,
+      seal: this.#seal,
+    };
     const situation = { ...given, charter: this.#charter };
     const loss = acceptedLoss(situation, awaitedSeals(situation));
     if (loss?.subject === host) this.#change({ inSync: loss.inSync });
@@ -146,7 +157,7 @@ export class TrialLeader {
     const objection = awaitedSeals(after)?.text ?? lackOfData(host, this.#charter);
     if (objection !== undefined) return objection;
     this.#change({ master: host, epoch, inSync: setsAfterElection(host, after) });
-    this.#seal.look(false, performance.now());
+    this.#seal.look(false, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(0, []);
     return undefined;
   }
@@ -154,7 +165,7 @@ export class TrialLeader {
   /** Ends the search without a promotion, so that the last master keeps the role. '' means that there was none. */
   goBack(master: string): void {
     this.#change({ master: master === '' ? undefined : master });
-    this.#seal.look(false, performance.now());
+    this.#seal.look(false, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(0, []);
   }
 }

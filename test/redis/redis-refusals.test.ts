@@ -73,7 +73,7 @@ test('data that koi does not know are replaced only if an administrator accepts 
   t.is(ask(network, 'b', 'get', 'deed'), '');
 });
 
-test('a host that is behind waits for the others, until its settings accept the loss', async (t) => {
+test('a host that is behind waits for the others, until its settings accept the loss', (t) => {
   const trial = new RedisTrial(t);
   trial.begin();
   trial.run('a', 'status');
@@ -81,7 +81,5 @@ test('a host that is behind waits for the others, until its settings accept the 
   trial.cut('a');
   trial.leader.lose('a');
   t.regex(trial.promote('b').said, /^trial waits for a: /);
-  // The leader first waits for 10 s. It counts them from the start of this process.
-  await sleep(Math.max(0, 10_100 - performance.now()));
   t.is(trial.promote('b', { 'accept-loss': '1' }).code, 0);
 });
