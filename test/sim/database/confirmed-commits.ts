@@ -20,8 +20,9 @@ export class ConfirmedCommits {
     this.#last = [...this.#last.filter((one) => !this.#tree.has(record, one)), record];
   }
 
-  giveUpAfter(end: number): void {
-    this.#last = this.#last.map((record) => this.#tree.common(end, record));
+  /** Only the commits that one of these histories has are still promised. */
+  giveUpAfter(...ends: readonly number[]): void {
+    this.#last = this.#last.flatMap((record) => ends.map((end) => this.#tree.common(end, record)));
   }
 
   /** A server begins to take writes after this record. */

@@ -119,9 +119,10 @@ export class ServerCluster implements Servers {
     });
   }
 
-  /** The administrator accepts the loss of the commits that a server lacks (D7). */
-  acceptLoss({ data }: SimServer): void {
-    this.#confirmed.giveUpAfter(data.last);
+  /** The administrator accepts the loss of the commits that none of these hosts has (D7, D11). */
+  acceptLoss(names: readonly string[]): void {
+    const kept = this.all.filter(({ name }) => names.includes(name));
+    this.#confirmed.giveUpAfter(...kept.map(({ data }) => data.last));
   }
 
   #live(server: SimServer): void {

@@ -1,6 +1,6 @@
 // A simulated administrator who gives random orders during a storm, each to the elector that another one names as the
 // leader. After the storm, the administrator ends whatever keeps the cluster from having a master.
-import { compareServiceData } from '@koi/lib/protocol/service-data';
+import { SETTLED_AFTER } from '../../../services/elector/src/core/choice/best-survivor.ts';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
 import type { ClusterView } from '../../../services/elector/src/core/facts/view.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -17,12 +17,16 @@ const REPEAT_AFTER = 400;
 export class Administrator {
   readonly #cluster: Cluster;
   readonly #selection: Selection;
+  readonly #isImpatient: boolean;
   #resting = false;
   answered = 0;
+  /** By how much the recovery may be later, since the leader waits before it accepts a loss. */
+  delay = 0;
 
   constructor(cluster: Cluster, selection: Selection) {
     this.#cluster = cluster;
     this.#selection = selection;
+    this.#isImpatient = new Random(cluster.plan.seed, 'impatience').chance(0.5);
   }
 
   /**
@@ -144,10 +148,10 @@ export class Administrator {
     }
     if (view?.waiting.includes('does not send them'))
       this.#restorePassword(() => /(\S+) has commits that this host lacks/.exec(view.waiting)?.[1]);
-    if (view?.waiting.includes('--accept-loss')) {
+    if (view?.waiting.includes('--accept-loss'))
       this.#restorePassword(({ mayLackFrom }) => mayLackFrom);
-      this.#acceptLoss(view, random);
-    }
+    if (view !== undefined && this.#acceptsLoss(view))
+      this.#give({ kind: 'accept-loss' }, 'admin', random, () => {});
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
   }
 
@@ -164,11 +168,13 @@ export class Administrator {
   }
 
   /**
-   * D8: if several members have no usable data, koi cannot know that the others have everything. They must have it
-   * all the same: the promise about commits still holds.
+   * D11: all hosts are back, so the order may cost no confirmed commit, whenever it is given. An impatient administrator
+   * repeats it until there is a master, as `koi-setup continue-without` does. Otherwise koi has to recover by itself,
+   * unless several members have no usable data: then it cannot know that the others have everything (D8).
    */
-  #acceptLoss({ runners }: ClusterView, random: Random): void {
+  #acceptsLoss({ master, waiting }: ClusterView): boolean {
     const servers = this.#cluster.servers?.all ?? [];
+    if (servers.length === 0 || master !== undefined) return false;
     const lost = servers.filter(({ mark }) => mark.state !== 'good');
     // A standby cannot seal either if the host that had what a power cut took has lost its data or that log.
     const waitsInVain = ({ mayLackFrom, memory }: MysqlServer) =>
@@ -178,15 +184,9 @@ export class Administrator {
     const unusable = servers.filter(
       (server) => lost.includes(server) || (server instanceof MysqlServer && waitsInVain(server)),
     );
-    const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
-    if (unusable.length < 2 || isStarting) return;
-    const sealed = runners.map(({ name, report }) => {
-      const service = report?.services.find(({ replication }) => replication !== undefined);
-      return { name, position: service?.replication?.position ?? '' };
-    });
-    const [best] = sealed.sort((a, b) => compareServiceData(b.position, a.position));
-    if (best === undefined) return;
-    this.#give({ kind: 'promote', runner: best.name, acceptLoss: true }, 'admin', random, () => {});
+    const isNeeded = unusable.length >= 2 && waiting.includes('--accept-loss');
+    if (isNeeded) this.delay = SETTLED_AFTER;
+    return isNeeded || this.#isImpatient;
   }
 
   #insist(command: Command, random: Random, group?: string): void {

@@ -8,6 +8,7 @@ import { DATA_MUTANTS } from './data-mutants.ts';
 import { DEADMAN_MUTANTS } from './deadman-mutants.ts';
 import { ELECTION_MUTANTS } from './election-mutants.ts';
 import { GROUP_MUTANTS } from './group-mutants.ts';
+import { LOSS_MUTANTS } from './loss-mutants.ts';
 import { MASTERSHIP_MUTANTS } from './mastership-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { PROXY_MUTANTS } from './proxy-mutants.ts';
@@ -21,6 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MASTERSHIP_MUTANTS,
   ...GROUP_MUTANTS,
   ...DATA_MUTANTS,
+  ...LOSS_MUTANTS,
   ...AGENT_MUTANTS,
   ...RUNNER_MUTANTS,
   ...RARITY_MUTANTS,

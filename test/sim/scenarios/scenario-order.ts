@@ -7,8 +7,10 @@ import type { ScenarioStage } from './scenario-stage.ts';
 /** The order with these words; undefined if there is none. */
 export function commandOf(text: string): Command | undefined {
   const [kind = '', argument] = text.split(' ', 2);
-  if (kind === 'accept-loss' && argument !== undefined)
-    return { kind: 'promote', runner: argument, acceptLoss: true };
+  if (kind === 'accept-loss')
+    return argument === undefined
+      ? { kind }
+      : { kind: 'promote', runner: argument, acceptLoss: true };
   if (kind === 'maintenance') {
     return argument === 'on' || argument === 'off' ? { kind, on: argument === 'on' } : undefined;
   }
@@ -40,21 +42,23 @@ export function giveOrder(
   elector: SimElector,
 ): void {
   const { chronicle, orders } = stage;
+  const { servers, runners } = stage.cluster;
   const order: (typeof orders)[number] = { text, outcome: undefined };
   orders.push(order);
   const answered = (outcome: Outcome) => {
     order.outcome = outcome;
-    const { revision } = outcome;
+    const { revision, held, choice } = outcome;
     if (revision === undefined) {
       chronicle.tell('the order is refused');
       return;
     }
-    chronicle.write(elector.name, `answers "${text}" with revision ${revision}`);
+    // D11: only what the dead hosts have is given up, and only if the leader has found that necessary.
+    if (command.kind === 'accept-loss' && !held)
+      servers?.acceptLoss(runners.filter(({ alive }) => alive).map(({ name }) => name));
+    const reason = choice === undefined ? '' : `: ${choice.text}`;
+    chronicle.write(elector.name, `answers "${text}" with revision ${revision}${reason}`);
     chronicle.tell('the order is answered');
   };
-  const { servers } = stage.cluster;
-  const chosen =
-    command.kind === 'promote' && command.acceptLoss ? servers?.named(command.runner) : undefined;
-  if (chosen !== undefined) servers?.acceptLoss(chosen.server);
+  if (command.kind === 'promote' && command.acceptLoss) servers?.acceptLoss([command.runner]);
   elector.order(command, answered, group);
 }

@@ -1,0 +1,49 @@
+// Mutants of the leader's choice after an accepted loss: each loses more than it has to.
+import { editorOf, type Mutant } from './mutant.ts';
+
+const survivor = editorOf('services/elector/src/core/choice/best-survivor.ts');
+
+const promise = 'no confirmed commit is lost';
+
+export const LOSS_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'after an accepted loss a host with less data is chosen',
+    rule: 'D11',
+    edits: [survivor('toSorted(compareServiceData).at(-1)', 'toSorted(compareServiceData).at(0)')],
+    story: 'the-leader-chooses-the-best-survivor',
+    promise,
+  },
+  {
+    name: 'a host that restarts counts as lost',
+    rule: 'D11',
+    edits: [survivor('silence >= ABSENT_AFTER', 'silence >= 0')],
+    story: 'a-loss-waits-for-a-host-that-restarts',
+    promise: { mustHold: 'r-e is master at the end' },
+  },
+  {
+    name: 'a loss is accepted before each host has told its data',
+    rule: 'D11',
+    edits: [survivor('?? untoldHost(known) ', '')],
+    story: 'a-loss-waits-for-a-server-that-starts',
+    promise,
+  },
+  {
+    name: 'the data of a host that cannot be master are given up',
+    rule: 'D11',
+    edits: [
+      survivor(
+        'let left = survivors(input).filter(',
+        'let left = survivors(input).filter((one) => !rejectionAfterLoss(one, input)).filter(',
+      ),
+    ],
+    story: 'a-loss-is-refused-for-a-stopped-host',
+    promise,
+    cover: {
+      argument:
+        'A stopped member is refused earlier. Kept because its last report may be older than its data.',
+      edits: [
+        survivor('if (isMember && isStopped) {', 'if (isStopped) continue;\nif (isStopped) {'),
+      ],
+    },
+  },
+];
