@@ -17,7 +17,7 @@ function program(name: string, lines: string): void {
 }
 program('ssh', `printf '%s ' "$1" >>${calls}; shift; exec sh -c "$*"`);
 program('sudo', `printf 'sudo ' >>${calls}; shift; exec "$@"`);
-for (const name of ['koi-admin', 'koi-elector', 'systemctl', 'test', 'tar']) {
+for (const name of ['koi-admin', 'koi-elector', 'systemctl', 'test', 'tar', 'sync', 'mv']) {
   program(name, `echo "${name} $*" >>${calls}`);
 }
 

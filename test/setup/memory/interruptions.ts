@@ -26,6 +26,11 @@ export class Moments implements Clock {
 
   async sleep(time: Duration): Promise<void> {
     this.requireAlive();
+    this.pass(time);
+  }
+
+  /** Lets time pass without a command. */
+  pass(time: Duration): void {
     this.#time += time;
     this.onChange();
   }
@@ -73,6 +78,8 @@ export interface Story<World> {
   /** What people do after an interruption, if that is more than `type`. */
   retype?(world: World, session: CommandRun): Promise<unknown>;
   readonly faults: readonly Fault<World>[];
+  /** Saves runs if each login takes time: two effects without time between them then have one moment in common. */
+  readonly sharesMoments?: boolean;
   /** Throws if an invariant is broken. It runs after each effect, sleep and fault. */
   always(world: World): void;
   /** Throws unless the hosts are as the command should leave them. */
@@ -135,7 +142,10 @@ async function runOnce<World>(
       broken ??= `after ${moments.trace.at(-1)}: ${messageOf(error)}`;
     }
   };
+  let lastAt: Duration | undefined;
   moments.onMoment = (moment) => {
+    if (story.sharesMoments && moment.startsWith('before') && lastAt === moments.now()) return;
+    lastAt = moments.now();
     if (passed.push(moment) - 1 !== blow?.at) return;
     blow.fault.strike(world);
     moments.onChange();

@@ -15,7 +15,7 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { dropNotes, noteChange, restart, writeList } from '../hosts/elector-list.ts';
+import { dropNotes, leftOut, noteChange, restart, writeList } from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Step } from '../hosts/host-work.ts';
@@ -70,7 +70,14 @@ function giveUp(
   const { via, members } = seen;
   const survivors = wanted.map(({ name }) => name);
   const runners = members.filter(({ facts }) => runs(facts, 'runner'));
+  const restartRunners = (hosts: readonly Member[]) =>
+    hosts.filter((host) => runners.includes(host)).map((host) => restart(host, 'runner'));
+  const others = members.filter((host) => !voters.includes(host));
   return [
+    ...leftOut(seen),
+    // Only electors know the hosts without a vote. Once they are stopped, a second command would not find those.
+    ...others.map((host) => writeList(host, wanted)),
+    ...restartRunners(others),
     ...voters.map(
       (host): Step => ({ kind: 'stop-elector', host, title: `stops koi-elector on ${host.name}` }),
     ),
@@ -82,9 +89,9 @@ function giveUp(
         title: `changes the record of ${host.name}`,
       }),
     ),
-    ...members.map((host) => writeList(host, wanted)),
+    ...voters.map((host) => writeList(host, wanted)),
     ...voters.map((host) => restart(host, 'elector')),
-    ...runners.map((host) => restart(host, 'runner')),
+    ...restartRunners(voters),
     { kind: 'await-votes', host: via, voters: survivors, title: 'waits for a leader' },
     {
       kind: 'await-masters',
@@ -93,8 +100,10 @@ function giveUp(
       runners: runners.map(({ name }) => name),
       title: 'waits for a master, and accepts the loss of data if it must',
     },
+    ...lost.map(
+      (name): Step => ({ kind: 'forget-lost', host: via, name, title: `forgets ${name}` }),
+    ),
     ...dropNotes(seen),
-    { kind: 'forget-lost', host: via, names: lost, title: 'forgets the lost hosts' },
     remark(
       'the cluster goes on. `koi-setup add-host NAME --vote` adds hosts until three vote again',
     ),

@@ -20,6 +20,7 @@ import { troubleOn } from '../hosts/host-readiness.ts';
 import type { Step } from '../hosts/host-work.ts';
 import { sourceAt, stageOn, surplusOf, surveyCopy, takeOn } from '../hosts/service-copy.ts';
 import { remark } from '../hosts/setup-steps.ts';
+import type { Host } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 
 interface CopyOptions extends SurveyOptions {
@@ -63,16 +64,23 @@ export const prepare: Prepare<CopyOptions> = async (executor, session, _, option
   const copies = await Promise.all(
     targets.map((host) => surveyCopy(executor, host, host.config, source)),
   );
+  const digest = await executor.digest(via, source.directory);
+  const unwatched = await Promise.all(targets.map((host) => executor.unwatched(host)));
   return [
     ...(asks ? [] : risks.map(remark)),
     ...[...absent]
       .filter(([name]) => isRunner(name))
       .map(([name, why]) => remark(`leaves out ${name}: ${why}`)),
     ...copies.flatMap(stageOn),
-    ...copies.flatMap((copy) => [
-      takeOn(copy, options.delete === true),
-      ...watch(copy.host.name, via, cluster),
-    ]),
+    ...copies.flatMap((copy, index) =>
+      watching(takeOn(copy, options.delete === true), {
+        host: copy.host,
+        via,
+        before: cluster,
+        digest,
+        unwatched: unwatched[index] ?? '',
+      }),
+    ),
   ];
 };
 
@@ -92,10 +100,30 @@ function requireNoUpgrade(cluster: Cluster): void {
   );
 }
 
-function watch(name: string, host: Member, before: Cluster): readonly Step[] {
-  if (!isHeard(before, name, 'runner')) return [];
-  const tell: Step = { kind: 'reconfigure', host, name, title: `tells ${name} to read them` };
-  // These files may be the repair, and koi tries them by itself.
-  if (before.maintenance || troubleOn(before, name, FILE_CHECKS) !== undefined) return [tell];
-  return [tell, { kind: 'await-calm', host, name, title: `watches ${name} for a moment` }];
+interface Watch {
+  readonly host: Host;
+  readonly via: Host;
+  readonly before: Cluster;
+  /** Of the services that are copied. */
+  readonly digest: string;
+  /** Of those that an earlier command has brought to the host, and has not seen work. Empty: none. */
+  readonly unwatched: string;
+}
+
+/** The step by which a host takes the services, with those that see whether they work there. */
+function watching(take: Step, { host, via, before, digest, unwatched }: Watch): readonly Step[] {
+  const { name } = host;
+  if (!isHeard(before, name, 'runner')) return [take];
+  const tell: Step = { kind: 'reconfigure', host: via, name, title: `tells ${name} to read them` };
+  const end: Step = { kind: 'end-watch', host, title: `ends the watch on ${name}` };
+  // These files may be the repair, and koi tries them by itself. But they do not repair what they have broken.
+  const mayRepair = troubleOn(before, name, FILE_CHECKS) !== undefined && unwatched !== digest;
+  if (before.maintenance || mayRepair) return [take, tell, ...(unwatched === '' ? [] : [end])];
+  return [
+    { kind: 'begin-watch', host, digest, title: `notes on ${name} that they are on trial` },
+    take,
+    tell,
+    { kind: 'await-calm', host: via, name, title: `watches ${name} for a moment` },
+    end,
+  ];
 }

@@ -29,7 +29,7 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
   if (cluster !== undefined) requireName(cluster);
   const user = requireUser(options.user);
   const hosts = wanted.map(({ name, address }) => overSsh(name, hostOf(address) || name, user));
-  const [first, ...others] = hosts;
+  const [first] = hosts;
   if (first === undefined) throw misused('no hosts are given');
   return [
     ...hosts.map(
@@ -48,12 +48,16 @@ function stepsFor(wanted: readonly WantedNode[], options: InitOptions): readonly
       nodes: wanted,
       title: `makes certificates and koi.yaml on ${first.name}`,
     },
-    ...others.map(
+    // The first host has its files by now, unless the step before was cut short.
+    ...hosts.map(
       (host): Step => ({
         kind: 'copy-first-bundle',
         host,
         from: first,
-        title: `copies the certificate and koi.yaml of ${host.name}`,
+        title:
+          host === first
+            ? `checks that ${host.name} has its certificate`
+            : `copies the certificate and koi.yaml of ${host.name}`,
       }),
     ),
     ...hosts.map(

@@ -14,7 +14,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
-import type { Step } from '../hosts/host-work.ts';
+import type { RebootMark, Step } from '../hosts/host-work.ts';
 import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
@@ -33,17 +33,26 @@ function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
   const { seen, notes } = withoutAbsentReplicas(whole, cluster, names);
   const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
   const continues =
-    marked.length > 0 && (names.length === 0 || marked.every(({ name }) => names.includes(name)));
+    marked.some(({ facts }) => facts.rebootDue === 'due') &&
+    (names.length === 0 || marked.every(({ name }) => names.includes(name)));
   const due = continues
     ? marked
     : seen.members.filter(({ name }) => names.length === 0 || names.includes(name));
   requireSafe(seen, cluster, names, due);
   const first = continues
     ? [remark(`continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}`)]
-    : due.map(
-        (host): Step => ({ kind: 'mark-reboot-due', host, title: `marks ${host.name} as due` }),
-      );
+    : [...markAll(due, 'planned'), ...markAll(due, 'due')];
   return [...notes, ...first, ...oneByOne(seen, cluster, due)];
+}
+
+/** It takes two rounds. Otherwise hosts that were not marked yet would pass for hosts that have rebooted. */
+function markAll(hosts: readonly Member[], mark: RebootMark): readonly Step[] {
+  return hosts.map((host) => ({
+    kind: 'mark-for-reboot',
+    host,
+    mark,
+    title: `marks ${host.name} as ${mark}`,
+  }));
 }
 
 /** No takeover depends on a read replica, so the others reboot while it is away. */

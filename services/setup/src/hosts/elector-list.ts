@@ -36,6 +36,15 @@ export function restart(host: Host, daemon: Daemon): Step {
   return { kind: 'restart', host, daemon, title };
 }
 
+/** A remark for each host that does not answer. */
+export function leftOut({ absent }: Survey): readonly Step[] {
+  return [...absent].map(([name, why]) =>
+    remark(
+      `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
+    ),
+  );
+}
+
 interface ListChange {
   readonly wanted: List;
   readonly note: Unfinished;
@@ -45,7 +54,7 @@ interface ListChange {
 
 /** The steps from the start of maintenance to its end. Throws if the change would not be safe. */
 export function changeList(seen: Survey, { wanted, note, subject }: ListChange): readonly Step[] {
-  const { via, members, cluster, absent } = seen;
+  const { via, members, cluster } = seen;
   const votes = ({ name }: Host) => wanted.some((one) => one.name === name);
   const voters = members
     .filter(votes)
@@ -73,11 +82,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     ...runners.map((host) => restart(host, 'runner')),
   ];
   return [
-    ...[...absent].map(([name, why]) =>
-      remark(
-        `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
-      ),
-    ),
+    ...leftOut(seen),
     noteChange(via, note),
     ...(cluster?.maintenance ? [] : [turnMaintenance(via, true)]),
     ...inMaintenance.map((step) => ({ ...step, leaves: NO_FAILOVER })),

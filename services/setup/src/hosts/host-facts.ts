@@ -1,5 +1,4 @@
 // Asks a host, in one call, what it has of koi.
-import { X509Certificate } from 'node:crypto';
 import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
@@ -12,7 +11,10 @@ export const PKI = '/etc/koi/pki';
 /** Exists on the host that began a change of the elector list, until that is complete. */
 export const UNFINISHED = '/etc/koi/unfinished-change';
 
-/** Exists until a host's next boot. */
+/** Exists on a host that has taken services, until they have been seen to work there. */
+export const UNWATCHED = '/etc/koi/unwatched-services';
+
+/** Exists until a host's next boot. It has a RebootMark. */
 export const REBOOT_DUE = '/run/koi-reboot-due';
 
 const QUESTIONS = {
@@ -23,7 +25,7 @@ const QUESTIONS = {
   certificate: 'cat /etc/koi/tls/host.pem',
   authority: `cat ${PKI}/ca.pem`,
   unfinished: `cat ${UNFINISHED}`,
-  rebootDue: `ls ${REBOOT_DUE}`,
+  rebootDue: `cat ${REBOOT_DUE}`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
@@ -31,7 +33,10 @@ const QUESTIONS = {
 /** No file has this byte. It also separates the answers from what a login prints. */
 const SEPARATOR = '\0';
 
-export type Facts = Omit<Record<keyof typeof QUESTIONS, string>, 'config'> & {
+/** What a host has printed for each question. */
+export type Answers = Readonly<Record<keyof typeof QUESTIONS, string>>;
+
+export type Facts = Omit<Answers, 'config'> & {
   /** Undefined: it has no settings yet. */
   readonly config: Config | undefined;
 };
@@ -46,7 +51,11 @@ export async function factsOf(host: Host): Promise<Facts | string> {
   if (!succeeded) return `cannot log in to ${host.name}${place}: ${errors.split('\n').at(-1)}`;
   const answers = out.split(SEPARATOR).slice(1);
   const entries = Object.keys(QUESTIONS).map((key, index) => [key, answers[index]?.trim() ?? '']);
-  const found: Record<keyof typeof QUESTIONS, string> = Object.fromEntries(entries);
+  return factsIn(host.name, Object.fromEntries(entries));
+}
+
+/** The facts, or what is wrong with the host's koi.yaml. */
+export function factsIn(name: string, found: Answers): Facts | string {
   try {
     const isEmpty = parseDocument(found.config).contents === null;
     return {
@@ -55,7 +64,7 @@ export async function factsOf(host: Host): Promise<Facts | string> {
     };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return `on ${host.name}: ${error.message.split('\n')[0]}`;
+    return `on ${name}: ${error.message.split('\n')[0]}`;
   }
 }
 
@@ -65,9 +74,9 @@ export function runs({ units }: Facts, daemon: 'elector' | 'runner'): boolean {
 
 /** Whether two files of CAs have one in common. */
 export function shareAuthority(one: string, other: string): boolean {
-  const printsIn = (pem: string) =>
-    (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
-      (text) => new X509Certificate(text).fingerprint256,
+  const certificatesIn = (pem: string) =>
+    (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((text) =>
+      text.replace(/\s/g, ''),
     );
-  return printsIn(one).some((print) => printsIn(other).includes(print));
+  return certificatesIn(one).some((text) => certificatesIn(other).includes(text));
 }

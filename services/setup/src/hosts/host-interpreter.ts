@@ -1,5 +1,6 @@
 // Takes the steps of host-work.ts on an executor: it passes actions on, and has the answers to waits judged.
 import type { Duration } from '@koi/lib/base/time';
+import { EXIT } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { whyStillWaiting } from './cluster-waits.ts';
 import type { Action, Executor, Step, Wait } from './host-work.ts';
@@ -49,6 +50,8 @@ function isWait(work: Action | Wait): work is Wait {
 
 async function act(executor: Executor, action: Action): Promise<Outcome> {
   const said = await patiently(executor.clock, () => executor.act(action));
+  if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
+    return { kind: 'done', notes: said.errors.split('\n') };
   if (!said.succeeded) return { kind: 'failed', said };
   return { kind: 'done', output: SHOWN.includes(action.kind) ? said.out : '' };
 }

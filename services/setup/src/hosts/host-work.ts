@@ -9,6 +9,9 @@ export type Daemon = 'elector' | 'runner';
 
 export type PackageFormat = '.deb' | '.rpm' | '.tar.gz';
 
+/** `planned`: other hosts may still lack their marks. `due`: all have had one. */
+export type RebootMark = 'planned' | 'due';
+
 type Names = readonly string[];
 
 /** `host`: where the work is done. */
@@ -33,9 +36,12 @@ type CertificateAction =
 type ServiceAction =
   | On<'write-without', { services: Names }>
   | On<'copy-passwords', { from: Host; files: Names }>
-  | On<'stage-services', { from: Host; directory: string; skipped: Names }>
+  | On<'stage-services', { from: Host; directory: string; skipped: Names; stage: string }>
   | On<'check-services', { stage: string }>
-  | On<'take-services', { skipped: Names; deletes: boolean }>;
+  | On<'take-services', { skipped: Names; deletes: boolean }>
+  /** Notes on the host that the services with this digest have yet to prove that they work there. */
+  | On<'begin-watch', { digest: string }>
+  | On<'end-watch'>;
 
 type ListAction =
   | On<'write-note', { note: Unfinished }>
@@ -55,7 +61,7 @@ type DaemonAction =
   | On<'restart', { daemon: Daemon }>
   | On<'enable-and-restart-elector'>
   | On<'stop-elector'>
-  | On<'mark-reboot-due'>
+  | On<'mark-for-reboot', { mark: RebootMark }>
   | On<'reboot'>;
 
 /** Commands of koi-admin. `name`: the host that they are about. `group`: empty for the services in no group. */
@@ -65,8 +71,8 @@ type Order =
   | On<'stop-services', { name: string }>
   | On<'reconfigure', { name: string }>
   | On<'forget', { name: string }>
-  /** A refusal is no failure. */
-  | On<'forget-lost', { names: Names }>
+  /** A refusal is only a note: the host may be the master of a group that has no other. */
+  | On<'forget-lost', { name: string }>
   | On<'promote', { name: string; group: string }>
   | On<'confirm-down', { name: string; group: string }>
   /** The leader chooses the host, and gives up data only if it must (D11). */
@@ -114,6 +120,10 @@ export interface Executor extends Surveyor {
   services(host: Host, directory: string): Promise<Names>;
   /** The password files of those services, outside the directory. */
   passwords(host: Host, directory: string, skipped: Names): Promise<Names>;
+  /** Changes with any file in a directory. */
+  digest(host: Host, directory: string): Promise<string>;
+  /** The digest of a watch that has not ended on a host. Empty: there is none. */
+  unwatched(host: Host): Promise<string>;
   /** The certificate that the CA on a host has made for `name`. Empty: there is none. */
   issued(host: Host, name: string): Promise<string>;
   hasCharter(host: Host): Promise<boolean>;

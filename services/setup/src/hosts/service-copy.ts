@@ -67,6 +67,7 @@ export function stageOn({ host, config, source, passwords }: ServiceCopy): reado
   const { host: from, directory } = source;
   const { name } = host;
   const skipped = skippedOn(name, config, source);
+  const stage = stageOf(config);
   const copyPasswords: Step = {
     kind: 'copy-passwords',
     host,
@@ -85,9 +86,10 @@ export function stageOn({ host, config, source, passwords }: ServiceCopy): reado
       from,
       directory,
       skipped,
+      stage,
       title: `copies the services to ${name}`,
     },
-    { kind: 'check-services', host, stage: stageOf(config), title: `checks them on ${name}` },
+    { kind: 'check-services', host, stage, title: `checks them on ${name}` },
   ];
 }
 

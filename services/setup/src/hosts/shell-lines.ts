@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from './change-note.ts';
-import { PKI, REBOOT_DUE, UNFINISHED } from './host-facts.ts';
+import { PKI, REBOOT_DUE, UNFINISHED, UNWATCHED } from './host-facts.ts';
 import type { Action, PackageFormat } from './host-work.ts';
 import { type Host, inTurn, on, words } from './shell-host.ts';
 
@@ -15,7 +15,18 @@ const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
   '.tar.gz': `mkdir ${PACKAGE} && tar -xzf ${PACKAGE}.tar.gz -C ${PACKAGE} && ${PACKAGE}/*/install`,
 };
 
-const UNPACK_BUNDLE = 'tar -x -C /etc/koi';
+const CERTIFICATE = '/etc/koi/tls/host.pem';
+
+/** tar and the shell leave their files in the cache, and after a power cut such files are empty. */
+const SYNC = 'sync -f /etc/koi';
+
+/** The certificate gets its name last, so a host that has it has the whole bundle. */
+const UNPACK_BUNDLE = inTurn(
+  'tar -x -C /etc/koi --transform s/host.pem/host.pem.new/',
+  SYNC,
+  `mv ${CERTIFICATE}.new ${CERTIFICATE}`,
+  SYNC,
+);
 
 type Lines = { readonly [Kind in Action['kind']]: (action: Action & { kind: Kind }) => string };
 
@@ -51,11 +62,12 @@ const LINES: Lines = {
     const called = cluster === undefined ? '' : `--cluster ${cluster} `;
     // The hosts may have a release without koi-setup.
     const init = `koi-admin pki init ${called}--name ${host.name} ${named.join(' ')}`;
-    return on(host, `test -e ${PKI}/ca.pem || ${init}`);
+    return on(host, inTurn(`{ test -e ${PKI}/ca.pem || ${init}; }`, SYNC));
   },
   'copy-first-bundle'({ host, from }) {
-    const has = on(host, 'test -e /etc/koi/tls/host.key');
-    const pack = on(from, `koi-admin pki bundle ${host.name}`);
+    const has = on(host, `test -s /etc/koi/tls/host.key -a -s ${CERTIFICATE}`);
+    const only = host.name === from.name ? ' --tls-only' : '';
+    const pack = on(from, `koi-admin pki bundle ${host.name}${only}`);
     return `${has} || ${pack} | ${on(host, UNPACK_BUNDLE)}`;
   },
   'show-cluster'({ host }) {
@@ -74,35 +86,53 @@ const LINES: Lines = {
   'renew-certificate': ({ host, name }) => setup(host, 'pki', 'renew', name, '--new-key'),
   'copy-bundle'({ host, from, withConfig }) {
     const pack = setup(from, 'pki', 'bundle', host.name, ...(withConfig ? [] : ['--tls-only']));
-    return `${pack} | ${on(host, UNPACK_BUNDLE)}`;
+    // With an old certificate and the new koi.yaml, the host would seem complete.
+    const unpack = inTurn(...(withConfig ? [`rm -f ${CERTIFICATE}`] : []), UNPACK_BUNDLE);
+    return `${pack} | ${on(host, unpack)}`;
   },
   'move-authority'({ host, from }) {
     const unpack = inTurn(
       `rm -rf ${PKI}.new`,
       `mkdir -m 700 ${PKI}.new`,
       `tar -x -p -C ${PKI}.new`,
-      `sync -f ${PKI}.new`,
-      `mv -T ${PKI}.new ${PKI}`,
     );
-    return `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`;
+    // tar does not notice if its input ends between two files. Only the pipeline tells that all have arrived.
+    return inTurn(
+      `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
+      on(host, inTurn(SYNC, `mv -T ${PKI}.new ${PKI}`, SYNC)),
+    );
   },
 
   'write-without': ({ host, services }) => setup(host, 'write-without', ...services),
   'copy-passwords'({ host, from, files }) {
+    const paths = words(...files);
+    // An earlier copy may have been cut short.
+    const removeEmpty = `for file in ${paths}; do [ -s "$file" ] || [ -L "$file" ] || rm -f "$file"; done`;
+    const unpack = inTurn(removeEmpty, 'tar -x -p --skip-old-files -C /', `sync -f ${paths}`);
     const pack = words('tar', '-c', '-h', '-C', '/', '--', ...files.map((path) => path.slice(1)));
-    return `${on(from, pack)} | ${on(host, 'tar -x -p --skip-old-files -C /')}`;
+    return `${on(from, pack)} | ${on(host, unpack)}`;
   },
-  'stage-services'({ host, from, directory, skipped }) {
+  'stage-services'({ host, from, directory, skipped, stage }) {
     const pack = on(from, words('tar', '-c', '-C', directory, '.'));
-    return `${pack} | ${setup(host, 'stage-services', ...skipped)}`;
+    // The host may boot before it takes them, and would then take empty files.
+    const unpack = inTurn(
+      words('koi-setup', 'stage-services', ...skipped),
+      words('sync', '-f', stage),
+    );
+    return `${pack} | ${on(host, unpack)}`;
   },
   'check-services': ({ host, stage }) => admin(host, 'check-config', '--services', stage),
   'take-services': ({ host, skipped, deletes }) =>
     setup(host, 'take-services', ...(deletes ? ['--delete'] : []), ...skipped),
+  'begin-watch': ({ host, digest }) =>
+    on(host, inTurn(`echo ${words(digest)} >${UNWATCHED}`, SYNC)),
+  'end-watch': ({ host }) => on(host, `rm -f ${UNWATCHED}`),
 
   'write-note'({ host, note }) {
     const print = words('printf', '%s\\n', ...linesOfNote(note));
-    return on(host, `${print} >${UNFINISHED} && sync ${UNFINISHED}`);
+    // A command that continues writes the note again, and must not lose it meanwhile.
+    const made = `${UNFINISHED}.new`;
+    return on(host, inTurn(`${print} >${made}`, SYNC, `mv ${made} ${UNFINISHED}`, SYNC));
   },
   'remove-note': ({ host }) => on(host, `rm -f ${UNFINISHED}`),
   'write-electors'({ host, list }) {
@@ -126,7 +156,7 @@ const LINES: Lines = {
   'enable-and-restart-elector': ({ host }) =>
     on(host, 'systemctl enable koi-elector && systemctl restart koi-elector'),
   'stop-elector': ({ host }) => on(host, 'systemctl stop koi-elector'),
-  'mark-reboot-due': ({ host }) => on(host, `touch ${REBOOT_DUE}`),
+  'mark-for-reboot': ({ host, mark }) => on(host, `echo ${mark} >${REBOOT_DUE}`),
   reboot({ host }) {
     const line = on(host, 'systemctl reboot');
     // ssh ends with 255 if the host closes the connection first.
@@ -138,8 +168,7 @@ const LINES: Lines = {
   'stop-services': ({ host, name }) => admin(host, 'stop', name, '--wait'),
   reconfigure: ({ host, name }) => admin(host, 'reconfigure', name),
   forget: ({ host, name }) => admin(host, 'forget', name),
-  'forget-lost': ({ host, names }) =>
-    on(host, `${names.map((name) => words('koi-admin', 'forget', name)).join('; ')}; true`),
+  'forget-lost': ({ host, name }) => admin(host, 'forget', name),
   promote: ({ host, name, group }) => admin(host, 'promote', name, ...inGroup(group), '--wait'),
   'confirm-down': ({ host, name, group }) =>
     admin(host, 'confirm-down', name, ...inGroup(group), '--yes'),

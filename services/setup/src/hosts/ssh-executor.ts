@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { resolveNodes } from '../pki/node-address.ts';
-import { PKI, REBOOT_DUE } from './host-facts.ts';
+import { PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
 import type { Executor } from './host-work.ts';
 import { REAL_CLOCK } from './setup-steps.ts';
 import { ask, type Host, runLine, words } from './shell-host.ts';
@@ -20,6 +20,9 @@ export const SSH: Executor = {
     const listed = await listOn(host, 'list-passwords', directory, skipped);
     return listed.filter((path) => path.startsWith('/'));
   },
+  digest: (host, directory) =>
+    digestFrom(host, `${words('tar', '-c', '--sort=name', '-C', directory, '.')} | sha256sum`),
+  unwatched: (host) => digestFrom(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),
   async issued(host, name) {
     const { out } = await ask(host, `cat ${PKI}/nodes/${name}/host.pem`);
     return out.includes('CERTIFICATE') ? out : '';
@@ -42,6 +45,13 @@ export const ATTENDED_SSH: Executor = {
     return { succeeded: code === 0, code, out: '', errors: '' };
   },
 };
+
+/** A login may print other text. */
+async function digestFrom(host: Host, line: string): Promise<string> {
+  const { succeeded, out, errors } = await ask(host, line);
+  if (!succeeded) throw refused(`cannot read the services on ${host.name}\n${errors}`);
+  return /^[\da-f]{64}\b/m.exec(out)?.[0] ?? '';
+}
 
 async function listOn(
   host: Host,

@@ -7,7 +7,7 @@ import { readNode } from '../pki/node-address.ts';
 import { rewriteConfig } from './config-rewrite.ts';
 
 export const run: Run = async (session, entries) => {
-  rewriteConfig(session, (text, file) => withElectors(text, entries.map(entryText), file));
+  rewriteConfig(session, (text, file) => withElectors(text, entries, file));
 };
 
 function entryText(entry: string): string {
@@ -17,7 +17,8 @@ function entryText(entry: string): string {
   return `{ name: ${/^[a-z][\w.-]*$/i.test(name) ? name : `"${name}"`}, address: "${address}", priority: ${priority} }`;
 }
 
-function withElectors(text: string, entries: readonly string[], file: string): string {
+export function withElectors(text: string, nodes: readonly string[], file: string): string {
+  const entries = nodes.map(entryText);
   const list = parseDocument(text).get('electors', true);
   if (!isSeq(list) || !list.range) throw refused(`${file} has no list of electors`);
   const [start, end] = list.range;

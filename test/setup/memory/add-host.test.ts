@@ -1,0 +1,81 @@
+// Interrupts `koi-setup add-host` at every moment.
+import test from 'ava';
+import { prepare } from '../../../services/setup/src/commands/add-host.ts';
+import { prepare as removeHost } from '../../../services/setup/src/commands/remove-host.ts';
+import { requireMembers } from './host-invariants.ts';
+import { allowing, command, die, findingsOf, settle } from './host-stories.ts';
+
+const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
+const FRESH = { package: 'koi.deb' };
+
+test('a new host without a vote', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    type: command(prepare, ['d'], FRESH),
+    atEnd: (world) => requireMembers(world, 'abc', 'abcd'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('a new host with a vote', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    type: command(prepare, ['d'], { ...FRESH, vote: true }),
+    atEnd: (world) => requireMembers(world, 'abcd', 'abcd'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('a vote for a host that runs services, next to a single elector', async (t) => {
+  const findings = await findingsOf({
+    voters: 'a',
+    runners: 'ab',
+    typedOn: 'a',
+    type: command(prepare, ['b'], { vote: true }),
+    atEnd: (world) => requireMembers(world, 'ab', 'ab'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('a witness for two hosts, from a machine outside the cluster', async (t) => {
+  const findings = await findingsOf({
+    voters: 'ab',
+    runners: 'ab',
+    blank: 'c',
+    type: command(prepare, ['c'], { ...FRESH, voteOnly: true, via: 'a' }),
+    atEnd: (world) => requireMembers(world, 'abc', 'ab'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('a new machine replaces a dead voter under its name', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    before(world) {
+      world.host('c').replaceMachine();
+      settle(world);
+    },
+    type: command(prepare, ['c'], FRESH),
+    atEnd: (world) => requireMembers(world, 'abc', 'abc'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('remove-host gives up a new voter that dies at any moment', async (t) => {
+  const giveUp = allowing(/^the cluster has no host named d/, command(removeHost, ['d'], {}));
+  const add = command(prepare, ['d'], { ...FRESH, voteOnly: true });
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    faults: [{ name: 'd dies', strike: (world) => die(world, 'd') }],
+    async type(world, session) {
+      await add(world, session);
+      await giveUp(world, session);
+    },
+    retype: giveUp,
+    atEnd: (world) => requireMembers(world, 'abc', 'abc'),
+  });
+  t.deepEqual(findings, []);
+});

@@ -1,0 +1,70 @@
+// Interrupts `koi-setup copy-services` at every moment.
+import assert from 'node:assert/strict';
+import test from 'ava';
+import { prepare } from '../../../services/setup/src/commands/copy-services.ts';
+import { requireMembers } from './host-invariants.ts';
+import { allowing, command, findingsOf, USUAL } from './host-stories.ts';
+import type { MemoryCluster } from './memory-cluster.ts';
+import { SERVICES } from './memory-host.ts';
+import { CRASHING, DATABASE, INVALID, putService, servicesIn, textsOf } from './memory-services.ts';
+
+const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
+const SOURCE = '/root/services';
+
+const type = command(prepare, [], { from: SOURCE, delete: true, yes: true });
+
+function offer(text: string) {
+  return (world: MemoryCluster) => putService(world.host('b'), SOURCE, DATABASE, text);
+}
+
+function hostsWith({ hosts }: MemoryCluster, text: string): string {
+  return hosts
+    .flatMap((host) => (textsOf(host, DATABASE).includes(text) ? host.name : []))
+    .join('');
+}
+
+test('one service is changed, one added and one removed', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    before(world) {
+      for (const name of [DATABASE, 'web']) putService(world.host('b'), SOURCE, name, 'new');
+      for (const host of world.hosts) putService(host, SERVICES, 'mail', 'old');
+    },
+    type,
+    atEnd(world) {
+      requireMembers(world, 'abc', 'abc');
+      for (const host of world.hosts) {
+        const texts = servicesIn(host).map((name) => [name, ...textsOf(host, name)].join(' '));
+        assert.deepEqual(texts.toSorted(), ['db new new', 'web new new']);
+      }
+    },
+  });
+  t.deepEqual(findings, []);
+});
+
+test('an invalid service goes live nowhere', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    before: offer(INVALID),
+    type: allowing(/missing, empty or invalid/, type),
+    atEnd: (world) => assert.equal(hostsWith(world, 'old'), 'abc'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('a service that fails on the first standby goes no further', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    before: offer(CRASHING),
+    type: allowing(/start has failed/, type),
+    always: [
+      ...USUAL,
+      (world) => {
+        const failing = hostsWith(world, CRASHING);
+        assert(failing.length <= 1, `the service fails on ${failing}`);
+      },
+    ],
+    atEnd: (world) => assert.equal(hostsWith(world, CRASHING).length, 1),
+  });
+  t.deepEqual(findings, []);
+});

@@ -1,0 +1,196 @@
+// What the shell lines of hosts/shell-lines.ts do to files, effect by effect. If a line changes, its twin here must.
+
+import { parseConfig } from '@koi/lib/config/config-file';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { linesOfNote } from '../../../services/setup/src/hosts/change-note.ts';
+import { PKI, UNFINISHED, UNWATCHED } from '../../../services/setup/src/hosts/host-facts.ts';
+import type { Action } from '../../../services/setup/src/hosts/host-work.ts';
+import { withElectors } from '../../../services/setup/src/own-host/write-electors.ts';
+import { textForNode, writeClusterText } from '../../../services/setup/src/pki/pki-config.ts';
+import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
+import { CERTIFICATE, KEY, type MemoryHost, PROGRAM, SERVICES, TRUSTED } from './memory-host.ts';
+import { flawIn, servicesIn } from './memory-services.ts';
+import type { MemoryShell } from './memory-shell.ts';
+import { remembering } from './remembering.ts';
+
+/** Each throws a `Failure` if its line would fail. */
+export type Twins = {
+  readonly [Kind in Action['kind']]?: (
+    shell: MemoryShell,
+    action: Action & { kind: Kind },
+  ) => void | Promise<void>;
+};
+
+const STAGE = `${SERVICES}.new`;
+
+export const AUTHORITY_FILES = { [`${PKI}/ca.pem`]: AUTHORITY, [`${PKI}/ca.key`]: 'key of the CA' };
+
+export const nodeAt = (name: string) => ({ name, address: `${name}:42012`, known: true });
+
+export const issuedFile = (name: string) => `${PKI}/nodes/${name}/host.pem`;
+
+export const clusterText = remembering((name: string, voters: readonly string[]) =>
+  writeClusterText(CLUSTER, name, voters.map(nodeAt), ''),
+);
+
+const rewritten = remembering(withElectors);
+
+const adapted = remembering((text: string, name: string) =>
+  textForNode({ file: CONFIG_FILE, text, config: parseConfig(text, CONFIG_FILE, name) }, name),
+);
+
+export const FILE_ACTIONS: Twins = {
+  'require-koi'({ machine }) {
+    if (!machine.disk.has(PROGRAM)) throw refused('koi is not installed on this host');
+  },
+  install(shell) {
+    shell.effect('the installation', () => shell.machine.disk.store(PROGRAM, 'koi'));
+  },
+  'require-no-cluster'(shell, { first }) {
+    const trusted = shell.machine.disk.read(TRUSTED);
+    if (trusted !== '' && shell.source(first).disk.read(`${PKI}/ca.pem`) !== trusted)
+      throw refused(`${shell.machine.name} belongs to a cluster already`);
+  },
+  'create-cluster'(shell, { nodes }) {
+    const { disk, name } = shell.machine;
+    const names = nodes.map((node) => node.name);
+    if (!disk.has(`${PKI}/ca.pem`)) {
+      shell.effect('writing koi.yaml', () => disk.store(CONFIG_FILE, clusterText(name, names)));
+      shell.effect('making the CA', () => {
+        for (const [path, text] of Object.entries(AUTHORITY_FILES)) disk.store(path, text);
+        for (const one of names)
+          disk.store(issuedFile(one), certificateFor(one, true, 'first key'));
+      });
+      unpack(shell, bundleFor(name, shell.machine, false));
+    }
+    sync(shell);
+  },
+  'copy-first-bundle'(shell, { from }) {
+    const { disk, name } = shell.machine;
+    if (disk.read(KEY) !== '' && disk.read(CERTIFICATE) !== '') return;
+    unpackBundle(shell, bundleFor(name, shell.source(from), name !== from.name));
+  },
+
+  'issue-certificate': (shell, { name, votes }) => certify(shell, name, votes),
+  'renew-certificate': (shell, { name }) =>
+    certify(shell, name, letsVote(name, shell.machine.disk.read(issuedFile(name)))),
+  'copy-bundle'(shell, { from, withConfig }) {
+    const { disk, name } = shell.machine;
+    if (withConfig) shell.effect('removing the certificate', () => disk.remove(CERTIFICATE));
+    unpackBundle(shell, bundleFor(name, shell.source(from), withConfig));
+  },
+  'move-authority'(shell, { from }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    disk.remove(`${PKI}.new`);
+    // tar does not notice if its input ends between two files.
+    for (const path of source.list(PKI)) {
+      if (!shell.receivesFrom(from)) break;
+      const text = source.read(`${PKI}/${path}`);
+      shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.new/${path}`, text));
+    }
+    shell.source(from);
+    putInPlace(shell, PKI);
+  },
+
+  'copy-passwords'(shell, { from, files }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    const lacked = files.filter((path) => disk.read(path) === '');
+    unpack(shell, Object.fromEntries(lacked.map((path) => [path, source.read(path)])));
+    sync(shell);
+  },
+  'stage-services'(shell, { from, directory, skipped }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from);
+    shell.effect('emptying the stage', () => disk.remove(STAGE));
+    for (const path of source.disk.list(directory)) {
+      if (!shell.receivesFrom(from)) break;
+      const text = source.disk.read(`${directory}/${path}`);
+      shell.effect(`staging ${path}`, () => disk.write(`${STAGE}/${path}`, text));
+    }
+    for (const name of skipped) disk.remove(`${STAGE}/${name}`);
+    sync(shell);
+    shell.source(from);
+  },
+  'check-services'({ machine }, { stage }) {
+    const flaw = flawIn(machine, stage);
+    if (flaw !== undefined) throw refused(flaw);
+  },
+  'take-services'(shell, { skipped, deletes }) {
+    const { machine } = shell;
+    const { disk } = machine;
+    const [staged, present] = [servicesIn(machine, STAGE), servicesIn(machine)];
+    if (staged.length === 0) throw refused('nothing was copied');
+    // A new service arrives by one rename, and a changed one file by file.
+    const paths = staged.flatMap((name) =>
+      present.includes(name) ? disk.list(`${STAGE}/${name}`).map((one) => `${name}/${one}`) : name,
+    );
+    for (const path of paths)
+      shell.effect(`taking ${path}`, () => disk.move(`${STAGE}/${path}`, `${SERVICES}/${path}`));
+    for (const name of present)
+      if (deletes && !staged.includes(name) && !skipped.includes(name))
+        shell.effect(`removing ${name}`, () => disk.remove(`${SERVICES}/${name}`));
+  },
+  'begin-watch'(shell, { digest }) {
+    unpack(shell, { [UNWATCHED]: digest });
+    sync(shell);
+  },
+  'end-watch'(shell) {
+    shell.effect('ending the watch', () => shell.machine.disk.remove(UNWATCHED));
+  },
+
+  'write-note'(shell, { note }) {
+    const text = `${linesOfNote(note).join('\n')}\n`;
+    unpack(shell, { [`${UNFINISHED}.new`]: text });
+    putInPlace(shell, UNFINISHED);
+  },
+  'remove-note'(shell) {
+    shell.effect('removing the note', () => shell.machine.disk.remove(UNFINISHED));
+  },
+  'write-electors'(shell, { list }) {
+    const { disk } = shell.machine;
+    const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
+    const text = rewritten(disk.read(CONFIG_FILE), entries, CONFIG_FILE);
+    shell.effect('writing the list', () => disk.store(CONFIG_FILE, text));
+  },
+};
+
+function sync(shell: MemoryShell): void {
+  shell.effect('sync', () => shell.machine.disk.sync());
+}
+
+function certify(shell: MemoryShell, name: string, votes: boolean): void {
+  const certificate = certificateFor(name, votes, `key of ${shell.world.now}`);
+  shell.effect(`certifying ${name}`, () => shell.machine.disk.store(issuedFile(name), certificate));
+}
+
+type Archive = Readonly<Record<string, string>>;
+
+/** A bundle is so small that it arrives whole or not at all. */
+function bundleFor(name: string, { disk }: MemoryHost, withConfig: boolean): Archive {
+  const certificate = disk.read(issuedFile(name));
+  if (certificate === '') throw refused(`${name} has no certificate`);
+  const tls = { [TRUSTED]: AUTHORITY, [CERTIFICATE]: certificate, [KEY]: keyOf(certificate) };
+  return withConfig ? { ...tls, [CONFIG_FILE]: adapted(disk.read(CONFIG_FILE), name) } : tls;
+}
+
+function unpackBundle(shell: MemoryShell, bundle: Archive): void {
+  const renamed = Object.entries(bundle).map(([path, text]) => [
+    path === CERTIFICATE ? `${path}.new` : path,
+    text,
+  ]);
+  unpack(shell, Object.fromEntries(renamed));
+  putInPlace(shell, CERTIFICATE);
+}
+
+function putInPlace(shell: MemoryShell, path: string): void {
+  sync(shell);
+  shell.effect(`renaming ${path}.new`, () => shell.machine.disk.move(`${path}.new`, path));
+}
+
+function unpack(shell: MemoryShell, archive: Archive): void {
+  for (const [path, text] of Object.entries(archive))
+    shell.effect(`writing ${path}`, () => shell.machine.disk.write(path, text));
+}

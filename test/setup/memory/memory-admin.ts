@@ -1,0 +1,148 @@
+// koi-admin on hosts in memory: what it shows of the cluster, and how the leader judges its orders.
+import { create } from '@bufbuild/protobuf';
+import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import {
+  type Runner,
+  RunnerMode,
+  RunnerSchema,
+  RunnerState,
+} from '@koi/gen/koi/cluster/v1/runner_pb';
+import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
+import { digestOf, listOf, type MemoryCluster } from './memory-cluster.ts';
+import type { MemoryHost } from './memory-host.ts';
+import { crashingOn, DATABASE, servicesIn } from './memory-services.ts';
+import { remembering } from './remembering.ts';
+
+/** The leader, if the elector of this host follows it. */
+export function leaderOf({ leader }: MemoryCluster, host: MemoryHost): MemoryHost | undefined {
+  return leader && digestOf(listOf(host)) === digestOf(listOf(leader)) ? leader : undefined;
+}
+
+export function requireLeader(world: MemoryCluster, host: MemoryHost): MemoryHost {
+  const leader = leaderOf(world, host);
+  if (leader === undefined) throw unreachable('nobody leads');
+  return leader;
+}
+
+/** The answer to `koi-admin get-cluster`. */
+export function viewFrom(world: MemoryCluster, host: MemoryHost): Cluster | undefined {
+  if (!host.running.has('elector')) return undefined;
+  const leader = leaderOf(world, host);
+  const viewer = leader ?? host;
+  const { charter } = viewer.record;
+  const electors = listOf(viewer).map((entry) => {
+    const other = world.host(entry.name);
+    const heard = other === viewer || world.hears(viewer, other, 'elector');
+    const differs = heard && digestOf(listOf(other)) !== digestOf(listOf(viewer));
+    const problem = differs ? 'its elector list or protocol times differ' : '';
+    return { ...entry, heard, problem, charter: other.record.charter !== undefined };
+  });
+  return create(ClusterSchema, {
+    leader: leader?.name ?? '',
+    master: charter?.master ?? '',
+    target: charter?.target ?? '',
+    maintenance: charter?.maintenance ?? false,
+    electors,
+    runners: (charter?.runners ?? []).map((name) => runnerView(world, viewer, world.host(name))),
+    replicated: [{ service: DATABASE, inSync: [...world.inSync], number: 1n }],
+  });
+}
+
+function runnerView(world: MemoryCluster, viewer: MemoryHost, host: MemoryHost): Runner {
+  const { name } = host;
+  const state = world.hears(viewer, host, 'runner')
+    ? stateOf(world, host)
+    : RunnerState.DISCONNECTED;
+  const stopped = viewer.record.charter?.stopped.includes(name) === true;
+  return runnerOf(name, state, stopped, servicesIn(host), crashingOn(host));
+}
+
+function stateOf(world: MemoryCluster, host: MemoryHost): RunnerState {
+  if (host.servesSince === undefined) return RunnerState.STOPPED;
+  if (host.isPromoted) return RunnerState.MASTER;
+  return world.isStandby(host) ? RunnerState.STANDBY : RunnerState.LIVE;
+}
+
+const runnerOf = remembering(
+  (
+    name: string,
+    state: RunnerState,
+    stopped: boolean,
+    services: readonly string[],
+    crashing: readonly string[],
+  ) =>
+    create(RunnerSchema, {
+      name,
+      address: name,
+      mode: RunnerMode.ACTIVE,
+      state,
+      stopped,
+      rejected: state >= RunnerState.STANDBY ? '' : 'it is no standby',
+      services: services.map((service) => ({
+        name: service,
+        state: state === RunnerState.MASTER ? ServiceState.PROMOTED : ServiceState.STARTED,
+        failure: crashing.includes(service) ? 'start has failed' : '',
+        replication: { inForce: 1n },
+      })),
+    }),
+);
+
+export function turnMaintenance(world: MemoryCluster, isOn: boolean): void {
+  const { maintenance, maintenanceChange } = world.charter;
+  if (maintenance !== isOn)
+    world.commit({ maintenance: isOn, maintenanceChange: maintenanceChange + 1 });
+}
+
+export function setStopped(world: MemoryCluster, name: string, isStopped: boolean): void {
+  requireRunner(world, name);
+  const others = world.charter.stopped.filter((one) => one !== name);
+  world.commit({ stopped: isStopped ? [...others, name] : others });
+}
+
+export function requireRunner({ charter }: MemoryCluster, name: string): void {
+  if (!charter.runners.includes(name)) throw refused(`there is no runner ${name}`);
+}
+
+export function forget(world: MemoryCluster, leader: MemoryHost, name: string): void {
+  const { runners, stopped, master, target } = world.charter;
+  if (!runners.includes(name)) return;
+  if (world.hears(leader, world.host(name), 'runner')) throw refused(`${name} is heard`);
+  if (name === master || name === target) throw refused(`${name} is master`);
+  const without = (names: readonly string[]) => names.filter((one) => one !== name);
+  world.commit({ runners: without(runners), stopped: without(stopped) });
+}
+
+export function promote(world: MemoryCluster, name: string): void {
+  if (world.charter.master === name) return;
+  const isAble = world.isStandby(world.host(name)) && world.inSync.includes(name);
+  if (!isAble || world.charter.maintenance) throw refused(`${name} cannot be master`);
+  world.commit({ target: name });
+}
+
+export function confirmDown(world: MemoryCluster, name: string): void {
+  if (world.charter.master !== name) throw refused(`${name} is not master`);
+  world.commit({ master: undefined });
+}
+
+/** D11: the host that continues with the data that it has. Undefined: no loss is needed. */
+export function survivorOf(world: MemoryCluster, leader: MemoryHost): MemoryHost | undefined {
+  const { master, maintenanceAcknowledged, maintenanceChange } = world.charter;
+  const notYet = (text: string) => new Failure(EXIT.NOT_YET, text);
+  const heard = world.hosts.filter((host) => world.hears(leader, host, 'runner'));
+  if (heard.some(({ name }) => name === master)) return undefined;
+  if (master !== undefined && maintenanceAcknowledged < maintenanceChange)
+    throw refused(`${master} has not confirmed the end of maintenance`);
+  if (master !== undefined) throw notYet(`the lease of ${master} must be over first`);
+  if (heard.some(({ name }) => world.inSync.includes(name))) return undefined;
+  if (!heard.every((host) => world.isStandby(host))) throw notYet('not all data are reported');
+  const [best] = heard.toSorted((one, other) => other.commits - one.commits);
+  if (best === undefined) throw refused('no host that is heard reports any data');
+  return best;
+}
+
+export function acceptLoss(world: MemoryCluster, { name, commits }: MemoryHost): void {
+  world.inSync = [name];
+  world.confirmed = commits;
+  world.commit({ target: name });
+}

@@ -1,0 +1,129 @@
+// The executor for hosts in memory. ssh's executor is hosts/ssh-executor.ts.
+import type { Duration } from '@koi/lib/base/time';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import {
+  type Answers,
+  type Facts,
+  factsIn,
+  PKI,
+  REBOOT_DUE,
+  UNFINISHED,
+  UNWATCHED,
+} from '../../../services/setup/src/hosts/host-facts.ts';
+import type { Action, Executor } from '../../../services/setup/src/hosts/host-work.ts';
+import {
+  type Host,
+  overSsh,
+  type Said,
+  thisHost,
+} from '../../../services/setup/src/hosts/shell-host.ts';
+import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
+import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';
+import { viewFrom } from './memory-admin.ts';
+import type { MemoryCluster } from './memory-cluster.ts';
+import { CERTIFICATE, MemoryHost, PROGRAM, TRUSTED } from './memory-host.ts';
+import { DATABASE, PASSWORD, servicesIn } from './memory-services.ts';
+import { ConnectionLost, isReachable, MemoryShell, machineAt } from './memory-shell.ts';
+import { remembering } from './remembering.ts';
+
+const LOGIN_TAKES: Duration = 100;
+
+const TWINS: Twins = { ...FILE_ACTIONS, ...UNIT_ACTIONS, ...ORDERS };
+
+const parsed = remembering((name: string, config: string) => {
+  const facts = factsIn(name, { ...answersOf(new MemoryHost(name)), config });
+  return typeof facts === 'string' ? facts : facts.config;
+});
+
+function factsOf(machine: MemoryHost): Facts | string {
+  const answers = answersOf(machine);
+  const config = parsed(machine.name, answers.config);
+  return typeof config === 'string' ? config : { ...answers, config };
+}
+
+export function executorOn(world: MemoryCluster): Executor {
+  /** Undefined: the host does not answer. */
+  function ask<Answer>(host: Host, question: (machine: MemoryHost) => Answer): Answer | undefined {
+    world.moments.requireAlive();
+    const machine = machineAt(world, host);
+    return isReachable(world, machine) ? question(machine) : undefined;
+  }
+  function askOrFail<Answer>(host: Host, question: (machine: MemoryHost) => Answer): Answer {
+    const answer = ask(host, question);
+    if (answer === undefined) throw refused(`cannot read the services on ${host.name}`);
+    return answer;
+  }
+  const listServices = (host: Host, directory: string) =>
+    askOrFail(host, (machine) => servicesIn(machine, directory));
+  return {
+    clock: world.moments,
+    act: (action) => act(world, action),
+    hostAt: async (name, _address, user) =>
+      name === world.typedOn?.name ? thisHost(name) : overSsh(name, name, user),
+    facts: async (host) => ask(host, factsOf) ?? `cannot log in to ${host.name}`,
+    cluster: async (host) => ask(host, (machine) => viewFrom(world, machine)),
+    resolve: async (nodes) => nodes.map(({ name }) => nodeAt(name)),
+    services: async (host, directory) => listServices(host, directory),
+    passwords: async (host, directory, skipped) =>
+      listServices(host, directory).includes(DATABASE) && !skipped.includes(DATABASE)
+        ? [PASSWORD]
+        : [],
+    digest: async (host, directory) =>
+      askOrFail(host, ({ disk }) =>
+        disk
+          .list(directory)
+          .map((path) => `${path}=${disk.read(`${directory}/${path}`)}`)
+          .join(),
+      ),
+    unwatched: async (host) => askOrFail(host, ({ disk }) => disk.read(UNWATCHED)),
+    issued: async (host, name) => ask(host, ({ disk }) => disk.read(issuedFile(name))) ?? '',
+    hasCharter: async (host) =>
+      ask(host, (one) => one.running.has('elector') && one.record.charter !== undefined) === true,
+    hasBooted: async (host) => ask(host, ({ disk }) => !disk.has(REBOOT_DUE)) === true,
+  };
+}
+
+function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
+  const read = (path: string) => disk.read(path).trim();
+  return {
+    hostname: name,
+    setup: disk.has(PROGRAM) ? PROGRAM : '',
+    config: read(CONFIG_FILE),
+    trusted: read(TRUSTED),
+    certificate: read(CERTIFICATE),
+    authority: read(`${PKI}/ca.pem`),
+    unfinished: read(UNFINISHED),
+    rebootDue: read(REBOOT_DUE),
+    units: [...running.keys()].toSorted().join('\n'),
+    enabled: [...enabled].toSorted().join('\n'),
+  };
+}
+
+async function act(world: MemoryCluster, action: Action): Promise<Said> {
+  // TypeScript cannot see that the function and the action are of the same kind.
+  const twin = TWINS[action.kind] as ((shell: MemoryShell, action: Action) => unknown) | undefined;
+  if (twin === undefined || !('host' in action))
+    throw new Error(`hosts in memory cannot do ${action.kind}`);
+  const shell = new MemoryShell(world, action.host);
+  const ended = (code: number, errors: string) => ({
+    succeeded: code === 0,
+    code,
+    out: '',
+    errors,
+  });
+  await world.moments.sleep(LOGIN_TAKES);
+  try {
+    shell.reach();
+    await twin(shell, action);
+    // The work may be done, and its answer lost.
+    shell.reach();
+    return ended(0, '');
+  } catch (error) {
+    // The line of a reboot takes every failure of ssh for a success.
+    if (error instanceof ConnectionLost)
+      return ended(action.kind === 'reboot' ? 0 : 255, error.message);
+    if (error instanceof Failure) return ended(error.exitCode, error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,81 @@
+// Runs the shell lines that copy files between hosts, with directories for hosts. Hosts in memory rely on what is
+// shown here: a copy that is cut short never passes for a whole one.
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import type { Action } from '../../services/setup/src/hosts/host-work.ts';
+import { overSsh } from '../../services/setup/src/hosts/shell-host.ts';
+import { lineOf } from '../../services/setup/src/hosts/shell-lines.ts';
+import { packBundle } from '../../services/setup/src/pki/host-files.ts';
+import { type Files, HostDirectory } from './host-directory.ts';
+
+const [from, host] = [overSsh('a', 'a', 'root'), overSsh('b', 'b', 'root')];
+
+/** It moves /etc/koi into the host's directory. With CUT, the connection to a ends after so many bytes. */
+const SSH = `#!/bin/sh
+root=HERE/\${1#root@}
+line=$(printf %s "$2" | sed "s|/etc/koi|$root|g; s|-C / |-C $root |; s| etc/koi/| |g")
+[ -n "$CUT" ] && [ "$1" = root@a ] || exec sh -c "$line"
+sh -c "$line" | head -c "$CUT"
+exit 255
+`;
+
+function hosts(t: ExecutionContext, onA: Files, onB: Files) {
+  const place = new HostDirectory(t);
+  const bundle = packBundle({ ca: 'ca', certificate: 'new', key: 'key' }, 'config', 0);
+  writeFileSync(join(place.folder, 'bundle'), bundle);
+  place.write('bin', {
+    ssh: SSH,
+    'koi-setup': '#!/bin/sh\ncat HERE/bundle\n',
+    sync: '#!/bin/sh\n',
+  });
+  place.write('a', onA);
+  place.write('b', onB);
+  const succeeds = (action: Action, cut = '') => {
+    const env = { PATH: `${place.folder}/bin:${process.env['PATH']}`, CUT: cut };
+    const words = ['-o', 'pipefail', '-c', lineOf(action)];
+    return spawnSync('bash', words, { env, timeout: 60_000 }).status === 0;
+  };
+  return { succeeds, onB: () => place.read('b') };
+}
+
+test('a CA that ends between two files is not put in place', (t) => {
+  const authority = { 'pki/ca.pem': 'ca', 'pki/ca.key': 'key' };
+  const { succeeds, onB } = hosts(t, authority, { 'koi.yaml': '' });
+  const move: Action = { kind: 'move-authority', host, from };
+  // The headers of the directory and of one file, and that file.
+  t.false(succeeds(move, `${3 * 512}`));
+  t.regex(Object.keys(onB()).toSorted().join(), /^koi\.yaml,pki\.new\/ca\.\w+$/);
+  t.true(succeeds(move));
+  t.deepEqual(onB(), { 'koi.yaml': '', ...authority });
+});
+
+test('a host has no certificate until it has the whole bundle', (t) => {
+  const { succeeds, onB } = hosts(t, {}, { 'tls/host.pem': 'old' });
+  const copy: Action = { kind: 'copy-bundle', host, from, withConfig: true };
+  t.false(succeeds(copy, `${5 * 512 + 600}`));
+  t.false('tls/host.pem' in onB());
+  t.true(succeeds(copy));
+  const tls = { 'tls/ca.pem': 'ca', 'tls/host.pem': 'new', 'tls/host.key': 'key' };
+  t.deepEqual(onB(), { 'koi.yaml': 'config', ...tls });
+});
+
+test('an empty password file is copied again, and no other one', (t) => {
+  const { succeeds, onB } = hosts(t, { x: 'of a', y: 'of a', z: 'of a' }, { x: '', y: 'own' });
+  const files = ['x', 'y', 'z'].map((name) => `/etc/koi/${name}`);
+  t.true(succeeds({ kind: 'copy-passwords', host, from, files }));
+  t.deepEqual(onB(), { x: 'of a', y: 'own', z: 'of a' });
+});
+
+test('a note replaces the one before', (t) => {
+  const { succeeds, onB } = hosts(t, {}, { 'unfinished-change': 'old' });
+  const note = {
+    command: 'koi-setup add-host d',
+    hosts: 'd',
+    destination: 'd',
+    wasInMaintenance: true,
+  };
+  t.true(succeeds({ kind: 'write-note', host, note }));
+  t.deepEqual(onB(), { 'unfinished-change': 'koi-setup add-host d\nd\non\nd\n' });
+});
