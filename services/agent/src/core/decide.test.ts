@@ -513,3 +513,13 @@ test('a replay that stands still fails its check', (t) => {
   t.false(failedChecks(stuck, { before: [0, 1_000], now: 30_000 }).includes('replays'));
   t.true(failedChecks(stuck, { before: [0, 1_000], now: 61_000 }).includes('replays'));
 });
+
+test('the last primary lets the next one go first, with a wait that is long enough to move the clock', (t) => {
+  const handedOver = { ...standby({}, { end: AT }), server: STOPPED };
+  const move = moveAfter(
+    handedOver,
+    { ...START, ...needs(AT.offset, true) },
+    { elapsed: 499.9999 },
+  );
+  t.deepEqual(move, { kind: 'wait', duration: 1 });
+});
