@@ -13,7 +13,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
-import { closeSharedTrial, settledTrial } from './shared-trial.ts';
+import { closeSharedTrial, settledTrial } from './shared-sql-trial.ts';
 import { SqlTrial } from './sql-trial.ts';
 
 const LOGS_EVERYTHING = `general_log = 1

@@ -8,7 +8,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
-import { settledTrial } from './shared-trial.ts';
+import { settledTrial } from './shared-sql-trial.ts';
 import { PASSWORD } from './sql-files.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 

@@ -8,7 +8,7 @@ import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
-import { settledTrial } from './shared-trial.ts';
+import { settledTrial } from './shared-sql-trial.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
 
 const test = skipIfMissing(anyTest.serial, MYSQL.missing);

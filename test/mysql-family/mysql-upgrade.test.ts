@@ -1,5 +1,5 @@
 // Tests the upgrade of a cluster with MySQL.
 import { MYSQL } from './server-kind.ts';
-import { testUpgrade } from './upgrade-stories.ts';
+import { testUpgrade } from './release-stories.ts';
 
 testUpgrade(MYSQL);

@@ -101,7 +101,7 @@ export class SqlTrial extends ReplicatedTrial<SqlFiles> {
     return client;
   }
 
-  /** Starts a statement on the primary whose commit waits, since no standby confirms it. `answer` is the client's exit code. */
+  /** Starts a statement on the primary whose commit no standby confirms. `answer` is the client's exit code. */
   async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
     const [command = '', ...words] = this.files.clientOf(this.#primary, statement);
     const client = spawn(command, words, { stdio: 'ignore' });

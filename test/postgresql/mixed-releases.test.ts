@@ -1,7 +1,7 @@
 // Tests changes of the primary while hosts of the last release and upgraded hosts are side by side.
 import type { ExecutionContext } from 'ava';
 import { test, useReleasedCluster } from './host-installations.ts';
-import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-steps.ts';
+import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-from-release.ts';
 import { changeFile, cluster } from './written-cluster.ts';
 
 useReleasedCluster(patience);

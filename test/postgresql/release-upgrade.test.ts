@@ -1,6 +1,6 @@
 // Upgrades a cluster of the last release host by host, daemons and agent, while a client writes.
 import { test, useReleasedCluster } from './host-installations.ts';
-import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-steps.ts';
+import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-from-release.ts';
 import { cluster } from './written-cluster.ts';
 
 useReleasedCluster(patience);

@@ -168,7 +168,7 @@ export class Administrator {
   }
 
   /**
-   * D11: all hosts are back, so the order may cost no confirmed commit, whenever it is given. An impatient administrator
+   * D11: all hosts are back, so the order may cost no confirmed commit at any time. An impatient administrator
    * repeats it until there is a master, as `koi-setup continue-without` does. Otherwise koi has to recover by itself,
    * unless several members have no usable data: then it cannot know that the others have everything (D8).
    */

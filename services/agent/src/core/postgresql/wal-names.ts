@@ -68,7 +68,7 @@ export function segmentName(timeline: number, number: bigint, segmentBytes: bigi
   return `${hex(timeline)}${hex(number / perFile)}${hex(number % perFile)}`;
 }
 
-/** The segment in which each earlier timeline ends. Its file may continue with records that the history has left out. */
+/** The segment in which each earlier timeline ends. Its file may continue with records that the history left out. */
 export function forkSegments(history: string, segmentBytes: bigint): readonly string[] {
   return forksIn(history).map((fork) =>
     segmentName(fork.history, fork.offset / segmentBytes, segmentBytes),
