@@ -21,15 +21,17 @@ function serviceStateOf(cluster: DatabaseCluster, host: DatabaseHost): ServiceSt
   return host.service === undefined ? ServiceState.STOPPED : ServiceState.STARTED;
 }
 
+/** Most reports are alike, and building one takes longer than looking it up. */
+const reports = new Map<string, Cluster>();
+
 export function reportOf(cluster: DatabaseCluster): Cluster {
   const { hosts, runners, master, maintenance, manual, epoch, inSync } = cluster;
-  return create(ClusterSchema, {
+  const fields = {
     leader: cluster.isLed ? (hosts.find(({ isOn }) => isOn)?.name ?? '') : '',
     master: master?.name ?? '',
-    epoch: BigInt(epoch),
     maintenance,
     manual,
-    replicated: [{ service: SERVICE, inSync: inSync.map(({ name }) => name), number: 1n }],
+    replicated: [{ service: SERVICE, inSync: inSync.map(({ name }) => name) }],
     runners: runners.map((host, place) => ({
       name: host.name,
       priority: runners.length - place,
@@ -40,9 +42,13 @@ export function reportOf(cluster: DatabaseCluster): Cluster {
         {
           name: SERVICE,
           state: serviceStateOf(cluster, host),
-          replication: { commits: CommitPolicy.AVAILABLE, inForce: 1n },
+          replication: { commits: CommitPolicy.AVAILABLE },
         },
       ],
     })),
-  });
+  };
+  const key = `${epoch} ${JSON.stringify(fields)}`;
+  const report = reports.get(key) ?? create(ClusterSchema, { ...fields, epoch: BigInt(epoch) });
+  reports.set(key, report);
+  return report;
 }

@@ -1,4 +1,4 @@
-// What koi's daemons and the agent do with hosts in memory, as far as a major upgrade depends on it. The rules are those
+// What koi's daemons and the agent do with hosts in memory, as far as an upgrade depends on it. The rules are those
 // of docs/development/PROTOCOL.md with `synchronous: available`. The simulator tests them, and here they are taken for
 // granted. Each tick takes everything one step further, so the command also meets the states in between.
 import { unreachable } from '@koi/lib/base/assert';

@@ -1,4 +1,4 @@
-// A host in memory: what it has on disk for a major upgrade, and which server runs there.
+// A host in memory: its files of a major upgrade, its service and its server.
 import type { Duration } from '@koi/lib/base/time';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 

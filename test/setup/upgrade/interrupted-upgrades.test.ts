@@ -10,7 +10,7 @@ import {
   THREE_HOSTS,
   upgrading,
   WITH_WITNESS,
-} from './upgrade-stories.ts';
+} from './upgrade-uses.ts';
 
 const STORIES = {
   'an upgrade': upgrading,
@@ -23,11 +23,18 @@ const STORIES = {
 /** Each story has more moments than this. With fewer, the executor would hide its effects from the driver. */
 const MOMENTS_LEAST = 20;
 
+/** Most runs have refusals, whose stacks would take a tenth of the time. A finding has only the message. */
+async function withoutStacks<Result>(work: () => Promise<Result>): Promise<Result> {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  return await work().finally(() => Object.assign(Error, { stackTraceLimit }));
+}
+
 for (const layout of [THREE_HOSTS, WITH_WITNESS]) {
   for (const [title, storyOf] of Object.entries(STORIES)) {
     test.serial(`${title} survives every interruption, with ${layout.title}`, async (t) => {
       const story = await storyOf(layout);
-      const { runs, findings } = await interruptEverywhere(story);
+      const { runs, findings } = await withoutStacks(() => interruptEverywhere(story));
       t.deepEqual(findings, []);
       t.true(runs > MOMENTS_LEAST * story.faults.length);
       t.log(`${runs} runs`);

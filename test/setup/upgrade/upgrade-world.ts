@@ -18,7 +18,7 @@ export interface Layout {
 /** The servers start, one is promoted, and it confirms a row. */
 const STARTING_TICKS = 3;
 
-/** The cluster needs no more ticks to do all that it can. Together they outlast each of its waits. */
+/** After so many ticks the cluster has settled. Together they outlast each of its waits. */
 const SETTLING_TICKS = 8;
 const SETTLING_TICK: Duration = 8_000;
 
@@ -114,7 +114,7 @@ export class UpgradeWorld {
   /** Throws unless this host could take over with all that the old version has confirmed. */
   requireWayBack({ name, old }: DatabaseHost): void {
     const isWhole = hasAll(old.content?.rows ?? 0n, this.#confirmed[OLD]);
-    assert(isWhole && old.mark === 'good' && !old.isDisabled, `${name} is no way back`);
+    assert(isWhole && old.mark === 'good' && !old.isDisabled, `${name} has lost the old data`);
   }
 
   /** Returns the version that has confirmed the row, if any has. */

@@ -63,8 +63,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
   }
 
   /**
-   * Resolves with what is missing. The order ends manual mode in the same commit as it accepts a loss. So a command that
-   * is typed again never accepts a second one.
+   * Resolves with what is missing. The order ends manual mode in the same commit as it accepts a loss. So a command
+   * that is typed again never accepts a second one.
    */
   async #serve(work: Serve): Promise<string | undefined> {
     const { service, candidates, acceptsLoss } = work;

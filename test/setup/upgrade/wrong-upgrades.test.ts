@@ -31,7 +31,7 @@ import {
   THREE_HOSTS,
   TIMEOUT,
   upgrading,
-} from './upgrade-stories.ts';
+} from './upgrade-uses.ts';
 import type { UpgradeWorld } from './upgrade-world.ts';
 
 const BEGUN: Upgrade = {

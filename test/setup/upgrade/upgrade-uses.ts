@@ -1,5 +1,5 @@
-// The uses of `koi-setup upgrade-postgresql` on hosts in memory: where each starts, what people type after an
-// interruption according to docs/operation/postgresql-upgrade.md, and where it has to end.
+// The uses of `koi-setup upgrade-postgresql` on hosts in memory. Each has a first state, a last state, and the commands
+// that people type after an interruption according to docs/operation/postgresql-upgrade.md.
 import assert from 'node:assert/strict';
 import type { Duration } from '@koi/lib/base/time';
 import type { Stage } from '@koi/lib/services/major-upgrade';
@@ -78,7 +78,7 @@ function requireWrites(world: UpgradeWorld, { sources }: Use): void {
   assert(isExcused || world.write() !== undefined, 'nobody takes writes after a second command');
 }
 
-/** People type the command again at once, and once more when all hosts are back and have done what they can. */
+/** People type the command again at once, and again when all hosts are back and the cluster has settled. */
 async function retype(world: UpgradeWorld, use: Use): Promise<void> {
   const { options } = use;
   const refusal = await attempt(world, options);
