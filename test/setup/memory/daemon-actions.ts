@@ -97,7 +97,7 @@ export const ORDERS: Twins = {
   },
 };
 
-/** An order that reaches no leader has no effect, and so is no moment. */
+/** An order that reaches no leader has no effect, so it is not a moment. */
 function order(shell: MemoryShell, words: string, obey: (leader: MemoryHost) => void): void {
   const { world, machine } = shell;
   requireLeader(world, machine);
@@ -124,7 +124,7 @@ function stop(shell: MemoryShell, daemon: Daemon): void {
   shell.effect(`stopping the ${daemon}`, () => shell.machine.stop(daemon));
 }
 
-/** systemd completes a restart even if its caller is gone. The services of a runner go on. */
+/** systemd completes a restart even if its caller is gone. The services of a runner continue. */
 function restart(shell: MemoryShell, daemon: Daemon): void {
   shell.effect(`restarting the ${daemon}`, () => {
     shell.machine.running.delete(daemon);

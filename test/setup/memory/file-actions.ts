@@ -10,9 +10,9 @@ import { withElectors } from '../../../services/setup/src/own-host/write-elector
 import { textForNode, writeClusterText } from '../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
 import { CERTIFICATE, KEY, type MemoryHost, PROGRAM, SERVICES, TRUSTED } from './memory-host.ts';
-import { flawIn, servicesIn } from './memory-services.ts';
 import type { MemoryShell } from './memory-shell.ts';
 import { remembering } from './remembering.ts';
+import { flawIn, servicesIn } from './service-files.ts';
 
 /** Each throws a `Failure` if its line would fail. */
 export type Twins = {

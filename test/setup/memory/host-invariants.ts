@@ -6,7 +6,7 @@ import { UNFINISHED } from '../../../services/setup/src/hosts/host-facts.ts';
 import { AUTHORITY_FILES } from './file-actions.ts';
 import { digestOf, listOf, type MemoryCluster, namesIn } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
-import { DATABASE, flawIn, servicesIn } from './memory-services.ts';
+import { DATABASE, flawIn, servicesIn } from './service-files.ts';
 
 export type Invariant = (world: MemoryCluster) => void;
 

@@ -11,8 +11,8 @@ import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
 import { digestOf, listOf, type MemoryCluster } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
-import { crashingOn, DATABASE, servicesIn } from './memory-services.ts';
 import { remembering } from './remembering.ts';
+import { crashingOn, DATABASE, servicesIn } from './service-files.ts';
 
 /** The leader, if the elector of this host follows it. */
 export function leaderOf({ leader }: MemoryCluster, host: MemoryHost): MemoryHost | undefined {

@@ -23,9 +23,9 @@ import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts'
 import { viewFrom } from './memory-admin.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { CERTIFICATE, MemoryHost, PROGRAM, TRUSTED } from './memory-host.ts';
-import { DATABASE, PASSWORD, servicesIn } from './memory-services.ts';
 import { ConnectionLost, isReachable, MemoryShell, machineAt } from './memory-shell.ts';
 import { remembering } from './remembering.ts';
+import { DATABASE, PASSWORD, servicesIn } from './service-files.ts';
 
 const LOGIN_TAKES: Duration = 100;
 

@@ -10,9 +10,9 @@ import type { Step } from '../../../services/setup/src/hosts/host-work.ts';
 import type { StepOptions } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { nodeAt } from './file-actions.ts';
 import { dataKept, oneAwayAtMost, requireMembers } from './host-invariants.ts';
-import { allowing, command, findingsOf, type HostStory, lose, settle } from './host-stories.ts';
 import { KILL } from './interruptions.ts';
-import { DATABASE, INVALID, putService } from './memory-services.ts';
+import { DATABASE, INVALID, putService } from './service-files.ts';
+import { allowing, command, findingsOf, type HostStory, lose, settle } from './story-runner.ts';
 
 type Spoil = (steps: readonly Step[]) => readonly Step[];
 

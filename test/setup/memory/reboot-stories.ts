@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/reboot.ts';
 import { oneAwayAtMost, requireMembers } from './host-invariants.ts';
-import { command, findingsOf, USUAL } from './host-stories.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
+import { command, findingsOf, USUAL } from './story-runner.ts';
 
 const THREE = { voters: 'abc', runners: 'abc', always: [...USUAL, oneAwayAtMost] };
 
@@ -17,7 +17,7 @@ function requireBooted(world: MemoryCluster, names: string): void {
   }
 }
 
-test('all hosts, from a machine outside the cluster', async (t) => {
+test('reboot: all hosts, from a machine outside the cluster', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     type: command(prepare, [], { via: 'b' }),
@@ -26,7 +26,7 @@ test('all hosts, from a machine outside the cluster', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('the master and a standby, from the third host', async (t) => {
+test('reboot: the master and a standby, from the third host', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     typedOn: 'c',
@@ -36,7 +36,7 @@ test('the master and a standby, from the third host', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('all hosts, from the master, whose own reboot ends the command', async (t) => {
+test('reboot: all hosts, from the master, whose own reboot ends the command', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     typedOn: 'a',

@@ -3,12 +3,12 @@ import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/add-host.ts';
 import { prepare as removeHost } from '../../../services/setup/src/commands/remove-host.ts';
 import { requireMembers } from './host-invariants.ts';
-import { allowing, command, die, findingsOf, settle } from './host-stories.ts';
+import { allowing, command, die, findingsOf, settle } from './story-runner.ts';
 
 const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
 const FRESH = { package: 'koi.deb' };
 
-test('a new host without a vote', async (t) => {
+test('add-host: a new host without a vote', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     blank: 'd',
@@ -18,7 +18,7 @@ test('a new host without a vote', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('a new host with a vote', async (t) => {
+test('add-host: a new host with a vote', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     blank: 'd',
@@ -28,7 +28,7 @@ test('a new host with a vote', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('a vote for a host that runs services, next to a single elector', async (t) => {
+test('add-host: a vote for a host that runs services, next to a single elector', async (t) => {
   const findings = await findingsOf({
     voters: 'a',
     runners: 'ab',
@@ -39,7 +39,7 @@ test('a vote for a host that runs services, next to a single elector', async (t)
   t.deepEqual(findings, []);
 });
 
-test('a witness for two hosts, from a machine outside the cluster', async (t) => {
+test('add-host: a witness for two hosts, from a machine outside the cluster', async (t) => {
   const findings = await findingsOf({
     voters: 'ab',
     runners: 'ab',
@@ -50,7 +50,7 @@ test('a witness for two hosts, from a machine outside the cluster', async (t) =>
   t.deepEqual(findings, []);
 });
 
-test('a new machine replaces a dead voter under its name', async (t) => {
+test('add-host: a new machine replaces a dead voter under its name', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     before(world) {
@@ -63,7 +63,7 @@ test('a new machine replaces a dead voter under its name', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('remove-host gives up a new voter that dies at any moment', async (t) => {
+test('add-host: remove-host gives up a new voter that dies at any moment', async (t) => {
   const giveUp = allowing(/^the cluster has no host named d/, command(removeHost, ['d'], {}));
   const add = command(prepare, ['d'], { ...FRESH, voteOnly: true });
   const findings = await findingsOf({

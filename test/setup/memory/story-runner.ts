@@ -22,7 +22,7 @@ import { type Fault, interruptEverywhere, KILL, Moments } from './interruptions.
 import { MemoryCluster } from './memory-cluster.ts';
 import { executorOn } from './memory-executor.ts';
 import { CERTIFICATE, KEY, PROGRAM, SERVICES, TRUSTED } from './memory-host.ts';
-import { DATABASE, PASSWORD, putService } from './memory-services.ts';
+import { DATABASE, PASSWORD, putService } from './service-files.ts';
 
 /** Longer than any wait of hosts in memory that can end. */
 const TIMEOUT: Duration = 8_000;

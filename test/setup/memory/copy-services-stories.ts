@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/copy-services.ts';
 import { requireMembers } from './host-invariants.ts';
-import { allowing, command, findingsOf, USUAL } from './host-stories.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { SERVICES } from './memory-host.ts';
-import { CRASHING, DATABASE, INVALID, putService, servicesIn, textsOf } from './memory-services.ts';
+import { CRASHING, DATABASE, INVALID, putService, servicesIn, textsOf } from './service-files.ts';
+import { allowing, command, findingsOf, USUAL } from './story-runner.ts';
 
 const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
 const SOURCE = '/root/services';
@@ -23,7 +23,7 @@ function hostsWith({ hosts }: MemoryCluster, text: string): string {
     .join('');
 }
 
-test('one service is changed, one added and one removed', async (t) => {
+test('copy-services: one service is changed, one added and one removed', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     before(world) {
@@ -42,7 +42,7 @@ test('one service is changed, one added and one removed', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('an invalid service goes live nowhere', async (t) => {
+test('copy-services: an invalid service goes live nowhere', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     before: offer(INVALID),
@@ -52,7 +52,7 @@ test('an invalid service goes live nowhere', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('a service that fails on the first standby goes no further', async (t) => {
+test('copy-services: a service that fails on the first standby goes no further', async (t) => {
   const findings = await findingsOf({
     ...THREE,
     before: offer(CRASHING),

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/remove-host.ts';
 import { requireMembers } from './host-invariants.ts';
-import { allowing, clusterOf, command, findingsOf, lose, settle } from './host-stories.ts';
 import { quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { KEY } from './memory-host.ts';
+import { allowing, clusterOf, command, findingsOf, lose, settle } from './story-runner.ts';
 
 function removing(name: string, options = {}) {
   const type = command(prepare, [name], options);
@@ -18,7 +18,7 @@ function requireDismissed(world: MemoryCluster, name: string): void {
   assert(!disk.has(KEY) && config === undefined, `${name} still has its key or its koi.yaml`);
 }
 
-test('the master, which leads and has the CA', async (t) => {
+test('remove-host: the master, which leads and has the CA', async (t) => {
   const findings = await findingsOf({
     voters: 'abcd',
     runners: 'abc',
@@ -32,7 +32,7 @@ test('the master, which leads and has the CA', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('a host without a vote', async (t) => {
+test('remove-host: a host without a vote', async (t) => {
   const findings = await findingsOf({
     voters: 'abc',
     runners: 'abd',
@@ -46,7 +46,7 @@ test('a host without a vote', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('a dead voter', async (t) => {
+test('remove-host: a dead voter', async (t) => {
   const findings = await findingsOf({
     voters: 'abc',
     runners: 'abc',
@@ -58,7 +58,7 @@ test('a dead voter', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('only the vote of one of two hosts', async (t) => {
+test('remove-host: only the vote of one of two hosts', async (t) => {
   const findings = await findingsOf({
     voters: 'ab',
     runners: 'ab',
@@ -69,7 +69,7 @@ test('only the vote of one of two hosts', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('the only host with the last data is not removed', async (t) => {
+test('remove-host: the only host with the last data is not removed', async (t) => {
   const world = clusterOf({ voters: 'abc', runners: 'ab', typedOn: 'c' });
   world.host('b').stop('runner');
   settle(world);

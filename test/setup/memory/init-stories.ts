@@ -2,11 +2,11 @@
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/init.ts';
 import { authorityKept, oneMajority, requireMembers } from './host-invariants.ts';
-import { command, findingsOf } from './host-stories.ts';
 import { SERVICES } from './memory-host.ts';
-import { DATABASE, PASSWORD, putService } from './memory-services.ts';
+import { DATABASE, PASSWORD, putService } from './service-files.ts';
+import { command, findingsOf } from './story-runner.ts';
 
-test('three new hosts', async (t) => {
+test('init: three new hosts', async (t) => {
   const findings = await findingsOf({
     voters: '',
     runners: '',

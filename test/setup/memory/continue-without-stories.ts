@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/continue-without.ts';
 import { dataKept, oneMajority, requireMembers, wholeServices } from './host-invariants.ts';
-import { allowing, clusterOf, command, findingsOf, lose, settle } from './host-stories.ts';
 import { quietSession } from './interruptions.ts';
 import { turnMaintenance } from './memory-admin.ts';
+import { allowing, clusterOf, command, findingsOf, lose, settle } from './story-runner.ts';
 
 function without(lost: string) {
   const type = command(prepare, [...lost], { yes: true });
@@ -13,7 +13,7 @@ function without(lost: string) {
   return { type, retype, always: [oneMajority, dataKept, wholeServices] };
 }
 
-test('two of five electors continue with all data', async (t) => {
+test('continue-without: two of five electors continue with all data', async (t) => {
   let confirmed = 0;
   const findings = await findingsOf({
     voters: 'abcde',
@@ -32,7 +32,7 @@ test('two of five electors continue with all data', async (t) => {
   t.deepEqual(findings, []);
 });
 
-test('hosts that were not in sync continue, one of them without a vote', async (t) => {
+test('continue-without: hosts that were not in sync continue, one of them without a vote', async (t) => {
   const findings = await findingsOf({
     voters: 'abc',
     runners: 'abcd',
@@ -52,7 +52,7 @@ test('hosts that were not in sync continue, one of them without a vote', async (
   t.deepEqual(findings, []);
 });
 
-test('a master that was lost in maintenance is confirmed down', async (t) => {
+test('continue-without: a master that was lost in maintenance is confirmed down', async (t) => {
   const world = clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'c' });
   const { type } = without('ab');
   turnMaintenance(world, true);

@@ -1,0 +1,8 @@
+// Runs the stories of all commands in one process, because a start and the warming up take longer than most stories.
+import './add-host-stories.ts';
+import './continue-without-stories.ts';
+import './copy-services-stories.ts';
+import './init-stories.ts';
+import './reboot-stories.ts';
+import './remove-host-stories.ts';
+import './spoiled-plans.ts';
