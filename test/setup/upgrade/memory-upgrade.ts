@@ -179,7 +179,12 @@ export class MemoryUpgrade implements UpgradeExecutor {
         for (const _ of changes) this.#moments.onChange();
       throw error;
     }
-    const isCut = found !== this.#own && began?.brokenConnections !== found.brokenConnections;
-    return isCut || began?.boots !== found.boots ? NO_CONNECTION : next.value;
+    const said = next.value;
+    if (found === this.#own) return said;
+    return this.#moments.effect(`${found.name}: ${title} answers`, () =>
+      began?.boots === found.boots && began.brokenConnections === found.brokenConnections
+        ? said
+        : NO_CONNECTION,
+    );
   }
 }

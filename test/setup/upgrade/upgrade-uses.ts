@@ -106,6 +106,8 @@ function storyOf(layout: Layout, use: Use): Story<UpgradeWorld> {
     },
     retype: (world) => retype(world, use),
     faults: faultsOf(layout),
+    // An answer is an effect of its own, so a fault strikes both before and after it has arrived.
+    sharesMoments: true,
     always: (world) => world.requireSafety(),
     atEnd: use.atEnd,
   };
