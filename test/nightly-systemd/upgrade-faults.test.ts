@@ -40,11 +40,13 @@ test.before('install', async (t) => {
     before: 'pg_dropcluster --stop 15 main && install -d -o postgres /srv/pg',
     settings: `data: ${DATA}\nconfiguration: ${DATA}\n`,
   });
-  watch = new WritableWatch(cluster.guests.network);
+  // The standbys must know the role that the watch uses.
+  await cluster.untilInSync();
+  watch = new WritableWatch(cluster.guests);
   await cluster.writer.untilWrites(0, 60_000);
 });
 test.after.always('remove', async () => {
-  watch?.end();
+  await watch?.end();
   await cluster?.close();
 });
 
@@ -112,9 +114,9 @@ async function lostNothing(
 ) {
   await cluster.writer.untilWrites(performance.now(), 120_000);
   const rows = cluster.writer.confirmed.filter(({ at }) => at > since);
-  await cluster.untilInSync(hosts);
+  await watch.untilSees(await cluster.untilInSync(hosts));
   for (const host of hosts) t.deepEqual(await cluster.missingRows(host, rows), [], log);
-  t.deepEqual(watch.overlaps, [], log);
+  t.deepEqual(watch.faults, [], log);
   t.deepEqual(cluster.guests.faults(), []);
 }
 

@@ -156,6 +156,11 @@ export class GuestCluster {
     return [...this.#guests.values()].filter(({ name }) => !names.includes(name));
   }
 
+  /** The guests that have power. */
+  get running(): readonly Guest[] {
+    return this.others().filter((guest) => guest.runs);
+  }
+
   /** Adds two services to every guest: a store that only has scripts, and a web service with a process. */
   async addServices(): Promise<void> {
     this.#services += 2;
