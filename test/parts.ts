@@ -126,7 +126,7 @@ export const PARTS: readonly Part[] = [
     lane: WAITING,
     paths: ['test/power-cuts'],
     tests: 'records, marks, copies and upgrades on disks that lose what was not synced',
-    needs: 'root, loop devices, e2fsprogs and PostgreSQL',
+    needs: 'root, loop devices, e2fsprogs, MariaDB, MySQL and three versions of PostgreSQL',
   },
   {
     name: 'postgresql-slots',

@@ -1,8 +1,9 @@
 // Declares a story with a power cut: one test with the production code, and one for each mutant that lacks a sync.
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  type Missing,
   missingNamespaces,
   missingProgram,
   missingRoot,
@@ -12,15 +13,19 @@ import anyTest, { type ExecutionContext } from 'ava';
 import type { Edit } from '../sim/mutants/mutant.ts';
 import { LoopDisk } from './loop-disk.ts';
 
-export const test = skipIfMissing(
-  anyTest.serial,
+const NEEDS = [
   missingRoot(),
   missingNamespaces('mount'),
+  existsSync('/dev/loop-control') ? undefined : 'loop devices',
   missingProgram('mkfs.ext4', 'e2fsprogs'),
   missingProgram('perl'),
-);
+];
+
+export const test = skipIfMissing(anyTest.serial, ...NEEDS);
 
 export interface CutStory<Found> {
+  /** What it needs besides disks. */
+  readonly needs?: readonly Missing[];
   /** Resolves with what is there after the cut. */
   play(t: ExecutionContext, edits: readonly Edit[]): Promise<Found>;
   readonly survives: Found;
@@ -28,7 +33,9 @@ export interface CutStory<Found> {
   readonly mutants: Readonly<Record<string, { edits: readonly Edit[]; leaves: Found }>>;
 }
 
-export function cutStory<Found>(title: string, { play, survives, mutants }: CutStory<Found>): void {
+export function cutStory<Found>(title: string, story: CutStory<Found>): void {
+  const { needs = [], play, survives, mutants } = story;
+  const test = skipIfMissing(anyTest.serial, ...NEEDS, ...needs);
   test(title, async (t) => {
     t.deepEqual(await play(t, []), survives);
   });
@@ -48,8 +55,8 @@ export function folderFor(t: ExecutionContext): string {
   return folder;
 }
 
-export function diskFor(t: ExecutionContext, path = folderFor(t), original?: LoopDisk): LoopDisk {
-  const disk = new LoopDisk(path, original);
+export function diskFor(t: ExecutionContext, path = folderFor(t)): LoopDisk {
+  const disk = new LoopDisk(path);
   t.teardown(() => disk.remove());
   return disk;
 }

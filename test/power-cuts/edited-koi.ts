@@ -1,5 +1,5 @@
 // Builds production code with the edits of a mutant. An edit that no longer fits the sources is an error.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
@@ -39,6 +39,24 @@ async function bundle(entry: string, outfile: string, sources: Sources): Promise
       },
     ],
   });
+}
+
+/** Makes a checkout in `folder`, with as much as the agents and these programs need. */
+export async function installEdited(
+  folder: string,
+  programs: readonly ('agent' | 'setup')[],
+  edits: readonly Edit[],
+): Promise<void> {
+  const sources = editedSources(edits);
+  for (const path of ['agents', 'packaging/koi-service.sh'])
+    cpSync(join(ROOT, path), join(folder, path), { recursive: true, verbatimSymlinks: true });
+  for (const path of ['node_modules', 'package.json'])
+    symlinkSync(join(ROOT, path), join(folder, path));
+  for (const name of programs) {
+    const own = `services/${name}`;
+    cpSync(join(ROOT, own, 'bin'), join(folder, own, 'bin'), { recursive: true });
+    await bundle(`${own}/src/main.ts`, join(folder, own, `dist/koi-${name}.js`), sources);
+  }
 }
 
 /** Loads a module, by its path from the top of the repository. The edits may be in any file that it imports. */

@@ -1,5 +1,6 @@
 // A disk whose power a test can cut: ext4 in a loop device. A cut loses everything that was not synced.
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import {
   closeSync,
   fstatSync,
@@ -21,7 +22,7 @@ import { join } from 'node:path';
 const UNFORGIVING = 'commit=3600,noauto_da_alloc,noatime';
 
 /** ext4 also commits when its journal fills up. Lazy initialization would write in the background. */
-const FORMAT = ['-q', '-b', '4096', '-J', 'size=128', '-E', 'lazy_itable_init=0,nodiscard'];
+const FORMAT = ['-q', '-b', '4096', '-J', 'size=32', '-E', 'lazy_itable_init=0,nodiscard'];
 
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, on the standard input. Node has no ioctl. */
 const SHUT_DOWN =
@@ -36,22 +37,18 @@ export class LoopDisk {
   readonly path: string;
   /** The images are in memory, so that no test waits for the machine's own disk. */
   readonly #images = mkdtempSync(join(tmpdir(), 'koi-disk-'));
-  #boots = 0;
+  #image = join(this.#images, randomUUID());
   #device: string | undefined;
 
-  /** Mounts an empty disk, or one with what `original` had when its power was cut. */
-  constructor(path: string, original?: LoopDisk) {
+  constructor(path: string) {
     this.path = path;
     mkdirSync(path, { recursive: true });
     run('mount', '-t', 'tmpfs', '-o', 'mode=700,size=2G', 'koi-disk', this.#images);
-    if (original === undefined) {
-      run('truncate', '-s', '1G', this.#image);
-      run('mkfs.ext4', ...FORMAT, this.#image);
-    } else {
-      run('cp', '--sparse=always', original.#image, this.#image);
-    }
+    run('truncate', '-s', '1G', this.#image);
+    run('mkfs.ext4', ...FORMAT, this.#image);
     this.powerOn();
-    if (original === undefined) rmdirSync(join(path, 'lost+found'));
+    rmdirSync(join(path, 'lost+found'));
+    this.settle();
   }
 
   /** Writes everything, as the kernel does within a minute. */
@@ -65,8 +62,9 @@ export class LoopDisk {
    */
   commitJournal(): void {
     const file = join(this.path, 'other-program');
-    writeFileSync(file, 'its own', { flush: true });
+    writeFileSync(file, '');
     rmSync(file);
+    run('sync', this.path);
   }
 
   /** The disk takes no more writes. Processes that use it must end before `powerOn`. */
@@ -80,12 +78,20 @@ export class LoopDisk {
     } finally {
       closeSync(descriptor);
     }
-    // A mount namespace of another test may keep the stopped file system alive, so the next mount gets its own image.
-    const stopped = this.#image;
-    this.#boots += 1;
-    run('cp', '--sparse=always', stopped, this.#image);
-    rmSync(stopped);
     this.#unmount();
+    // A mount namespace of another test may keep the stopped file system alive.
+    if (run('losetup', '--associated', this.#image) !== '') this.#replaceImage(this.#image);
+  }
+
+  /** While the power is off. Returns a function that makes the disk as it is now, and mounts it. */
+  save(): () => void {
+    const saved = join(this.#images, randomUUID());
+    run('cp', '--sparse=always', this.#image, saved);
+    return () => {
+      this.#unmount();
+      this.#replaceImage(saved);
+      this.powerOn();
+    };
   }
 
   powerOn(): void {
@@ -105,16 +111,20 @@ export class LoopDisk {
   }
 
   remove(): void {
-    if (this.#device !== undefined) this.#unmount();
+    this.#unmount();
     run('umount', '--lazy', this.#images);
     rmdirSync(this.#images);
   }
 
-  get #image(): string {
-    return join(this.#images, `${this.#boots}.ext4`);
+  #replaceImage(source: string): void {
+    const last = this.#image;
+    this.#image = join(this.#images, randomUUID());
+    run('cp', '--sparse=always', source, this.#image);
+    rmSync(last);
   }
 
   #unmount(): void {
+    if (this.#device === undefined) return;
     run('umount', '--lazy', this.path);
     this.#device = undefined;
   }

@@ -2,7 +2,7 @@
 // mount point stays one.
 import { existsSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Task } from './database.ts';
 import { namesIn } from './owned-files.ts';
@@ -29,6 +29,15 @@ export function oldNamesIn(data: string): readonly string[] {
 /** The directory itself, if its path is a link. */
 export function realPathOf(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
+}
+
+export function nearestExisting(path: string): string {
+  return existsSync(path) ? path : nearestExisting(dirname(path));
+}
+
+/** Writes everything to the disks that have these paths, or had them. That is quicker than a sync of each file. */
+export async function syncFileSystems(paths: readonly string[]): Promise<void> {
+  await outputOf('sync', ['-f', ...paths.map(nearestExisting)]);
 }
 
 export function freeBytesIn(directory: string): number {
@@ -64,7 +73,6 @@ export function isHalfPlaced(data: string): boolean {
 /** Continues after a crash at any point. `lastFile` goes first and comes last: no server starts without it. */
 export async function placeCopy(data: string, lastFile: string): Promise<void> {
   const [copy, rest] = [join(data, COPY), join(data, REST)];
-  const syncAll = () => outputOf('sync', ['-f', data]);
   if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), copy);
   if (existsSync(copy)) {
     await rm(join(data, lastFile), { force: true });
@@ -74,10 +82,10 @@ export async function placeCopy(data: string, lastFile: string): Promise<void> {
   for (const name of namesIn(rest)) {
     if (name !== lastFile) await rename(join(rest, name), join(data, name));
   }
-  await syncAll();
+  await syncFileSystems([data]);
   if (existsSync(join(rest, lastFile))) await rename(join(rest, lastFile), join(data, lastFile));
   // A mount point may be open to others, which servers refuse.
   await chmod(data, 0o700);
   await rmdir(rest);
-  await syncAll();
+  await syncFileSystems([data]);
 }

@@ -1,10 +1,10 @@
 // Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
-import { chownSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { configFailure, configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
-import { replaceFile } from '../pki/pki-directory.ts';
+import { rewriteFile } from '../pki/pki-directory.ts';
 
 export function rewriteConfig(
   session: CommandRun,
@@ -17,7 +17,5 @@ export function rewriteConfig(
   } catch (error) {
     throw configFailure(file, error);
   }
-  const { mode, uid, gid } = statSync(file);
-  replaceFile(file, text, mode & 0o777);
-  chownSync(file, uid, gid);
+  rewriteFile(file, text);
 }

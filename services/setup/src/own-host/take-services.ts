@@ -1,5 +1,6 @@
 // `koi-setup take-services [--delete] [SKIPPED...]`: moves staged services into this host's services directory.
 // koi-runner may read that at any moment, so each file arrives by a rename, and a service that stays is never missing.
+import { execFileSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -28,6 +29,8 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   const config = await readConfig(session);
   const [stage, live] = [stageOf(config), config.runner.servicesDirectory];
   if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
+  // A power cut after a rename must not leave an empty script.
+  execFileSync('sync', ['-f', stage]);
   mkdirSync(live, { recursive: true });
   const say = (text: string) => session.terminal.out(`${text}\n`);
   const [staged, present] = [serviceEntries(stage), serviceEntries(live)];
@@ -61,6 +64,7 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   for (const group of groups)
     if (readdirSync(join(live, group)).length === 0) rmdirSync(join(live, group));
   rmSync(stage, { recursive: true });
+  execFileSync('sync', ['-f', live]);
 };
 
 function keepCopy(from: string, to: string): void {

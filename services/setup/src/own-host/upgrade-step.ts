@@ -2,8 +2,7 @@
 // the service's settings. The agent's program does all work on the data, as postgres.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Config } from '@koi/lib/config/config';
@@ -21,25 +20,18 @@ import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
-import { replaceFile } from '../pki/pki-directory.ts';
+import { replaceFile, rewriteFile } from '../pki/pki-directory.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
 
 /** From this program's directory: in a package, and in a checkout. */
 const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
 
-/** The next step relies on the new text, also after a power cut. */
-async function replaceForGood(file: string, text: string, mode: number): Promise<void> {
-  replaceFile(file, text, mode);
-  const directory = await open(dirname(file));
-  await directory.sync().finally(() => directory.close());
-}
-
-async function store(upgrade: Upgrade, expected: string): Promise<void> {
+function store(upgrade: Upgrade, expected: string): void {
   const stored = storedUpgrade();
   if (standingOf(stored) !== expected)
     throw refused('another koi-setup has continued or ended this upgrade meanwhile');
   if (!deepEqual(stored, upgrade))
-    await replaceForGood(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, 0o644);
+    replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, 0o644);
 }
 
 async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
@@ -61,7 +53,7 @@ async function runAgent(config: Config, service: AgentService, request: string):
   return code === 0;
 }
 
-async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
+function writeSettings(service: AgentService, wanted: LayoutSettings): void {
   const changed = LAYOUT_SETTINGS.filter(
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
   );
@@ -79,9 +71,7 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
     if (wanted[name] === undefined) document.delete(name);
     else document.set(name, wanted[name]);
   }
-  const { mode, uid, gid } = statSync(file);
-  await replaceForGood(file, document.toString({ lineWidth: 0 }), mode & 0o777);
-  chownSync(file, uid, gid);
+  rewriteFile(file, document.toString({ lineWidth: 0 }));
 }
 
 /** The settings that the service has after this step; undefined if it does not change them. */
@@ -93,13 +83,13 @@ export function settingsAfter(request: UpgradeRequest, host: string): LayoutSett
 
 export const run: Run = async (session, [text = '']) => {
   const request = parseUpgradeJson(UpgradeRequest, text, 'the request');
-  if ('upgrade' in request) await store(request.upgrade, request.expected);
+  if ('upgrade' in request) store(request.upgrade, request.expected);
   if (request.step === 'note') return void session.terminal.out('{}\n');
   const config = await readConfig(session);
   const service = await serviceWith('postgresql', config);
   if (service === undefined) throw refused('this host has no service with the agent postgresql');
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);
-  if (settings !== undefined) await writeSettings(service, settings);
+  if (settings !== undefined) writeSettings(service, settings);
   return undefined;
 };

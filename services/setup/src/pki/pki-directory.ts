@@ -9,14 +9,20 @@
 // and key together, and a crash before that leaves only an unused key. Names that start with a dot are ignored.
 import { createHash, createPublicKey, randomBytes, X509Certificate } from 'node:crypto';
 import {
-  chmodSync,
+  closeSync,
   existsSync,
+  fchmodSync,
+  fchownSync,
+  fsyncSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
   realpathSync,
   renameSync,
   rmSync,
+  type Stats,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -67,18 +73,48 @@ export interface Pki {
   readonly nodes: readonly CertifiedNode[];
 }
 
+type Owner = Pick<Stats, 'uid' | 'gid'>;
+
 /** Writes a new file with exactly this mode. Throws EEXIST if the file exists: keys are never overwritten. */
-export function createFile(path: string, content: string | Uint8Array, mode: number): void {
-  writeFileSync(path, content, { flag: 'wx', mode, flush: true });
-  // The umask may have reduced the mode.
-  chmodSync(path, mode);
+export function createFile(
+  path: string,
+  content: string | Uint8Array,
+  mode: number,
+  owner?: Owner,
+): void {
+  const file = openSync(path, 'wx', mode);
+  try {
+    writeFileSync(file, content);
+    if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
+    // The umask may have reduced the mode.
+    fchmodSync(file, mode);
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
 }
 
-/** Creates or replaces a file at once: a crash leaves the old one or the new one. */
-export function replaceFile(path: string, text: string, mode: number): void {
+/** Creates or replaces a file at once: a crash leaves the old one or the new one, and afterwards the new one stays. */
+export function replaceFile(path: string, text: string, mode: number, owner?: Owner): void {
   const made = unusedName(path);
-  createFile(made, text, mode);
-  renameSync(made, path);
+  createFile(made, text, mode, owner);
+  renameDurably(made, path);
+}
+
+/** The same for a file that exists, and keeps its owner and its mode. */
+export function rewriteFile(path: string, text: string): void {
+  const found = statSync(path);
+  replaceFile(path, text, found.mode & 0o777, found);
+}
+
+function renameDurably(from: string, to: string): void {
+  renameSync(from, to);
+  const directory = openSync(dirname(to), 'r');
+  try {
+    fsyncSync(directory);
+  } finally {
+    closeSync(directory);
+  }
 }
 
 /** A temporary name in the same directory. */
@@ -136,7 +172,7 @@ export async function createPki(
     const pki = await addAuthority(made, cluster, [], now);
     for (const name of names) await addNode(pki, name, ['elector', 'runner'], now);
     beforeRename();
-    renameSync(made, target);
+    renameDurably(made, target);
   } finally {
     rmSync(made, { recursive: true, force: true });
   }
@@ -173,7 +209,7 @@ export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTim
   mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
   createFile(join(made, keyName('host', key)), key, SECRET_MODE);
   createFile(join(made, 'host.pem'), certificate, PUBLIC_MODE);
-  renameSync(made, folder);
+  renameDurably(made, folder);
   return readNode(dirname(folder), pki.cluster, name);
 }
 

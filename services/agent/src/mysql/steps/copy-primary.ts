@@ -2,9 +2,14 @@
 import { join } from 'node:path';
 import { newRole, roleText } from '../../core/mysql/role-text.ts';
 import type { JobTask } from '../../io/background-job.ts';
-import { isHalfPlaced, newCopyIn, placeCopy, removeTree } from '../../io/data-directory.ts';
+import {
+  isHalfPlaced,
+  newCopyIn,
+  placeCopy,
+  removeTree,
+  syncFileSystems,
+} from '../../io/data-directory.ts';
 import { writeSynced } from '../../io/owned-files.ts';
-import { outputOf } from '../../io/programs.ts';
 import { askPrimary } from './ask-primary.ts';
 import type { SqlServer } from './sql-server.ts';
 
@@ -36,7 +41,7 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
       throw error;
     });
     await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
-    await outputOf('sync', ['-f', copy]);
+    await syncFileSystems([copy]);
   }
   task.progress('puts the copy in its place');
   run.write('copies', `${run.read('copies')}complete\n`);

@@ -1,14 +1,14 @@
 // Copies a MySQL primary with the clone plugin. That runs in a server, so an empty one is made for it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, rm } from 'node:fs/promises';
+import { cp, mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { JobTask } from '../../io/background-job.ts';
 import { removeTree } from '../../io/data-directory.ts';
-import { namesIn } from '../../io/owned-files.ts';
+import { namesIn, removeDurably } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import {
@@ -127,7 +127,7 @@ async function keepOwnFiles(instance: SqlInstance, directory: string): Promise<v
   const start = basename(binaryLog).replace(/\.[^.]*$/, '');
   for (const name of namesIn(dirname(binaryLog)))
     if (name.replace(/\.(index|\d{2,})$/, '/') === `${start}/`)
-      await rm(join(dirname(binaryLog), name));
+      await removeDurably(join(dirname(binaryLog), name));
 }
 
 export async function cloneFrom(

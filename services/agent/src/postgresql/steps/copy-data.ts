@@ -1,8 +1,8 @@
 // Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
 import { existsSync, lstatSync, realpathSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf } from '@koi/lib/base/caught-error';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Master } from '../../core/facts/agent-assignment.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import {
@@ -13,9 +13,10 @@ import {
   placeCopy,
   realPathOf,
   removeTree,
+  syncFileSystems,
 } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
-import { namesIn, syncPath, writeSynced } from '../../io/owned-files.ts';
+import { createDurably, namesIn } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
@@ -140,8 +141,7 @@ async function copyPrimary(
     throw new Error(`${errors}\ncould not copy ${master.name}: the data in ${data} stay there`);
   }
   // pg_basebackup has synced its own files.
-  await writeSynced(join(copy, 'standby.signal'), '');
-  await syncPath(copy);
+  await createDurably(join(copy, 'standby.signal'));
 }
 
 /** Data that were never koi's are kept. */
@@ -149,8 +149,14 @@ async function moveAside(data: string, task: JobTask): Promise<void> {
   const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
   task.say(`keeps the old data of ${data} in ${kept}`);
   await makeDirectory(kept, task);
-  // They may be on another file system.
-  await outputOf('mv', ['-t', kept, ...oldNamesIn(data).map((name) => join(data, name))]);
+  for (const name of oldNamesIn(data)) {
+    await rename(join(data, name), join(kept, name)).catch(async (error) => {
+      if (!hasCode(error, 'EXDEV')) throw error;
+      // mv would remove the originals before the other file system has written them. They go with `placeData`.
+      await outputOf('cp', ['-a', '-t', kept, join(data, name)]);
+    });
+  }
+  await syncFileSystems([kept]);
 }
 
 export async function placeData(instance: Instance, task: JobTask): Promise<void> {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { forkSegments } from '../../core/postgresql/wal-names.ts';
 import type { JobTask } from '../../io/background-job.ts';
-import { makeDirectory } from '../../io/data-directory.ts';
+import { makeDirectory, syncFileSystems } from '../../io/data-directory.ts';
 import { namesIn, replaceDurably, writtenAt } from '../../io/owned-files.ts';
 import { outputOf, runProgram } from '../../io/programs.ts';
 import { childrenOf, killAllIn } from '../../io/server-processes.ts';
@@ -166,5 +166,6 @@ export async function restoreBackup(
     join(copy, 'postgresql.auto.conf'),
     Buffer.from(settings, 'hex').toString('latin1'),
   );
-  await outputOf('sync', []);
+  const spaces = namesIn(join(copy, 'pg_tblspc')).map((name) => join(copy, 'pg_tblspc', name));
+  await syncFileSystems([copy, join(copy, 'pg_wal'), ...spaces]);
 }

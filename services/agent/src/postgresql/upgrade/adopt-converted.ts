@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { syncFileSystems } from '../../io/data-directory.ts';
 import { removeHold } from '../../io/hold-file.ts';
 import { writeMark } from '../../io/mark-file.ts';
 import { namesIn, writeSynced } from '../../io/owned-files.ts';
@@ -40,6 +41,7 @@ export async function adoptConverted(
     await writeSynced(join(next.data, 'standby.signal'), '');
     await writeOrigin(next.data, (await controlOf(next)).identity, identity);
   }
+  await syncFileSystems([next.data, next.configuration]);
   // The agent takes unmarked data of the cluster's database from the distribution, and then marks them.
   await writeMark(next.data, { state: identity === undefined ? 'broken' : 'none' }, ALONE);
   await removeHold(next.data);

@@ -4,7 +4,7 @@ import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { segmentName } from '../../core/postgresql/wal-names.ts';
-import { namesIn, syncPath, writeSynced } from '../../io/owned-files.ts';
+import { createDurably, namesIn, writeSynced } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { openLocal } from '../server/local-session.ts';
 import { identityOf, writeOrigin } from '../server/origin-file.ts';
@@ -13,7 +13,7 @@ import { textsFrom } from '../server/server-questions.ts';
 import { STANDING_SLOTS } from '../steps/slots.ts';
 import { writePatch } from './data-patch.ts';
 import { endOf } from './freeze-data.ts';
-import { moveWal, syncNext } from './next-data.ts';
+import { moveWal, syncHost } from './next-data.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
 import { withPrivateServer } from './private-server.ts';
 import { controlOf, type UpgradedHost } from './upgraded-host.ts';
@@ -53,8 +53,7 @@ export async function convertData(host: UpgradedHost, { end }: Upgrade): Promise
   if (end === undefined || (await endOf(host)) !== end)
     throw new Error(`${old.data} has changed since the shutdown`);
   const { identity, checkpoint } = await controlOf(old);
-  await writeSynced(host.inWork('converting'), '');
-  await syncPath(host.work);
+  await createDurably(host.inWork('converting'));
   await rm(pidFileOf(old.data), { force: true });
   await runPgUpgrade(host, 'convert');
   await continueTimeline(host, checkpoint.history);
@@ -65,7 +64,6 @@ export async function convertData(host: UpgradedHost, { end }: Upgrade): Promise
   await writePatch(host);
   await writeSynced(join(next.data, STANDING_SLOTS), '');
   await moveWal(host);
-  await syncNext(host);
-  await writeSynced(host.inWork('complete'), '');
-  await syncPath(host.work);
+  await syncHost(host);
+  await createDurably(host.inWork('complete'));
 }

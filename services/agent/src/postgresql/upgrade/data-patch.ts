@@ -7,11 +7,11 @@ import { existsSync, linkSync, readdirSync, statSync } from 'node:fs';
 import { rm, rmdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
-import { isSameFile, namesIn, syncPath, textOf, writeSynced } from '../../io/owned-files.ts';
+import { createDurably, isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { endOf } from './freeze-data.ts';
 import { copyHostFiles, dropUnknownSettings, hostFilesIn } from './next-configuration.ts';
-import { emptyNext, moveWal, syncNext, tablespacesOf } from './next-data.ts';
+import { emptyNext, moveWal, syncHost, tablespacesOf } from './next-data.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
 const LINKS = 'koi.links';
@@ -111,7 +111,6 @@ export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<
   await copyHostFiles(host);
   await dropUnknownSettings(host);
   await moveWal(host);
-  await syncNext(host);
-  await writeSynced(host.inWork('complete'), '');
-  await syncPath(host.work);
+  await syncHost(host);
+  await createDurably(host.inWork('complete'));
 }

@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Layout } from '@koi/lib/services/major-upgrade';
 import * as v from 'valibot';
-import { removeTree } from '../../io/data-directory.ts';
+import { removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import { removeHold } from '../../io/hold-file.ts';
-import { namesIn, syncPath } from '../../io/owned-files.ts';
+import { namesIn, removeDurably, syncPath } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
@@ -66,11 +66,10 @@ export async function moveWal(host: UpgradedHost): Promise<void> {
   await symlink(wal, link);
 }
 
-/** Writes all file systems of the new version to their disks. That is quicker than a sync of each file. */
-export async function syncNext(host: UpgradedHost): Promise<void> {
-  const { old, next } = host;
-  const places = [next.data, next.configuration, linkedWal(old), ...tablespacesOf(old).values()];
-  await outputOf('sync', ['-f', ...places.flatMap((one) => (one && existsSync(one) ? one : []))]);
+/** Writes all file systems of both versions to their disks. */
+export async function syncHost({ old, next }: UpgradedHost): Promise<void> {
+  const own = [old, next].flatMap(({ data, configuration }) => [data, configuration]);
+  await syncFileSystems([...own, linkedWal(old) ?? old.data, ...tablespacesOf(old).values()]);
 }
 
 async function empty(directory: string, kept = /^lost\+found$/): Promise<void> {
@@ -103,7 +102,7 @@ export async function emptyNext(host: UpgradedHost): Promise<void> {
   const { old, next } = host;
   if (host.isOpen) throw new Error(`${next.data} may have taken writes, so koi keeps it`);
   await killAllIn(next.data, PROCESS_NAMES, ALONE.signal);
-  await rm(host.inWork('complete'), { force: true });
+  await removeDurably(host.inWork('complete'));
   const parts = [...partsInTablespaces(tablespacesOf(old).values(), next), nextWal(host)];
   for (const part of parts) if (part !== undefined) await removeTree(part);
   await empty(next.data);
@@ -116,7 +115,10 @@ export async function removeNext(host: UpgradedHost): Promise<void> {
   if (!existsSync(host.work)) return;
   await emptyNext(host);
   await removeDirectories(host.next);
+  // Files that came back without the work directory would count as somebody else's.
+  await syncHost(host);
   await removeTree(host.work);
+  await syncPath(dirname(host.work));
 }
 
 export async function removeFromTablespaces(layout: Layout): Promise<void> {
@@ -126,6 +128,7 @@ export async function removeFromTablespaces(layout: Layout): Promise<void> {
 
 export async function removeOld(host: UpgradedHost): Promise<void> {
   const { old } = host;
+  const spaces = [...tablespacesOf(old).values()];
   await removeFromTablespaces(old);
   const wal = linkedWal(old);
   if (wal !== undefined) await empty(wal, /^(koi\.\d+|lost\+found)$/);
@@ -133,6 +136,7 @@ export async function removeOld(host: UpgradedHost): Promise<void> {
   if (wal !== undefined && /\/koi\.\d+$/.test(wal)) await removeIfEmpty(wal);
   await removeTree(host.work);
   await removeDirectories(old);
+  await syncFileSystems([old.data, old.configuration, wal ?? old.data, ...spaces]);
 }
 
 /** Makes the directories of the new version koi's own, and copies the configuration. Rejects if they are in use. */

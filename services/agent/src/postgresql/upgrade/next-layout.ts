@@ -1,8 +1,8 @@
 // Decides where the new version's programs, data and configuration are on this host, and which settings name them.
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Layout, LayoutSettings, Move } from '@koi/lib/services/major-upgrade';
-import { realPathOf } from '../../io/data-directory.ts';
+import { nearestExisting, realPathOf } from '../../io/data-directory.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import type { Settings } from '../server/postgres-settings.ts';
@@ -24,10 +24,6 @@ const PROGRAMS = [
 /** The path with the new version instead of the old one's last mention. Unchanged if there is none. */
 function renumbered(path: string, from: number, to: number): string {
   return path.replace(new RegExp(`^(.*\\D)${from}(?!\\d)`), (_, start) => `${start}${to}`);
-}
-
-function nearestExisting(path: string): string {
-  return existsSync(path) ? path : nearestExisting(dirname(path));
 }
 
 /** The first of these paths for which the version has to change, or else the old path with the version at its end. */

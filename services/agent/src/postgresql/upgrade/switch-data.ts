@@ -7,7 +7,7 @@ import type { Layout, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upg
 import { removeTree } from '../../io/data-directory.ts';
 import { readHold, removeHold, writeHold } from '../../io/hold-file.ts';
 import { writeMark } from '../../io/mark-file.ts';
-import { syncPath, writeSynced } from '../../io/owned-files.ts';
+import { createDurably, syncPath } from '../../io/owned-files.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
@@ -18,6 +18,7 @@ import {
   removeFromTablespaces,
   removeNext,
   removeOld,
+  syncHost,
   tablespacesOf,
 } from './next-data.ts';
 import { privateSockets } from './private-server.ts';
@@ -59,6 +60,7 @@ export async function openNext(host: UpgradedHost): Promise<void> {
       await writeMark(old.data, { state: 'broken' }, ALONE);
       await removeFromTablespaces(old);
     }
+    await syncHost(host);
     await writeMark(next.data, { state: 'broken' }, ALONE);
   }
   await replace(host, old, next);
@@ -91,7 +93,7 @@ async function abandonNext(host: UpgradedHost): Promise<void> {
   const { old, next } = host;
   await replace(host, next, old);
   await shutDown(next);
-  if (existsSync(next.data)) await writeSynced(join(next.data, 'standby.signal'), '');
+  if (existsSync(next.data)) await createDurably(join(next.data, 'standby.signal'));
   if (existsSync(join(old.data, DISABLED))) await writeMark(old.data, { state: 'broken' }, ALONE);
   await removeTree(host.work);
 }

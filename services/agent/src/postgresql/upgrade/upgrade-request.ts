@@ -17,7 +17,7 @@ import { checkUpgrade } from './check-upgrade.ts';
 import { convertData } from './convert-data.ts';
 import { applyPatch } from './data-patch.ts';
 import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
-import { claimNext, createNext, emptyNext, syncNext } from './next-data.ts';
+import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
 import { planMove } from './next-layout.ts';
 import { cleanOld, keepOld, openNext, undoUpgrade } from './switch-data.ts';
 import { tendUpgraded } from './tend-upgraded.ts';
@@ -35,7 +35,7 @@ async function prepare(host: UpgradedHost, _: Upgrade, isPrimary: boolean): Prom
   await createNext(host);
   if (!isPrimary) await emptyNext(host);
   await host.withServer(host.old, CHECKPOINT_MAX, (session) => session.run('checkpoint'));
-  await syncNext(host);
+  await syncHost(host);
 }
 
 const STEPS: Readonly<Record<UpgradeStep, Work>> = {

@@ -1,0 +1,279 @@
+// Tests that each step of a major upgrade is on disk when the host answers, since the next step relies on it.
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  parseUpgradeJson,
+  type Upgrade,
+  UpgradeAnswer,
+  type UpgradeStep,
+} from '@koi/lib/services/major-upgrade';
+import anyTest from 'ava';
+import { becomesTrue } from '../../services/agent/src/io/waiting.ts';
+import { placesText } from '../../services/agent/src/postgresql/server/server-places.ts';
+import { ALONE } from '../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
+import { editorOf } from '../sim/mutants/mutant.ts';
+import { type CutStory, cutStory, folderFor } from './cut-story.ts';
+import {
+  type DiskName,
+  installSetup,
+  NEXT_PROGRAMS,
+  OLD_PROGRAMS,
+  ThreeDiskHost,
+} from './three-disk-host.ts';
+
+const needs = [OLD_PROGRAMS, NEXT_PROGRAMS].map((bin) =>
+  existsSync(bin) ? undefined : `PostgreSQL in ${bin}`,
+);
+
+const upgradeFile = (file: string) => editorOf(`services/agent/src/postgresql/upgrade/${file}`);
+const setupFiles = editorOf('services/setup/src/pki/pki-directory.ts');
+
+const ROWS = "select string_agg(text, ' ' order by text) from deed";
+
+const cleanUps: (() => void)[] = [];
+anyTest.after.always(() => {
+  for (const cleanUp of cleanUps.toReversed()) cleanUp();
+});
+
+function answerIn(output: Buffer): UpgradeAnswer {
+  return parseUpgradeJson(UpgradeAnswer, output.toString(), 'the answer');
+}
+
+/** A primary and its standby, and the plan of their upgrade. */
+async function openHosts() {
+  const folder = mkdtempSync(join(tmpdir(), 'koi-cut-'));
+  chmodSync(folder, 0o755);
+  cleanUps.push(() => rmSync(folder, { recursive: true }));
+  const setup = await installSetup(join(folder, 'koi'), []);
+  const said = execFileSync(`${NEXT_PROGRAMS}/postgres`, ['--version'], { encoding: 'utf8' });
+  const version = Number(/\d+/.exec(said)?.[0]);
+  const open = (name: string, primary?: ThreeDiskHost) => {
+    const host = new ThreeDiskHost(folder, name);
+    cleanUps.push(() => host.remove());
+    host.create(primary);
+    host.start();
+    const question = { version, programs: NEXT_PROGRAMS, isPrimary: false };
+    const { move } = answerIn(host.request(setup, { step: 'check-converted', ...question }));
+    if (move === undefined) throw new Error(`${name} has planned no move`);
+    return [host, move] as const;
+  };
+  const [a, ofA] = open('a');
+  a.sql("create table deed as select 'early' as text");
+  const [b, ofB] = open('b', a);
+  const roles = { primary: 'a', wayBack: '', inSync: ['a', 'b'], moves: { a: ofA, b: ofB } };
+  const begun: Upgrade = { number: 1, stage: 'begun', version, service: 'db', ...roles };
+  return { setup, a, b, begun, moves: roles.moves };
+}
+
+/** One whole upgrade, with a cut after each step. The other stories begin at its moments. */
+async function playCourse() {
+  const { setup, a, b, begun, moves } = await openHosts();
+  const after = (host: ThreeDiskHost, step: UpgradeStep, upgrade: Upgrade, input?: Buffer) => {
+    const { end } = answerIn(host.take(setup, step, upgrade, input));
+    return { end, goBack: host.cutAndSave() };
+  };
+  const [untouchedA, untouchedB] = [a.cutAndSave(), b.cutAndSave()];
+  a.start();
+  after(a, 'prepare', begun);
+  for (const host of [a, b]) host.start();
+  after(b, 'prepare', begun);
+  after(a, 'hold', begun);
+  for (const host of [a, b]) host.start();
+  a.sql("insert into deed values ('late')");
+  const streams = () => a.sql('select state from pg_stat_replication') === 'streaming';
+  if (!(await becomesTrue(streams, { limit: 60_000, signal: ALONE.signal })))
+    throw new Error('b does not follow a');
+  a.stop('fast');
+  const stoppedA = after(a, 'stop', begun);
+  const stopped: Upgrade = { ...begun, end: stoppedA.end };
+  const stoppedB = after(b, 'stop', stopped);
+  const convertedA = after(a, 'convert', stopped);
+  const patch = a.take(setup, 'pack', stopped);
+  const linkedB = after(b, 'link', stopped, patch);
+  const opened: Upgrade = { ...stopped, stage: 'open', openedAt: 'today' };
+  const [openA] = [after(a, 'open', opened), after(b, 'open', opened)];
+  const found = [a, b].map((host) => {
+    host.start();
+    return `${host.sql(ROWS)} in ${Number.parseInt(host.sql('show server_version'), 10)}`;
+  });
+  const moments = { untouchedA, untouchedB, stoppedA, stoppedB, convertedA, linkedB, openA };
+  return { setup, a, b, moves, begun, stopped, opened, patch, found, ...moments };
+}
+
+type Course = Awaited<ReturnType<typeof playCourse>>;
+
+let played: Promise<Course> | undefined;
+
+function course(): Promise<Course> {
+  played ??= playCourse();
+  return played;
+}
+
+cutStory('an upgrade with a cut after each step keeps all rows', {
+  needs,
+  async play() {
+    const { found, begun } = await course();
+    return found.map((text) => text.replace(`in ${begun.version}`, 'in the new version'));
+  },
+  survives: ['early late in the new version', 'early late in the new version'],
+  mutants: {},
+});
+
+// The new data share their tables with the old ones by then, and nothing of them is synced.
+cutStory('a cut late in the conversion leaves the way back open', {
+  needs,
+  async play(t) {
+    const { setup, a, stoppedA, stopped } = await course();
+    const halt = upgradeFile('convert-data.ts')(
+      'await syncHost(host);',
+      "throw new Error('halted');",
+    );
+    const halting = await installSetup(folderFor(t), [halt]);
+    stoppedA.goBack();
+    t.throws(() => a.take(halting, 'convert', stopped), { message: /^halted$/m });
+    a.commitJournals();
+    t.deepEqual(a.cutAndRestart(), ['data', 'wal']);
+    a.take(setup, 'undo', stopped);
+    a.start();
+    return a.sql(ROWS);
+  },
+  survives: 'early late',
+  mutants: {},
+});
+
+/** `take` takes one step, and returns its host. No disk may lose anything of that. */
+function stepStory(
+  title: string,
+  take: (course: Course, setup: string) => ThreeDiskHost,
+  mutants: CutStory<readonly DiskName[]>['mutants'],
+): void {
+  cutStory<readonly DiskName[]>(`${title} survives`, {
+    needs,
+    async play(t, edits) {
+      const whole = await course();
+      const setup = edits.length === 0 ? whole.setup : await installSetup(folderFor(t), edits);
+      return take(whole, setup).cutAndRestart();
+    },
+    survives: [],
+    mutants,
+  });
+}
+
+stepStory(
+  'the stored stage',
+  ({ a, convertedA, opened }, setup) => {
+    convertedA.goBack();
+    a.take(setup, 'note', opened);
+    return a;
+  },
+  {
+    'without the sync of the file': {
+      edits: [setupFiles('fsyncSync(file);', '')],
+      leaves: ['etc'],
+    },
+    'without the sync of its directory': {
+      edits: [setupFiles('fsyncSync(directory);', '')],
+      leaves: ['etc'],
+    },
+  },
+);
+
+stepStory(
+  'the preparation',
+  ({ a, untouchedA, begun }, setup) => {
+    untouchedA();
+    a.start();
+    a.take(setup, 'prepare', begun);
+    return a;
+  },
+  {
+    'without its sync': {
+      edits: [upgradeFile('upgrade-request.ts')('await syncHost(host);', '')],
+      leaves: ['etc', 'data'],
+    },
+  },
+);
+
+stepStory(
+  'the conversion of the primary',
+  ({ a, stoppedA, stopped }, setup) => {
+    stoppedA.goBack();
+    a.take(setup, 'convert', stopped);
+    return a;
+  },
+  {
+    'without its sync': {
+      edits: [upgradeFile('convert-data.ts')('await syncHost(host);', '')],
+      leaves: ['data', 'wal'],
+    },
+  },
+);
+
+stepStory(
+  'the conversion of a standby',
+  ({ b, stoppedB, stopped, patch }, setup) => {
+    stoppedB.goBack();
+    b.take(setup, 'link', stopped, patch);
+    return b;
+  },
+  {
+    'without its sync': {
+      edits: [upgradeFile('data-patch.ts')('await syncHost(host);', '')],
+      leaves: ['data', 'wal'],
+    },
+  },
+);
+
+stepStory(
+  'the switch to converted data',
+  ({ b, linkedB, opened }, setup) => {
+    linkedB.goBack();
+    b.take(setup, 'open', opened);
+    return b;
+  },
+  {},
+);
+
+stepStory(
+  'the switch of a standby that needs a copy',
+  ({ b, stoppedB, opened }, setup) => {
+    stoppedB.goBack();
+    b.take(setup, 'open', opened);
+    return b;
+  },
+  {},
+);
+
+stepStory(
+  'the switch to data that were converted by hand',
+  ({ b, untouchedB, moves }, setup) => {
+    untouchedB();
+    b.request(setup, { step: 'adopt', move: moves.b });
+    return b;
+  },
+  {},
+);
+
+stepStory(
+  'the way back after the conversion',
+  ({ a, convertedA, stopped }, setup) => {
+    convertedA.goBack();
+    a.take(setup, 'undo', stopped);
+    return a;
+  },
+  {},
+);
+
+stepStory(
+  'the removal of the old data',
+  ({ a, openA, opened, moves }, setup) => {
+    openA.goBack();
+    // The agent has taken the new data.
+    writeFileSync(join(a.record, 'places'), placesText({ ...moves.a.next, unit: '' }));
+    a.take(setup, 'clean', { ...opened, stage: 'finishing' });
+    return a;
+  },
+  {},
+);
