@@ -2,7 +2,7 @@
 import { breach, type Mutant, type Outcome } from './mutant.ts';
 import { applyEdits, type Sources } from './mutant-sources.ts';
 import type { MutantThread } from './mutant-thread.ts';
-import { typeErrorIn } from './type-error.ts';
+import { typeErrorIn } from './mutant-compiler.ts';
 
 /** The result for one mutant. */
 export interface MutantResult {
