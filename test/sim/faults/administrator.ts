@@ -1,6 +1,6 @@
 // A simulated administrator who gives random orders during a storm, each to the elector that another one names as the
 // leader. After the storm, the administrator ends whatever keeps the cluster from having a master.
-import { SETTLED_AFTER } from '../../../services/elector/src/core/choice/best-survivor.ts';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
 import type { ClusterView } from '../../../services/elector/src/core/facts/view.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -17,16 +17,16 @@ const REPEAT_AFTER = 400;
 export class Administrator {
   readonly #cluster: Cluster;
   readonly #selection: Selection;
+  /** Whether to accept a loss until there is a master, needed or not, as `koi-setup continue-without` does. */
   readonly #isImpatient: boolean;
   #resting = false;
   answered = 0;
-  /** By how much the recovery may be later, since the leader waits before it accepts a loss. */
-  delay = 0;
 
   constructor(cluster: Cluster, selection: Selection) {
     this.#cluster = cluster;
     this.#selection = selection;
-    this.#isImpatient = new Random(cluster.plan.seed, 'impatience').chance(0.5);
+    const impatience = new Random(cluster.plan.seed, 'impatience');
+    this.#isImpatient = cluster.servers !== undefined && impatience.chance(0.5);
   }
 
   /**
@@ -148,9 +148,12 @@ export class Administrator {
     }
     if (view?.waiting.includes('does not send them'))
       this.#restorePassword(() => /(\S+) has commits that this host lacks/.exec(view.waiting)?.[1]);
-    if (view?.waiting.includes('--accept-loss'))
+    if (view?.waiting.includes('--accept-loss')) {
       this.#restorePassword(({ mayLackFrom }) => mayLackFrom);
-    if (view !== undefined && this.#acceptsLoss(view))
+      this.#acceptLoss(view, random);
+    }
+    // D11: all hosts are back, so this order may cost no confirmed commit at any time.
+    if (this.#isImpatient && view !== undefined && view.master === undefined)
       this.#give({ kind: 'accept-loss' }, 'admin', random, () => {});
     sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
   }
@@ -168,13 +171,12 @@ export class Administrator {
   }
 
   /**
-   * D11: all hosts are back, so the order may cost no confirmed commit at any time. An impatient administrator
-   * repeats it until there is a master, as `koi-setup continue-without` does. Otherwise koi has to recover by itself,
-   * unless several members have no usable data: then it cannot know that the others have everything (D8).
+   * D8: if several members have no usable data, koi cannot know that the others have everything. They must have it
+   * all the same: the promise about commits still holds. The administrator names the host, since the leader cannot
+   * tell a member without data from one that is still starting (D11).
    */
-  #acceptsLoss({ master, waiting }: ClusterView): boolean {
+  #acceptLoss({ runners }: ClusterView, random: Random): void {
     const servers = this.#cluster.servers?.all ?? [];
-    if (servers.length === 0 || master !== undefined) return false;
     const lost = servers.filter(({ mark }) => mark.state !== 'good');
     // A standby cannot seal either if the host that had what a power cut took has lost its data or that log.
     const waitsInVain = ({ mayLackFrom, memory }: MysqlServer) =>
@@ -184,9 +186,15 @@ export class Administrator {
     const unusable = servers.filter(
       (server) => lost.includes(server) || (server instanceof MysqlServer && waitsInVain(server)),
     );
-    const isNeeded = unusable.length >= 2 && waiting.includes('--accept-loss');
-    if (isNeeded) this.delay = SETTLED_AFTER;
-    return isNeeded || this.#isImpatient;
+    const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
+    if (unusable.length < 2 || isStarting) return;
+    const sealed = runners.map(({ name, report }) => {
+      const service = report?.services.find(({ replication }) => replication !== undefined);
+      return { name, position: service?.replication?.position ?? '' };
+    });
+    const [best] = sealed.sort((a, b) => compareServiceData(b.position, a.position));
+    if (best === undefined) return;
+    this.#give({ kind: 'promote', runner: best.name, acceptLoss: true }, 'admin', random, () => {});
   }
 
   #insist(command: Command, random: Random, group?: string): void {

@@ -28,6 +28,18 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     promise,
   },
   {
+    name: 'a stopped host outside the set is left out',
+    rule: 'D11',
+    edits: [
+      survivor(
+        'if (charter.stopped.includes(name)) {',
+        'if (charter.stopped.includes(name)) {\nif (!members.includes(name)) continue;',
+      ),
+    ],
+    story: 'a-loss-is-refused-for-a-stopped-replica',
+    promise,
+  },
+  {
     name: 'the data of a host that cannot be master are given up',
     rule: 'D11',
     edits: [
@@ -39,10 +51,12 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: 'a-loss-is-refused-for-a-stopped-host',
     promise,
     cover: {
-      argument:
-        'A stopped member is refused earlier. Kept because its last report may be older than its data.',
+      argument: 'A stopped host is refused earlier, since it may have more than it has reported.',
       edits: [
-        survivor('if (isMember && isStopped) {', 'if (isStopped) continue;\nif (isStopped) {'),
+        survivor(
+          'if (charter.stopped.includes(name)) {',
+          'if (charter.stopped.includes(name)) continue;\nif (!name) {',
+        ),
       ],
     },
   },

@@ -123,7 +123,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     sim.say('storm', 'is over');
     faults.end();
     administrator.putToWork();
-    checkRecovery(cluster, administrator);
+    checkRecovery(cluster);
     proxies.check(cluster);
     if (plan.isMysql === true) checkReadiness(cluster);
     if (plan.calmLasts !== undefined) calm.pass(cluster, plan.calmLasts);
@@ -203,7 +203,7 @@ function checkReadiness(cluster: Cluster): void {
 }
 
 /** Checks that the cluster recovers within a limited time, and stays healthy. */
-function checkRecovery(cluster: Cluster, administrator: Administrator): void {
+function checkRecovery(cluster: Cluster): void {
   const { sim } = cluster;
   const until = sim.now + patience(cluster);
   let since = sim.now;
@@ -212,7 +212,7 @@ function checkRecovery(cluster: Cluster, administrator: Administrator): void {
     if (typeof calm !== 'string' && sim.now >= since + watch(cluster)) return;
     sim.run(sim.now + cluster.times.heartbeat);
     const present = judge(cluster);
-    if (sim.now > until + administrator.delay + watch(cluster)) {
+    if (sim.now > until + watch(cluster)) {
       const late = Math.round(sim.now - until + patience(cluster));
       const text = typeof present === 'string' ? present : 'it goes on changing';
       sim.violate('a cluster comes back', `${late} ms after the last fault: ${text}`);

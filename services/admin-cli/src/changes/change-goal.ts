@@ -64,7 +64,8 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
 export function promotingBest({ acceptLoss = false }): Change {
   if (!acceptLoss)
     throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
-  const advice = 'the data that only hosts that are not heard have are lost for good';
+  const advice =
+    'if no master can be elected otherwise, the last commits of silent hosts are lost for good';
   return {
     call: 'acceptLoss',
     request: {},

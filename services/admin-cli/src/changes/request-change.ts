@@ -124,12 +124,16 @@ async function confirm(session: CommandRun, danger: Danger, group: string): Prom
 async function dataPositions(session: CommandRun, group: string): Promise<readonly string[]> {
   const { cluster } = await askElector(session, 'getCluster', {});
   const runners = cluster === undefined ? [] : clusterOf(cluster, group).runners;
-  return runners.flatMap(({ name, services, reportAge }) => {
+  const positions = runners.flatMap(({ name, services, reportAge }) => {
     const heard = reportAge === undefined ? '' : `, heard ${writeAge(reportAge)} ago`;
     return services
       .filter(({ data }) => data !== '')
       .map((service) => `  ${service.name} on ${name}: ${service.data}${heard}`);
   });
+  const unknown = runners
+    .filter(({ services }) => services.every(({ data }) => data === ''))
+    .map(({ name }) => `  ${name} has reported no data to this leader, and may have more`);
+  return [...positions, ...unknown];
 }
 
 /** Prints how long there was no master before an epoch, if the cluster records that in time. */

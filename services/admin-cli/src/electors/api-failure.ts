@@ -28,7 +28,8 @@ const MAJORITY =
 export const LOST_FOR_GOOD =
   'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others';
 
-const NAME_A_HOST = 'With the name of a runner, the command does not wait for other hosts';
+const NAME_A_HOST =
+  'To give up the data of a host that does not recover, switch it off, or name another runner';
 
 const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   NO_LEADER: MAJORITY,

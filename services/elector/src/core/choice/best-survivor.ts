@@ -112,16 +112,20 @@ function untoldHost(input: LossInput): LossChoice | undefined {
     for (const { name, report } of survivors(input)) {
       const found = serviceIn(report, service);
       if (found === undefined || isSealed(input)(found)) continue;
-      const isMember = members.includes(name);
-      const isStopped = charter.stopped.includes(name);
-      if (isMember && isStopped) {
+      if (charter.stopped.includes(name)) {
         const order = commandFor(charter, `start ${name}`);
-        return refused(`${name} is in sync, but an administrator has stopped it: run ${order}`);
+        return refused(
+          `${name} may have more data, but an administrator has stopped it: run ${order}`,
+        );
       }
-      if (!isMember && (isStopped || report.state === 'failed')) continue;
+      const failed = found.checks?.find(({ result }) => result === 'failed');
       // A server that is still starting reports no data, for any length of time.
-      if (isSettled(name, found, input) && (found.data !== undefined || !isMember)) continue;
-      return notYet(`${service} on ${name} has not reported yet what is on disk`);
+      const isEmpty = !members.includes(name) && failed === undefined;
+      if (isSettled(name, found, input) && (found.data !== undefined || isEmpty)) continue;
+      const cause = found.failure || failed?.text;
+      return notYet(
+        `${service} on ${name} has not reported yet what is on disk${cause ? `: ${cause}` : ''}`,
+      );
     }
   }
   return undefined;

@@ -60,7 +60,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
       const text = `${set.service} waits until ${awaited.join(' and ')} ${verb} what is on disk`;
       return { rule: 'data-awaited', text, until };
     }
-    const order = commandFor(charter, 'promote HOST --accept-loss');
+    const order = commandFor(charter, 'promote --accept-loss');
     const text = `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }

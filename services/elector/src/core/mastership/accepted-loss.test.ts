@@ -12,6 +12,7 @@ interface Host {
   readonly data: string | undefined;
   readonly isUnsealed?: true;
   readonly readReplica?: ReplicationReport['readReplica'];
+  readonly service?: Partial<ServiceReport>;
   readonly report?: Partial<Report>;
 }
 
@@ -20,7 +21,8 @@ type Hosts = Readonly<Record<string, Host>>;
 /** By then r counts as lost. */
 const SILENCE = ABSENT_AFTER + 500;
 
-function reportOf({ data, isUnsealed, readReplica, report }: Host, seal: number): Partial<Report> {
+function reportOf(host: Host, seal: number): Partial<Report> {
+  const { data, isUnsealed, readReplica, report } = host;
   const isReady = data !== undefined && readReplica === undefined;
   const service: ServiceReport = {
     name: 'database',
@@ -41,6 +43,7 @@ function reportOf({ data, isUnsealed, readReplica, report }: Host, seal: number)
       acceptsLoss: false,
       readReplica,
     },
+    ...host.service,
   };
   return { state: isReady ? 'standby' : 'live', services: [service], bulletin: 0, ...report };
 }
@@ -144,7 +147,7 @@ test('D11: a member that does not seal is awaited while its data grow, and count
   t.like(order(), chosen('s'));
 });
 
-test('D11: a host outside the set is awaited too, unless it is stopped, has failed or stays without data', (t) => {
+test('D11: a host outside the set is awaited too, unless it works and stays without data', (t) => {
   const s = { data: '4.1' };
   const empty = { data: undefined };
   const { run, order } = cluster({});
@@ -153,8 +156,25 @@ test('D11: a host outside the set is awaited too, unless it is stopped, has fail
   t.like(order(), NOT_YET);
   run(SETTLED_AFTER, { s, t: empty });
   t.like(order(), chosen('s'));
-  t.like(answerAmong({ s, t: { ...empty, report: { state: 'failed' } } }), chosen('s'));
-  t.like(answerAmong({ s, t: empty }, { stopped: ['t'] }), chosen('s'));
+});
+
+test('D11: a host that cannot tell its data is not left out, and the refusal says why', (t) => {
+  const s = { data: '4.1' };
+  const silent = 'database on t has not reported yet what is on disk';
+  const checks = [{ name: 'answers', result: 'failed', text: 'it is starting up' }] as const;
+  t.like(answerAmong({ s, t: { data: undefined, service: { checks } } }), {
+    ...NOT_YET,
+    text: `${silent}: it is starting up`,
+  });
+  const service = { state: 'failed', failure: 'start has failed' } as const;
+  t.like(answerAmong({ s, t: { data: undefined, service, report: { state: 'failed' } } }), {
+    ...NOT_YET,
+    text: `${silent}: start has failed`,
+  });
+  t.like(answerAmong({ s, t: { data: undefined } }, { stopped: ['t'] }), {
+    ...NEVER,
+    text: 't may have more data, but an administrator has stopped it: run "koi-admin start t"',
+  });
 });
 
 test('D11: no loss is accepted if a member that has everything only cannot be master now', (t) => {

@@ -337,7 +337,7 @@ test('D9: a host with less than it has reported has not sealed, until somebody a
     driver.core.cluster(now).waiting,
     'database on s has less on disk (4.2) than it has reported (4.9), as after a return to a snapshot. ' +
       'database waits for r: the last confirmed commits may exist only there. ' +
-      'To lose them and continue: "koi-admin promote HOST --accept-loss"',
+      'To lose them and continue: "koi-admin promote --accept-loss"',
   );
   driver.order({ kind: 'promote', runner: 's', acceptLoss: true }, now);
   driver.storeAll(['b', 'c'], now);
