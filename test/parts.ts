@@ -137,6 +137,14 @@ export const PARTS: readonly Part[] = [
     needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
   },
   {
+    name: 'booted',
+    gate: 'change',
+    lane: BOOTING,
+    paths: ['test/booted'],
+    tests: 'installation, upgrades, faults and changes of booted hosts, under a writing client',
+    needs: `${FOR_GUESTS}, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+  },
+  {
     name: 'clients',
     gate: 'release',
     lane: WAITING,
@@ -165,7 +173,7 @@ export const PARTS: readonly Part[] = [
     name: 'systemd',
     gate: 'release',
     lane: BOOTING,
-    paths: ['test/systemd', 'test/nightly-systemd'],
+    paths: ['test/systemd'],
     tests: 'the guides, takeovers from other managers and the packages, on booted hosts',
     needs: FOR_GUESTS,
   },

@@ -31,7 +31,7 @@ export const handoverSystemdFigure: Figure = {
   name: 'handover-systemd',
   rounds: 10,
   async measure(rounds, note) {
-    const cluster = await GuestCluster.openReady(trialPackage(), '1600ms');
+    const cluster = await GuestCluster.openReady(trialPackage(), 'masterLease: 1600ms');
     try {
       const gaps = new Map<Way, Duration[]>(ways.map((way) => [way, []]));
       for (let round = 0; round < rounds; round += 1) {

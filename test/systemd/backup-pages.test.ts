@@ -8,6 +8,7 @@ import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
+import { PostgresGuests } from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -72,6 +73,8 @@ async function restoreCluster(tool: Tool, moment: string): Promise<void> {
     runners.some(({ name, promoted }) => name === a.name && promoted),
   );
   await cluster.typeLines(restoring.lines('start-others'));
+  // One standby is enough for a failover, while the other may still restore its backup.
+  await new PostgresGuests(cluster).untilInSync();
   await untilReady();
 }
 

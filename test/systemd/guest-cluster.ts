@@ -5,6 +5,7 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -29,12 +30,6 @@ import { GuestFolder } from './guest-folder.ts';
 import { makeCommonLayer, writeHostNames } from './guest-layer.ts';
 
 export const guestNames = ['a', 'b', 'c'] as const;
-
-/**
- * The longest time without a master in a clean change. It must not need a lost lease. The limit allows for a
- * busy machine; the benchmarks measure it exactly.
- */
-export const CLEAN_GAP_MAX: Duration = 1_500;
 
 const lookEvery: Duration = 50;
 const lookEveryMax: Duration = 1_000;
@@ -183,9 +178,9 @@ export class GuestCluster {
     await this.typeEverywhere(() => `rm -rf /etc/koi/services/${name}`);
   }
 
-  /** Types a line on all guests. */
+  /** Types a line on all running guests. */
   async typeEverywhere(lineFor: (guest: Guest) => string): Promise<void> {
-    await Promise.all(this.others().map((guest) => guest.type(lineFor(guest))));
+    await Promise.all(this.running.map((guest) => guest.type(lineFor(guest))));
   }
 
   /** Types lines of the manual, one after the other. Returns the output of each. */
@@ -205,6 +200,15 @@ export class GuestCluster {
     return before;
   }
 
+  /** Shuts a guest down in order. */
+  async shutDown(name: string): Promise<void> {
+    const { ended } = this.guest(name);
+    // The shutdown may kill the process that runs this command.
+    await this.guest(name).attempt('systemctl poweroff');
+    const code = await ended;
+    if (code !== 0) throw new Error(`the shutdown of ${name} has ended with ${code}`);
+  }
+
   /** Boots a guest again, after a power failure, a shutdown or a reboot. */
   async switchOn(name: string): Promise<void> {
     // As if the file were in /run, because its process no longer exists.
@@ -220,15 +224,37 @@ export class GuestCluster {
 
   /** The leader's view of the cluster. Undefined if nobody leads. */
   async ask(): Promise<Cluster | undefined> {
-    const living = this.others().filter((guest) => guest.runs);
-    const socketOf = (guest: Guest) => `unix:${guest.path('/run/koi-elector/elector.sock')}`;
-    const targets = new Map(living.map((guest) => [guest.name, socketOf(guest)]));
-    const of = [...targets.values()].join();
-    if (this.#admin?.of !== of) {
-      this.#admin?.client.close();
-      this.#admin = { of, client: new TestAdmin(targets) };
-    }
-    return await this.#admin.client.cluster([...targets.keys()]);
+    return await this.#client().cluster(this.running.map(({ name }) => name));
+  }
+
+  /** The master and the members in the leader's view. The names of each kind are sorted and joined: "abc". */
+  async membership() {
+    const { master, epoch, electors, runners, maintenance } = await this.until(
+      'one leads',
+      ({ leader }) => leader !== '',
+    );
+    const namesOf = (all: readonly { name: string }[]) =>
+      all
+        .map(({ name }) => name)
+        .toSorted()
+        .join('');
+    return { master, epoch, maintenance, electors: namesOf(electors), runners: namesOf(runners) };
+  }
+
+  /**
+   * Throws unless the old master has stepped down without losing its lease, as the new one's elector knows it. On a
+   * busy machine the duration of a change cannot show that: the benchmarks measure it.
+   */
+  async requireStepDown({ from, to }: Pick<Handover, 'from' | 'to'>, since: Instant) {
+    const events = await this.untilTrue(`${to} knows of its election`, async () => {
+      const request = { since: timestampFromMs(since) };
+      const known = (await this.#client().of(to).listEvents(request)).events;
+      return known.some((one) => one.subject === to && one.choiceReason) ? known : undefined;
+    });
+    const told = events.map(({ text }) => text).join('\n');
+    const isLost = events.some(({ subject, rule }) => subject === from && rule === 'lease-lost');
+    if (isLost || !told.includes(`${from} has stepped down`))
+      throw new Error(`${from} has not handed over in order:\n${told}`);
   }
 
   /** Waits until the leader's view of the cluster fulfils a condition. Returns that view. */
@@ -337,6 +363,17 @@ export class GuestCluster {
     this.#admin?.client.close();
     await this.#folder.close();
     this.network.close();
+  }
+
+  #client(): TestAdmin {
+    const socketOf = (guest: Guest) => `unix:${guest.path('/run/koi-elector/elector.sock')}`;
+    const targets = new Map(this.running.map((guest) => [guest.name, socketOf(guest)]));
+    const of = [...targets.values()].join();
+    if (this.#admin?.of !== of) {
+      this.#admin?.client.close();
+      this.#admin = { of, client: new TestAdmin(targets) };
+    }
+    return this.#admin.client;
   }
 
   async #setUp(host: string, line: string, timing: string): Promise<void> {

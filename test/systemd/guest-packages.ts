@@ -1,11 +1,14 @@
 // Provides Debian packages for guests, which have no internet access, so that they can use `apt install`.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { guestBase } from './guest-base.ts';
 import type { GuestCluster } from './guest-cluster.ts';
 
-/** Gives all guests the files that `apt install` needs for some packages. */
+/**
+ * Gives all guests an archive with only these packages and what they need. With Debian's whole list, each call of apt
+ * in each guest would take seconds longer.
+ */
 export async function fetchPackages(
   cluster: Pick<GuestCluster, 'shared' | 'typeEverywhere'>,
   ...names: string[]
@@ -13,7 +16,8 @@ export async function fetchPackages(
   const folder = join(cluster.shared, 'packages');
   const lists = join(folder, 'var/lib/apt');
   const archives = join(folder, 'var/cache/apt');
-  for (const path of [join(lists, 'lists/partial'), join(archives, 'archives/partial')]) {
+  const debs = join(archives, 'archives');
+  for (const path of [join(lists, 'lists/partial'), join(debs, 'partial')]) {
     mkdirSync(path, { recursive: true });
   }
   const options = [
@@ -23,7 +27,6 @@ export async function fetchPackages(
     `Dir::Etc::sourcelist=${join(guestBase(), 'etc/apt/sources.list')}`,
     'Dir::Etc::sourceparts=/dev/null',
     'APT::Sandbox::User=root',
-    // Each guest would have to read the descriptions of all packages.
     'Acquire::Languages=none',
     // Another test may be downloading packages with the same Debian system.
     'DPkg::Lock::Timeout=300',
@@ -32,5 +35,12 @@ export async function fetchPackages(
     execFileSync('apt-get', [...options, ...words], { stdio: 'pipe' });
   apt('update');
   apt('install', '-y', '--download-only', ...names);
-  await cluster.typeEverywhere(() => `cp -r '${folder}'/. /`);
+  const scan = ['--hash', 'sha256', '.'];
+  writeFileSync(
+    join(debs, 'Packages'),
+    execFileSync('dpkg-scanpackages', scan, { cwd: debs, stdio: 'pipe' }),
+  );
+  await cluster.typeEverywhere(
+    () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
+  );
 }

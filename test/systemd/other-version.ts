@@ -1,11 +1,11 @@
 // Makes packages of other versions for tests of upgrades and downgrades: the current one with another number,
-// the first version, and a possible later one. The last one is made quickly by replacing the programs in the
+// the first and the last release, and a possible later one. That one is made quickly by replacing the programs in the
 // current package.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { build, FIRST_RELEASE, git, unpackRelease } from './released-programs.ts';
+import { build, FIRST_RELEASE, git, LAST_RELEASE, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
@@ -22,6 +22,21 @@ const LATER: readonly (readonly [string, string, string])[] = [
     "  manual: w.flag,\n  motto: { toWire: () => 'later', fromWire: () => 'later' },",
   ],
 ];
+
+/** Makes the package of a release in a new directory, by the release's own recipe. Returns its path. */
+async function packRelease(commit: string, place: string, ...options: readonly string[]) {
+  mkdirSync(place);
+  unpackRelease(commit, place);
+  const made = `${git('show', '--no-patch', '--format=%ct', commit)}`.trim();
+  const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
+  const said = await inside(place, [...command, ...options], { SOURCE_DATE_EPOCH: made });
+  return join(place, 'made', basename(said.trim()));
+}
+
+/** The package of the last release, with another number. */
+export function lastReleasePackage(folder: string, version: string): Promise<string> {
+  return packRelease(LAST_RELEASE, join(folder, 'last'), '--deb', '--version', version);
+}
 
 /** Makes the packages in a directory. */
 export class PackageMaker {
@@ -41,17 +56,14 @@ export class PackageMaker {
 
   /** The package of the first version, with another number. */
   async first(version: string): Promise<string> {
-    const place = this.#makeFolder('first');
-    unpackRelease(FIRST_RELEASE, place);
-    const made = `${git('show', '--no-patch', '--format=%ct', FIRST_RELEASE)}`.trim();
-    const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
-    const said = await inside(place, command, { SOURCE_DATE_EPOCH: made });
-    return this.#repack(version, { deb: join(place, 'made', basename(said.trim())) });
+    const deb = await packRelease(FIRST_RELEASE, join(this.#folder, 'first'));
+    return this.#repack(version, { deb });
   }
 
   /** A later version with another protocol and one more field in the charter. */
   async after(version: string): Promise<string> {
-    const place = this.#makeFolder('after');
+    const place = join(this.#folder, 'after');
+    mkdirSync(place);
     copySources(place);
     for (const [file, text, later] of LATER) {
       const path = join(place, file);
@@ -93,11 +105,5 @@ export class PackageMaker {
     execFileSync('dpkg-deb', ['--root-owner-group', '-Znone', '--build', unpacked, made]);
     rmSync(unpacked, { recursive: true });
     return made;
-  }
-
-  #makeFolder(name: string): string {
-    const path = join(this.#folder, name);
-    mkdirSync(path);
-    return path;
   }
 }

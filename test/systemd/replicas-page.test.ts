@@ -8,12 +8,11 @@ import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
+import { DATABASE, passfileLine } from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
 const page = new MarkedPage('guides/replicas.md');
-const DATABASE =
-  'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
 const MAIN_SITE = ['a', 'b', 'e'];
 
 let cluster: GuestCluster;
@@ -68,7 +67,7 @@ test.before('install', async (t) => {
     'a',
     `koi-admin promote a --wait && mkdir -p new/50-postgresql &&
       printf '${DATABASE}' >new/50-postgresql/koi-service.yaml &&
-      echo '*:*:*:koi:secret' | install -o postgres -m 600 /dev/stdin /etc/koi/postgresql.pass &&
+      ${passfileLine('secret')} &&
       koi-setup copy-services --from new`,
   );
   await cluster.until('all are in sync', ({ replicated }) => replicated[0]?.inSync.length === 2);

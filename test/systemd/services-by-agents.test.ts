@@ -4,10 +4,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
-import { assertWithin } from '../deadline.ts';
 import { ADDRESS, AgentServices } from './agent-services.ts';
 import { missingForGuests } from './guest-base.ts';
-import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
+import { GuestCluster } from './guest-cluster.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -27,11 +26,11 @@ test.afterEach.always('one master at a time', (t) => {
 });
 
 /** Waits until another host is master, and checks that the change was clean. Returns the new master. */
-async function handsOver(t: ExecutionContext, master: string): Promise<string> {
-  const { to, gap, whole } = await agents.untilHandover(master);
-  t.true(whole, 'the unit was left its time to stop');
-  assertWithin('the handover', gap, CLEAN_GAP_MAX);
-  return to;
+async function handsOver(t: ExecutionContext, master: string, since: number): Promise<string> {
+  const handover = await agents.untilHandover(master);
+  t.true(handover.whole, 'the unit was left its time to stop');
+  await cluster.requireStepDown(handover, since);
+  return handover.to;
 }
 
 /** The command that keeps systemd from restarting koi-runner, or permits it again. */
@@ -83,6 +82,7 @@ here('a switchover waits for the unit, also where koi-runner is killed meanwhile
   const { network } = cluster;
   const known = [ADDRESS, 'lladdr', network.macOf(master), 'dev', 'eth0', 'nud', 'reachable'];
   network.run(neighbour, 'ip', 'neigh', 'replace', ...known);
+  const since = Date.now();
   // The host has lost leases before, so it needs --force.
   const switchover = cluster.guest(neighbour).type(`koi-admin promote --force ${next}`);
   await cluster.untilTrue('the unit is told to stop', async () => {
@@ -93,7 +93,7 @@ here('a switchover waits for the unit, also where koi-runner is killed meanwhile
   t.is(await guest.property('slow', 'ActiveState'), 'deactivating');
   t.is(await guest.property('koi-runner', 'ActiveState'), 'active', 'it waits for no unit');
   await switchover;
-  t.is(await handsOver(t, master), next);
+  t.is(await handsOver(t, master, since), next);
   await cluster.untilTrue('the neighbour knows where the address is', async () => {
     return network.neighbour(neighbour, ADDRESS) === network.macOf(next) || undefined;
   });
@@ -101,8 +101,7 @@ here('a switchover waits for the unit, also where koi-runner is killed meanwhile
 
 here('a host that shuts down leaves the unit its time to stop', async (t) => {
   const { master } = await cluster.untilSettled();
-  const { ended } = cluster.guest(master);
-  await cluster.guest(master).attempt('systemctl poweroff');
-  t.is(await ended, 0);
-  await handsOver(t, master);
+  const since = Date.now();
+  await cluster.shutDown(master);
+  await handsOver(t, master, since);
 });

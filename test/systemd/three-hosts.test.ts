@@ -3,10 +3,9 @@
 
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { assertWithin } from '../deadline.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
-import { CLEAN_GAP_MAX, GuestCluster, guestNames } from './guest-cluster.ts';
+import { GuestCluster, guestNames } from './guest-cluster.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -136,10 +135,10 @@ here('removed, it hands over and stops; purged, it leaves nothing', async (t) =>
       const kept = await guest.type('ls /etc/koi/tls/host.key /var/lib/koi/elector-record || true');
       t.is(kept !== '', line.includes('remove'), 'a removal keeps what is configured');
     }
-    const { from, gap } = await cluster.untilHandover(since);
-    t.is(from, master);
+    const handover = await cluster.untilHandover(since);
+    t.is(handover.from, master);
     const left = [...(await filesOf(master))].filter((path) => !filesBefore.get(master)?.has(path));
     t.deepEqual(left, []);
-    assertWithin('the handover', gap, CLEAN_GAP_MAX);
+    await cluster.requireStepDown(handover, since);
   }
 });

@@ -1,7 +1,7 @@
 // Tests docs/guides/mysql.md on hosts with the places of Red Hat's family: the server is not in the PATH, its socket is
 // in the data directory, and only the first host has data. The programs are Debian's.
-import { fetchPackages } from '../systemd/guest-packages.ts';
-import { testSqlPage } from '../systemd/sql-page.ts';
+import { fetchPackages } from './guest-packages.ts';
+import { testSqlPage } from './sql-page.ts';
 
 const PACKAGES = ['mariadb-server', 'mariadb-backup', 'openssl'];
 

@@ -9,9 +9,9 @@ import { promisify } from 'node:util';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
-import { missingForGuests } from '../systemd/guest-base.ts';
-import { copySources, inside } from '../systemd/source-copy.ts';
-import { trialPackage } from '../systemd/trial-package.ts';
+import { missingForGuests } from './guest-base.ts';
+import { copySources, inside } from './source-copy.ts';
+import { trialPackage } from './trial-package.ts';
 
 const run = promisify(execFile);
 const here = skipIfMissing(test, missingForGuests());

@@ -1,26 +1,15 @@
-// Tests faults of daemons and hosts with the shipped systemd units: daemons are killed, hang or fail at each
-// start; hosts lose power, reboot and shut down. There must never be two masters, and everything must recover.
+// The second chapter: faults of daemons and hosts with the shipped systemd units. Daemons are killed, hang or fail at
+// each start; hosts lose power and reboot. There must never be two masters, and no confirmed row may be lost.
+import type { ExecutionContext } from 'ava';
+import { REBOOTED } from '../systemd/guest.ts';
+import { guestNames } from '../systemd/guest-cluster.ts';
+import { cluster, database, here, serverStart } from './story-hosts.ts';
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import test, { type ExecutionContext } from 'ava';
-import { assertWithin } from '../deadline.ts';
-import { REBOOTED } from './guest.ts';
-import { missingForGuests } from './guest-base.ts';
-import { CLEAN_GAP_MAX, GuestCluster } from './guest-cluster.ts';
-import { trialPackage } from './trial-package.ts';
-
-const here = skipIfMissing(test.serial, missingForGuests());
-let cluster: GuestCluster;
-
-test.before('install', async (t) => {
-  t.timeout(600_000);
-  cluster = await GuestCluster.openReady(trialPackage());
-});
-test.after.always('remove', async () => await cluster?.close());
-test.afterEach.always('one master at a time', (t) => {
-  t.deepEqual(cluster.faults(), []);
-});
+/** Waits until all hosts work again, and checks the rows. Resolves with the master. */
+async function recovers(t: ExecutionContext): Promise<string> {
+  await cluster.untilSettled();
+  return await database.assertNoLoss(t, guestNames);
+}
 
 /** Sends a signal to a unit's main process, and waits until another one is ready. */
 async function untilReplaced(name: string, unit: string, signal: string): Promise<void> {
@@ -36,9 +25,9 @@ async function untilReplaced(name: string, unit: string, signal: string): Promis
 
 /** Waits until another host is master, and checks that the change was clean. */
 async function handsOver(t: ExecutionContext, master: string, since: number): Promise<void> {
-  const { from, gap } = await cluster.untilHandover(since);
-  t.is(from, master);
-  assertWithin('the handover', gap, CLEAN_GAP_MAX);
+  const handover = await cluster.untilHandover(since);
+  t.is(handover.from, master);
+  await cluster.requireStepDown(handover, since);
 }
 
 /** The scripts that demote both services of a guest. */
@@ -50,6 +39,7 @@ here('a daemon that is killed is back within the lease, and no service notices',
   const { master, epoch } = await cluster.untilSettled();
   const web = await cluster.webProcess(master);
   t.not(web, '');
+  const server = await serverStart(master);
   for (const unit of ['koi-runner', 'koi-elector']) {
     const since = Date.now();
     await untilReplaced(master, unit, 'KILL');
@@ -58,6 +48,8 @@ here('a daemon that is killed is back within the lease, and no service notices',
     t.deepEqual(cluster.scriptsSince(since), [], unit);
   }
   t.is(await cluster.webProcess(master), web);
+  t.is(await serverStart(master), server);
+  await recovers(t);
 });
 
 here('a daemon that hangs is replaced by the watchdog', async (t) => {
@@ -77,7 +69,7 @@ here('a daemon that hangs is replaced by the watchdog', async (t) => {
   ] as const) {
     t.regex(await cluster.guest(name).journal(unit, since), /Watchdog timeout \(limit 20s\)/);
   }
-  await cluster.untilSettled();
+  await recovers(t);
 });
 
 here(
@@ -100,7 +92,7 @@ here(
     await guest.type(
       `cp /root/good.js ${program} && systemctl reset-failed koi-runner && systemctl start koi-runner`,
     );
-    await cluster.untilSettled();
+    await recovers(t);
   },
 );
 
@@ -110,26 +102,22 @@ here('systemctl stop of the master hands over', async (t) => {
   await cluster.guest(master).type('systemctl stop koi-runner koi-elector');
   await handsOver(t, master, since);
   // The process that resets the priority of services checks once more whether any are left.
-  await sleep(1_000);
-  t.is(await cluster.guest(master).type('pgrep -c koi- || true'), '0\n');
+  await cluster.untilTrue(`no process of koi is left on ${master}`, async () => {
+    return (await cluster.guest(master).type('pgrep -c koi- || true')) === '0\n' || undefined;
+  });
   await cluster.guest(master).type('systemctl start koi-elector koi-runner');
-  await cluster.untilSettled();
+  await recovers(t);
 });
 
-here('a host that shuts down or reboots hands over, and comes back by itself', async (t) => {
-  for (const [line, code] of [
-    ['systemctl reboot', REBOOTED],
-    ['systemctl poweroff', 0],
-  ] as const) {
-    const { master } = await cluster.untilSettled();
-    const since = Date.now();
-    const { ended } = cluster.guest(master);
-    await cluster.guest(master).attempt(line);
-    t.is(await ended, code);
-    await handsOver(t, master, since);
-    await cluster.switchOn(master);
-    await cluster.untilSettled();
-  }
+here('a host that reboots hands over, and comes back by itself', async (t) => {
+  const { master } = await cluster.untilSettled();
+  const since = Date.now();
+  const { ended } = cluster.guest(master);
+  await cluster.guest(master).attempt('systemctl reboot');
+  t.is(await ended, REBOOTED);
+  await handsOver(t, master, since);
+  await cluster.switchOn(master);
+  await recovers(t);
 });
 
 here('a host that loses its power is replaced, and stands by when it is back', async (t) => {
@@ -140,5 +128,5 @@ here('a host that loses its power is replaced, and stands by when it is back', a
   t.log(`nobody was master for ${gap.toFixed()} ms`);
   const after = await cluster.untilSettled();
   await cluster.switchOn(master);
-  t.is((await cluster.untilSettled()).master, after.master);
+  t.is(await recovers(t), after.master);
 });

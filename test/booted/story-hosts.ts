@@ -1,0 +1,57 @@
+// The one set of booted hosts on which all chapters of booted.test.ts play. d is off until it is added.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test from 'ava';
+import { GuestCluster, guestNames } from '../systemd/guest-cluster.ts';
+import { lastReleasePackage } from '../systemd/other-version.ts';
+import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { trialPackage } from '../systemd/trial-package.ts';
+import { missingForUpgrades, NEWEST_HOME, UpgradeCluster } from '../systemd/upgrade-cluster.ts';
+
+export const here = skipIfMissing(
+  test.serial,
+  missingForUpgrades([NEWEST_HOME]),
+  missingRelease(LAST_RELEASE),
+);
+
+/** The last release gets this number, since it may have the same as the current version. */
+export const LAST_VERSION = '0.0.9';
+
+export let cluster: GuestCluster;
+export let database: UpgradeCluster;
+/** The path of the current package on this machine. */
+export let presentPackage: string;
+/** The path of the last release's package in all guests. */
+export let lastPackage: string;
+
+test.before('boot, and install PostgreSQL', async (t) => {
+  t.timeout(900_000);
+  presentPackage = trialPackage();
+  cluster = await GuestCluster.open(presentPackage, [...guestNames, 'd']);
+  database = new UpgradeCluster(cluster);
+  [lastPackage] = await Promise.all([
+    lastReleasePackage(cluster.shared, LAST_VERSION),
+    database.installServers(),
+  ]);
+  // needrestart has its own test. Here it would check all processes after each installation.
+  await cluster.typeEverywhere(() => 'rm /etc/apt/apt.conf.d/99needrestart');
+  await database.addVersion(NEWEST_HOME);
+  await cluster.shutDown('d');
+  cluster.untilMax = 120_000;
+});
+
+test.after.always('remove', async () => await database?.close());
+
+export function type(host: string, line: string): Promise<string> {
+  return cluster.guest(host).type(line);
+}
+
+/** When the server of a host has started. */
+export function serverStart(host: string): Promise<string> {
+  return database.sql(host, 'select pg_postmaster_start_time()');
+}
+
+test.afterEach.always('explain', async (t) => {
+  if (t.passed) return;
+  t.log((await cluster.guest('b').attempt('koi-admin events | tail -n 40')).out);
+  t.log(cluster.tell());
+});
