@@ -121,3 +121,36 @@ test('a standby from a backup does not replay what the old primary archived afte
   t.notRegex(trial.said('c'), /of no use/);
   t.is(trial.rows('c'), '1');
 });
+
+test('a standby from a backup passes two forks, one of them at the first byte of a segment', async (t) => {
+  const { trial, archive } = await archivingTrial(t);
+  const backup = trial.fileOf('a', 'backup');
+  asPostgres('mkdir', '-m', '700', backup);
+  const socket = trial.fileOf('a', 'sockets');
+  const reset = trial.configure('a', 'pg_hba.conf', 'local replication all peer');
+  asPostgres(`${BIN}/pg_basebackup`, '-h', socket, '-D', backup, '-c', 'fast', '--no-sync');
+  reset();
+  trial.write('a', '1');
+  const end = trial.sql('a', 'select pg_switch_wal()');
+  for (const host of ['b', 'c'] as const)
+    await trial.untilAnswers(host, `select pg_last_wal_replay_lsn() >= '${end}'`, 't');
+  for (const host of ['b', 'c'] as const) trial.kill(host);
+  trial.sql('a', "set synchronous_commit = local; insert into deed values ('lost')");
+  const segment = trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
+  await trial.until('a archives', () => existsSync(join(archive, segment)), []);
+  trial.kill('a');
+  for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
+  trial.mustPromote('b');
+  await trial.untilFollows('c');
+  trial.write('b', '2');
+  trial.run('b', 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote('c');
+  t.log(readFileSync(trial.fileOf('c', 'data/pg_wal/00000003.history'), 'utf8'));
+
+  trial.files.write(trial.fileOf('a', 'data.koi'), 'broken\n');
+  trial.enter('a', [], { restore: `cp -aT ${backup}` });
+  await trial.untilFollows('a');
+  t.regex(trial.said('a'), /restores a backup to /);
+  t.notRegex(trial.said('a'), /of no use/);
+  t.is(trial.rows('a'), '1 2');
+});

@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { forkSegments } from '../../core/postgresql/wal-names.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { makeDirectory, syncFileSystems } from '../../io/data-directory.ts';
-import { namesIn, replaceDurably, writtenAt } from '../../io/owned-files.ts';
+import { namesIn, replaceDurably, textOf, writtenAt } from '../../io/owned-files.ts';
 import { outputOf, runProgram } from '../../io/programs.ts';
 import { childrenOf, killAllIn } from '../../io/server-processes.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
@@ -106,6 +106,22 @@ async function reachesPrimary(
   return false;
 }
 
+/**
+ * A backup of a primary ends in the timeline in which it has begun. A replay that leaves this timeline before it is
+ * consistent never finds that end, and PostgreSQL follows the primary for ever without a complaint. Returns a function
+ * that takes the server's lines, and says whether that has happened.
+ */
+function watchForMissedEnd(copy: string): (line: string) => boolean {
+  const label = textOf(join(copy, 'backup_label')) ?? '';
+  const [, own] = /^BACKUP FROM: primary$.*^START TIMELINE: (\d+)$/ms.exec(label) ?? [];
+  let isConsistent = false;
+  return (line) => {
+    isConsistent ||= line.includes('consistent recovery state reached');
+    const [, streamed] = /started .*streaming .* on timeline (\d+)/.exec(line) ?? [];
+    return !isConsistent && Number(streamed) > Number(own);
+  };
+}
+
 async function replay(instance: Instance, copy: string, task: JobTask): Promise<void> {
   // The configuration may be in the data directory.
   const inCopy = existsSync(instance.places.rules)
@@ -117,9 +133,10 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
     task,
   );
   let isHopeless = false;
+  const missesEnd = watchForMissedEnd(copy);
   const takesLine = (line: string) => {
     // The primary has left the backup's timeline before its end.
-    isHopeless ||= line.includes(' forked ');
+    isHopeless ||= line.includes(' forked ') || missesEnd(line);
     return line.includes(' LOG: ');
   };
   const running = runProgram(instance.program('postgres'), words, { takesLine }).finally(() => {

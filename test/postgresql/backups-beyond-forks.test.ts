@@ -1,0 +1,47 @@
+// Tests standbys that start from a backup which the primary's history has left, wholly or in part.
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ExecutionContext } from 'ava';
+import { test } from './namespaced-test.ts';
+import { asPostgres } from './postgres-files.ts';
+import { PostgresTrial } from './postgres-trial.ts';
+
+/** Twice the time after which koi gives up a replay that gets nothing. */
+const decideMax = 60_000;
+
+/** The primary writes, as it does in production. Resolves with whether c has given up the backup, or follows. */
+async function decides(t: ExecutionContext, trial: PostgresTrial, backup: string) {
+  trial.kill('c');
+  trial.forgetOutput('c');
+  trial.files.write(trial.fileOf('c', 'data.koi'), 'broken\n');
+  trial.enter('c', [], { restore: `cp -aT ${backup}` });
+  const start = performance.now();
+  while (!/of no use/.test(trial.said('c')) && performance.now() < start + decideMax) {
+    trial.sql('b', "set synchronous_commit = local; insert into deed values ('more')");
+    if (trial.run('c', 'status').code === 92) trial.run('c', 'start');
+    await sleep(1_000);
+  }
+  t.log(`${Math.round(performance.now() - start)} ms`, trial.said('c'), trial.health('c').progress);
+  t.log(trial.sql('b', 'select application_name, state, replay_lsn from pg_stat_replication'));
+  return /of no use/.test(trial.said('c'));
+}
+
+test('a backup during which the histories parted is given up, although the primary writes', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  await trial.settle();
+  const backup = trial.fileOf('a', 'backup');
+  asPostgres('mkdir', '-m', '700', backup);
+  trial.configure('a', 'pg_hba.conf', 'local replication all peer');
+  const words = ['-h', trial.fileOf('a', 'sockets'), '-D', backup, '-c', 'fast', '-N', '-r', '3M'];
+  const tool = trial.startClient(t, 'a', 'pg_basebackup', ...words);
+  await trial.until('the backup has begun', () => existsSync(`${backup}/backup_label`), []);
+  trial.write('a', '1');
+  await sleep(300);
+  for (const host of ['b', 'c'] as const) trial.kill(host);
+  t.is(tool.exitCode, null);
+  await trial.until('the backup has ended', () => tool.exitCode === 0, []);
+  trial.kill('a');
+  for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
+  trial.mustPromote('b');
+  t.true(await decides(t, trial, backup));
+});
