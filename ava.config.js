@@ -4,9 +4,12 @@ import { QUICK, TOGETHER } from './test/quick-tests.ts';
 import { RESULTS_FILE, recordResults } from './test/results.ts';
 
 const FIRST = [
+  'test/postgresql/one-cluster',
+  'test/mysql-family/mysql-data',
+  'test/mysql-family/mysql-by-hand',
+  'test/mysql-family/mariadb-data',
   'test/hosts/faults',
   'test/e2e/restarts',
-  'test/postgresql/one-cluster',
   'services/runner/src/io/lost-lease/lost-lease-stories',
   'test/hosts/forecast-faults',
   'test/booted/booted',
@@ -16,7 +19,9 @@ const FIRST = [
   'test/systemd/takeover',
   'test/systemd/upgrade-faults',
   'test/systemd/upgrade',
-  'test/sim/sim',
+  'test/mutants/elector-mutants',
+  'test/mutants/other-mutants',
+  'test/sim/storms',
   'test/sim/scenarios/scenarios',
   'test/quick',
   'test/sim/fuzz-seeds',

@@ -1,5 +1,5 @@
 // Tests `koi-admin init` with a fake ssh that runs the commands on this machine, and programs that record their calls.
-// test/systemd/new-cluster.test.ts uses real hosts.
+// test/booted/new-hosts.ts uses real hosts.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,6 @@
 // Tests the upgrade of a cluster with MariaDB.
-import { MARIADB } from './server-kind.ts';
+
 import { testUpgrade } from './release-stories.ts';
+import { MARIADB } from './server-kind.ts';
 
 testUpgrade(MARIADB);

@@ -1,5 +1,6 @@
 // Tests the upgrade of a cluster with MySQL.
-import { MYSQL } from './server-kind.ts';
+
 import { testUpgrade } from './release-stories.ts';
+import { MYSQL } from './server-kind.ts';
 
 testUpgrade(MYSQL);

@@ -145,7 +145,6 @@ test('a standby from a backup passes two forks, one of them at the first byte of
   trial.write('b', '2');
   trial.run('b', 'demote', { KOI_REASON: 'planned' });
   trial.mustPromote('c');
-  t.log(readFileSync(trial.fileOf('c', 'data/pg_wal/00000003.history'), 'utf8'));
 
   trial.files.write(trial.fileOf('a', 'data.koi'), 'broken\n');
   trial.enter('a', [], { restore: `cp -aT ${backup}` });

@@ -1,7 +1,6 @@
-// Tests standbys that start from a backup which the primary's history has left, wholly or in part.
+// Tests a standby that starts from a backup whose end the primary's history has left out.
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ExecutionContext } from 'ava';
 import { test } from './namespaced-test.ts';
 import { asPostgres } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
@@ -9,8 +8,8 @@ import { PostgresTrial } from './postgres-trial.ts';
 /** Twice the time after which koi gives up a replay that gets nothing. */
 const decideMax = 60_000;
 
-/** The primary writes, as it does in production. Resolves with whether c has given up the backup, or follows. */
-async function decides(t: ExecutionContext, trial: PostgresTrial, backup: string) {
+/** The primary writes, as it does in production. Resolves with whether c has given up the backup. */
+async function givesUp(trial: PostgresTrial, backup: string): Promise<boolean> {
   trial.kill('c');
   trial.forgetOutput('c');
   trial.files.write(trial.fileOf('c', 'data.koi'), 'broken\n');
@@ -21,8 +20,6 @@ async function decides(t: ExecutionContext, trial: PostgresTrial, backup: string
     if (trial.run('c', 'status').code === 92) trial.run('c', 'start');
     await sleep(1_000);
   }
-  t.log(`${Math.round(performance.now() - start)} ms`, trial.said('c'), trial.health('c').progress);
-  t.log(trial.sql('b', 'select application_name, state, replay_lsn from pg_stat_replication'));
   return /of no use/.test(trial.said('c'));
 }
 
@@ -43,5 +40,5 @@ test('a backup during which the histories parted is given up, although the prima
   trial.kill('a');
   for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
   trial.mustPromote('b');
-  t.true(await decides(t, trial, backup));
+  t.true(await givesUp(trial, backup), trial.tell());
 });

@@ -192,6 +192,15 @@ test('after an accepted loss, a delayed replica replays all that it has and stay
   }
   await cluster.until('nobody is master', (now) => now.master === '');
   t.regex(await admin('d', 'promote', 'e'), /read replica.*"koi-admin promote e --accept-loss"/);
+  // After a restart its server tells only what it has replayed, so the leader must not prefer d for its data (D11).
+  cutPower('e');
+  cluster.host('e').start();
+  let said = '';
+  for (let tries = 0; tries < 60 && !/^0: |is delayed/.test(said); tries += 1) {
+    await sleep(1_000);
+    said = await admin('d', 'promote', '--accept-loss', '--yes');
+  }
+  t.regex(said, /^75: .*on e is delayed, and may have more/s);
   t.regex(await admin('d', 'promote', 'e', '--accept-loss', '--yes', '--wait'), /^0: /);
   t.deepEqual(missingRows('e'), []);
   sql('e', 'insert into row values (-1)');

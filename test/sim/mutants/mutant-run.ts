@@ -1,8 +1,8 @@
 // Judges one mutant: its story must pass with the unchanged code, and break the expected promise with the mutant.
 import { breach, type Mutant, type Outcome } from './mutant.ts';
+import { typeErrorIn } from './mutant-compiler.ts';
 import { applyEdits, type Sources } from './mutant-sources.ts';
 import type { MutantThread } from './mutant-thread.ts';
-import { typeErrorIn } from './mutant-compiler.ts';
 
 /** The result for one mutant. */
 export interface MutantResult {

@@ -118,6 +118,9 @@ function untoldHost(input: LossInput): LossChoice | undefined {
           `${name} may have more data, but an administrator has stopped it: run ${order}`,
         );
       }
+      // After a restart it knows the end of its log only when it has replayed it.
+      if (found.replication?.readReplica === 'delayed')
+        return notYet(`${service} on ${name} is delayed, and may have more than it has replayed`);
       const failed = found.checks?.find(({ result }) => result === 'failed');
       // A server that is still starting reports no data, for any length of time.
       const isEmpty = !members.includes(name) && failed === undefined;

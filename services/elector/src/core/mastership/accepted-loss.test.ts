@@ -177,6 +177,14 @@ test('D11: a host that cannot tell its data is not left out, and the refusal say
   });
 });
 
+test('D11: a delayed replica counts only when it has sealed', (t) => {
+  const restarted = { data: '4.1', readReplica: 'delayed', isUnsealed: true } as const;
+  t.like(answerAmong({ s: { data: '4.5' }, t: restarted }), {
+    ...NOT_YET,
+    text: 'database on t is delayed, and may have more than it has replayed',
+  });
+});
+
 test('D11: no loss is accepted if a member that has everything only cannot be master now', (t) => {
   const { run, order, members } = cluster({ members: ['r', 's'] });
   run(SILENCE, { s: { data: '4.9', report: { state: 'live' } }, t: { data: '4.9' } });
