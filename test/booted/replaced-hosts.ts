@@ -3,9 +3,8 @@
 
 import { assertWithin } from '../deadline.ts';
 import { MarkedPage } from '../man/marked-page.ts';
-import { SEED } from '../seed.ts';
 import { SWITCHOVER_MAX } from '../systemd/postgres-guests.ts';
-import { INTERRUPTIONS, upgradeWith } from '../systemd/upgrade-interruption.ts';
+import { POWER_CUT_IN_CONVERSION, upgradeWith } from '../systemd/upgrade-interruption.ts';
 import { cluster, database, here, type } from './story-hosts.ts';
 
 const troubleshooting = new MarkedPage('operation/troubleshooting.md');
@@ -50,15 +49,13 @@ here('the master is removed, and leaves the CA to another host', async (t) => {
   await cluster.shutDown('a');
 });
 
-for (const interruption of INTERRUPTIONS.filter((_, at, all) => at === SEED % all.length)) {
-  here(`a major upgrade comes to its end although ${interruption.title}`, async (t) => {
-    const { isBack } = await upgradeWith(t, database, interruption);
-    if (isBack) await database.type('upgrade', 'b');
-    await database.type('finish', 'b');
-    await database.assertNoLoss(t, LATER);
-    for (const name of LATER) t.is(await database.versionOn(name), database.version);
-  });
-}
+here('a major upgrade comes to its end although the primary loses power during the conversion', async (t) => {
+  const { isBack } = await upgradeWith(t, database, POWER_CUT_IN_CONVERSION);
+  if (isBack) await database.type('upgrade', 'b');
+  await database.type('finish', 'b');
+  await database.assertNoLoss(t, LATER);
+  for (const name of LATER) t.is(await database.versionOn(name), database.version);
+});
 
 here('a standby goes on without the others, which cannot lead when they come back', async (t) => {
   const primary = await database.untilInSync(LATER);

@@ -1,5 +1,5 @@
 // Tests major upgrades that do not take the straight way, on hosts with the configuration in the data directory.
-// KOI_UPGRADE_FAULTS=all tries every interruption, of which test/booted draws one.
+// KOI_UPGRADE_FAULTS=all tries every interruption, of which test/booted has one.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { guestNames } from './guest-cluster.ts';

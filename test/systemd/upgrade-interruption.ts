@@ -12,9 +12,11 @@ export interface Moment {
   readonly during?: string;
 }
 
+/** While a server runs that pg_upgrade has started. */
+const IN_CONVERSION: Moment = { step: 'convert', during: '^[^ ]*/postgres .* -b ' };
+
 const MOMENTS: readonly Moment[] = [
-  // A server that pg_upgrade has started.
-  { step: 'convert', during: '^[^ ]*/postgres .* -b ' },
+  IN_CONVERSION,
   { step: 'prepare' },
   { step: 'hold' },
   { step: 'stop' },
@@ -28,14 +30,20 @@ const MOMENTS: readonly Moment[] = [
 const VICTIMS = ['command', 'primary', 'standby', 'way back'] as const;
 
 export interface Interruption {
-  readonly title: string;
   readonly moment: Moment;
   readonly victim: (typeof VICTIMS)[number];
   readonly typedOn: 'primary' | 'standby';
 }
 
-export const INTERRUPTIONS: readonly Interruption[] = MOMENTS.flatMap((moment, index) =>
-  VICTIMS.map((victim, place): Interruption => {
+/** The one that hosts in memory can show least well: it leaves pg_upgrade's files half written. */
+export const POWER_CUT_IN_CONVERSION: Interruption = {
+  moment: IN_CONVERSION,
+  victim: 'primary',
+  typedOn: 'standby',
+};
+
+export const INTERRUPTIONS = MOMENTS.flatMap((moment, index) =>
+  VICTIMS.map((victim, place): Interruption & { readonly title: string } => {
     const what = victim === 'command' ? 'the command is killed' : `the ${victim} loses power`;
     const title = `${what} ${moment.during === undefined ? 'after' : 'during'} the step ${moment.step}`;
     return { title, moment, victim, typedOn: (index + place) % 2 === 0 ? 'primary' : 'standby' };
