@@ -31,8 +31,7 @@ const HEARTBEAT = 1_000_000_000;
 const SEARCH_LASTS: Duration = 60_000;
 
 export class TrialLeader {
-  /** It passes only in a search for a master. So no test sleeps, and none depends on the machine's speed. */
-  #now: Instant = 0;
+  #skipped: Duration = 0;
   #charter: Charter;
   readonly #options = optionsFor('leader', 1);
   readonly #roster = new Roster({ ...this.#options.times, heartbeat: HEARTBEAT });
@@ -67,6 +66,11 @@ export class TrialLeader {
       },
       timeline: { propose, note: () => {} },
     });
+  }
+
+  /** The clock skips the waits of a search for a master, so that no test sleeps through them. */
+  get #now(): Instant {
+    return performance.now() + this.#skipped;
   }
 
   #change(part: Partial<Charter>): void {
@@ -143,7 +147,7 @@ export class TrialLeader {
 
   /** Makes a host master. Returns the reason if the rules do not allow that; undefined if they do. */
   elect(host: string, epoch: number): string | undefined {
-    this.#now += SEARCH_LASTS;
+    this.#skipped += SEARCH_LASTS;
     const given = {
       roster: this.#roster,
       options: this.#options,
