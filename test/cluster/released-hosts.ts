@@ -3,20 +3,15 @@
 import {
   chmodSync,
   copyFileSync,
-  cpSync,
   globSync,
-  linkSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
-  statSync,
-  writeFileSync,
 } from 'node:fs';
+import { cp, link, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { ROOT } from '../../packaging/bundles.ts';
@@ -38,7 +33,7 @@ export class ReleasedHosts {
     mkdirSync(release);
     await buildRelease(LAST_RELEASE, release);
     copyFileSync(process.execPath, join(this.#place, 'node'));
-    for (const host of hosts) this.#unpack(release, host);
+    for (const host of hosts) await this.#unpack(release, host);
   }
 
   remove(): void {
@@ -62,7 +57,7 @@ export class ReleasedHosts {
     name: string,
     untilSettled: () => Promise<unknown>,
   ): Promise<void> {
-    this.#unpack(ROOT, name);
+    await this.#unpack(ROOT, name);
     await sleep(UNPACKED_FOR);
     const host = cluster.host(name);
     await host.stop('elector');
@@ -74,18 +69,21 @@ export class ReleasedHosts {
     await untilSettled();
   }
 
-  /** As dpkg does, it renames each new file over the old one, and then removes the files that the new version lacks. */
-  #unpack(checkout: string, host: string): void {
+  /**
+   * As dpkg does, it renames each new file over the old one, and then removes the files that the new version lacks. It
+   * must not block: the test's client runs in this process, and its pause would count as one of the database.
+   */
+  async #unpack(checkout: string, host: string): Promise<void> {
     const [staged, installed] = [join(this.#place, 'staged'), join(this.#place, host)];
-    layOut(checkout, staged, join(this.#place, 'node'));
-    const wanted = filesIn(staged);
+    await layOut(checkout, staged, join(this.#place, 'node'));
+    const wanted = await filesIn(staged);
     for (const file of wanted) {
-      mkdirSync(dirname(join(installed, file)), { recursive: true });
-      renameSync(join(staged, file), join(installed, file));
+      await mkdir(dirname(join(installed, file)), { recursive: true });
+      await rename(join(staged, file), join(installed, file));
     }
-    for (const file of filesIn(installed))
-      if (!wanted.includes(file)) rmSync(join(installed, file));
-    rmSync(staged, { recursive: true });
+    for (const file of await filesIn(installed))
+      if (!wanted.includes(file)) await rm(join(installed, file));
+    await rm(staged, { recursive: true });
   }
 }
 
@@ -106,18 +104,20 @@ async function restartDaemon(
   });
 }
 
-function layOut(checkout: string, usr: string, node: string): void {
+async function layOut(checkout: string, usr: string, node: string): Promise<void> {
   const copy = (from: string, folder: string) =>
-    cpSync(join(checkout, from), join(usr, folder, basename(from)), { recursive: true });
-  for (const file of globSync('services/*/dist/*', { cwd: checkout })) copy(file, 'lib/koi');
-  copy('packaging/koi-daemon', 'lib/koi');
-  copy('packaging/koi-service.sh', 'share/koi');
-  copy('agents', 'share/koi');
-  linkSync(node, join(usr, 'lib/koi/node'));
-  writeFileSync(join(usr, 'lib/koi/package.json'), '{ "type": "module" }\n');
+    cp(join(checkout, from), join(usr, folder, basename(from)), { recursive: true });
+  for (const file of globSync('services/*/dist/*', { cwd: checkout })) await copy(file, 'lib/koi');
+  await copy('packaging/koi-daemon', 'lib/koi');
+  await copy('packaging/koi-service.sh', 'share/koi');
+  await copy('agents', 'share/koi');
+  await link(node, join(usr, 'lib/koi/node'));
+  await writeFile(join(usr, 'lib/koi/package.json'), '{ "type": "module" }\n');
 }
 
-function filesIn(folder: string): readonly string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  return names.filter((name) => statSync(join(folder, name)).isFile());
+async function filesIn(folder: string): Promise<readonly string[]> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => !entry.isDirectory())
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
 }

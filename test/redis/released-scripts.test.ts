@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
+import { SURVIVE_FULL_DISK } from '../../services/agent/src/core/redis/decided-settings.ts';
 import { LAST_RELEASE, missingRelease, unpackRelease } from '../systemd/released-programs.ts';
 import { hosts, network } from './networked-test.ts';
 import { ask, infoOf, missing } from './redis-files.ts';
@@ -21,6 +22,9 @@ async function releasedTrial(t: ExecutionContext): Promise<RedisTrial> {
   const trial = new RedisTrial(t);
   for (const host of hosts) trial.agents[host] = join(place, 'agents/redis');
   await trial.beginBoth();
+  // That release's start loses this command if the server begins to listen just after it. The present agent would
+  // correct the setting, and say so.
+  for (const host of hosts) t.is(ask(network, host, 'config', 'set', ...SURVIVE_FULL_DISK), 'OK');
   return trial;
 }
 
