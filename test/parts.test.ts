@@ -34,7 +34,7 @@ test('each path of a part has a test file', (t) => {
 test('parts of the same lane run in one call of ava', (t) => {
   const [one = '', other = '', ...more] = commandsOf('hosts', 'unit', 'e2e');
   t.regex(one, / lib /);
-  t.regex(other, / test\/e2e test\/hosts /);
+  t.regex(other, / test\/e2e test\/hosts\//);
   t.deepEqual(more, []);
 });
 

@@ -49,13 +49,16 @@ here('the master is removed, and leaves the CA to another host', async (t) => {
   await cluster.shutDown('a');
 });
 
-here('a major upgrade comes to its end although the primary loses power during the conversion', async (t) => {
-  const { isBack } = await upgradeWith(t, database, POWER_CUT_IN_CONVERSION);
-  if (isBack) await database.type('upgrade', 'b');
-  await database.type('finish', 'b');
-  await database.assertNoLoss(t, LATER);
-  for (const name of LATER) t.is(await database.versionOn(name), database.version);
-});
+here(
+  'a major upgrade comes to its end although the primary loses power during the conversion',
+  async (t) => {
+    const { isBack } = await upgradeWith(t, database, POWER_CUT_IN_CONVERSION);
+    if (isBack) await database.type('upgrade', 'b');
+    await database.type('finish', 'b');
+    await database.assertNoLoss(t, LATER);
+    for (const name of LATER) t.is(await database.versionOn(name), database.version);
+  },
+);
 
 here('a standby goes on without the others, which cannot lead when they come back', async (t) => {
   const primary = await database.untilInSync(LATER);
