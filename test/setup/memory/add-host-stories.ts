@@ -1,9 +1,11 @@
 // Interrupts `koi-setup add-host` at every moment.
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/add-host.ts';
 import { prepare as removeHost } from '../../../services/setup/src/commands/remove-host.ts';
 import { requireMembers } from './host-invariants.ts';
-import { allowing, command, die, findingsOf, settle } from './story-runner.ts';
+import { quietSession } from './interruptions.ts';
+import { allowing, clusterOf, command, die, findingsOf, settle } from './story-runner.ts';
 
 const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
 const FRESH = { package: 'koi.deb' };
@@ -78,4 +80,15 @@ test('add-host: remove-host gives up a new voter that dies at any moment', async
     atEnd: (world) => requireMembers(world, 'abc', 'abc'),
   });
   t.deepEqual(findings, []);
+});
+
+test('add-host: a vote is refused while the times of the hosts differ', async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  const { disk } = world.host('c');
+  disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}\ntiming: { masterLease: 10s }\n`);
+  const add = command(prepare, ['d'], { ...FRESH, vote: true });
+  await t.throwsAsync(add(world, quietSession()), {
+    message: /^timing\.masterLease in koi\.yaml differs between . and c/,
+  });
+  t.false(world.host('d').disk.has(CONFIG_FILE));
 });
