@@ -147,7 +147,7 @@ async function install(cluster: GuestCluster, ...packages: readonly string[]): P
       for (let tries = 0; tries < 3 && (await guest.attempt(line)).code !== 0; tries += 1);
       await guest.type(line);
       await guest.type(`systemctl stop repmgrd; pg_dropcluster --stop 15 main; umount ${DATA}
-        rm -rf ${DATA}{,.koi} ${CONFIGURATION} /srv/*`);
+        rm -rf ${DATA}{,.koi} ${CONFIGURATION} /srv/{data,wal,space}`);
     }),
   );
 }
