@@ -7,12 +7,12 @@ import type { GuestCluster } from './guest-cluster.ts';
 
 /**
  * Gives all guests an archive with only these packages and what they need. With Debian's whole list, each call of apt
- * in each guest would take seconds longer.
+ * in each guest would take seconds longer. Resolves with the archive's directory.
  */
 export async function fetchPackages(
   cluster: Pick<GuestCluster, 'shared' | 'typeEverywhere'>,
   ...names: string[]
-): Promise<void> {
+): Promise<string> {
   const folder = join(cluster.shared, 'packages');
   const lists = join(folder, 'var/lib/apt');
   const archives = join(folder, 'var/cache/apt');
@@ -43,4 +43,5 @@ export async function fetchPackages(
   await cluster.typeEverywhere(
     () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
   );
+  return debs;
 }

@@ -2,6 +2,6 @@
 import { fetchPackages } from './guest-packages.ts';
 import { testSqlPage } from './sql-page.ts';
 
-testSqlPage('mariadb', (cluster) =>
-  fetchPackages(cluster, 'mariadb-server', 'mariadb-backup', 'openssl'),
-);
+testSqlPage('mariadb', async (cluster) => {
+  await fetchPackages(cluster, 'mariadb-server', 'mariadb-backup', 'openssl');
+});

@@ -22,7 +22,7 @@ let guest: Guest;
  * theirs, but restart their servers.
  */
 const INSTALL = `set -e
-for package in /var/cache/apt/archives/*.deb; do
+for package in *.deb; do
   dpkg --fsys-tarfile "$package" | tar -xC / --keep-directory-symlink --exclude=./lib
 done
 rm -r /etc/debian_version /var/log/postgresql
@@ -99,8 +99,8 @@ test.before('boot', async (t) => {
   const typeEverywhere = async (lineFor: (guest: Guest) => string) => {
     await guest.type(lineFor(guest));
   };
-  await fetchPackages({ shared, typeEverywhere }, 'postgresql-15', 'redis-server');
-  await guest.type(INSTALL);
+  const debs = await fetchPackages({ shared, typeEverywhere }, 'postgresql-15', 'redis-server');
+  await guest.type(`cd ${debs}\n${INSTALL}`);
 });
 test.after.always('remove', async () => {
   await folder?.close();
