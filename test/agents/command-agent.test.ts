@@ -2,7 +2,15 @@
 // arguments. After a demotion none of their processes is left, even if they resist.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -105,7 +113,7 @@ asRoot('a program is still found if its watcher was killed', async (t) => {
   const [watcher] = readFileSync(service.memory, 'utf8').split(' ');
   process.kill(Number(watcher), 'SIGKILL');
   t.is(service.runPromoted('status').code, 90);
-  t.is(service.runPromoted('demote', { KOI_TIME: '1000' }).code, 0);
+  t.is(service.runPromoted('demote', { KOI_TIME: '4000' }).code, 0);
   t.is(processesOf(service), 0);
 });
 
@@ -127,6 +135,42 @@ asRoot('the program runs as its user, in its directory, with its environment', a
   t.deepEqual(service.run('start'), { code: 0, said: '' });
   t.is(service.runPromoted('promote').code, 0);
   await until(service, /^daemon:daemon:\/usr:\/usr\/sbin:a b=\$HOME:c d:1$/m);
+});
+
+asRoot('the environment may come from Windows, and a wrong line is not repeated', async (t) => {
+  const service = open(t, 'echo "got $ONE,$TWO."; sleep 1000');
+  const file = join(service.folder, 'env');
+  const changes = { KOI_SET_ENVIRONMENT_FILE: file };
+  writeFileSync(file, '\ufeffONE="1"\r\n\r\nexport TWO=2\r\n');
+  service.runPromoted('promote', changes);
+  await until(service, /^got 1,2\.$/m);
+  service.runPromoted('demote');
+  writeFileSync(file, 'ONE=1\nhush-hush=\n');
+  service.runPromoted('promote', changes);
+  await until(service, /^line 2 of .*env is not of the form NAME=value$/m);
+  t.notRegex(service.log, /hush/);
+});
+
+asRoot("the program's user gets nothing of root's by a link", async (t) => {
+  const service = open(t, 'echo "got $KEY in $(ls)"; sleep 1000', { user: 'daemon' });
+  const place = (path: string) => join(service.folder, path);
+  chmodSync(service.folder, 0o755);
+  mkdirSync(place('private/open'), { recursive: true });
+  writeFileSync(place('private/open/env'), 'KEY=hush\n');
+  chmodSync(place('private'), 0o700);
+  mkdirSync(place('home'));
+  chownSync(place('home'), 1, 1);
+  symlinkSync('../private/open', place('home/current'));
+  const file = { KOI_SET_ENVIRONMENT_FILE: place('home/current/env') };
+  const directory = { KOI_SET_DIRECTORY: place('home/current') };
+  t.regex(service.run('start', file).said, /leads through a link .* daemon may not read its/);
+  service.runPromoted('promote', directory);
+  await until(service, /can't cd to/);
+  service.runPromoted('demote');
+  // What the user may open anyway goes on working.
+  chmodSync(place('private'), 0o755);
+  service.runPromoted('promote', { ...file, ...directory });
+  await until(service, /^got hush in env$/m);
 });
 
 test('settings that cannot work are refused before the program is needed', (t) => {

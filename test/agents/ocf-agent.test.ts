@@ -155,7 +155,7 @@ test('an agent with notifications is notified of its demotion and of a new maste
 test('parameters may be in a file, and an invalid line is refused without printing it', (t) => {
   const { service, run } = open(t, 'no', { parameters: ['ip=192.0.2.10'] });
   const file = join(service.folder, 'secrets');
-  writeFileSync(file, '# passwords\n\nword=a b=c');
+  writeFileSync(file, '\ufeff# passwords\r\n\r\nword=a b=c\r\n');
   const settings = { KOI_SET_PARAMETERS_FILE: file };
   t.is(run('promote', {}, settings), 'start 0');
   t.is(run('promote'), 'start 99');
