@@ -1,5 +1,5 @@
 // Tests what `koi-admin check-config` says about the files that settings name, and about services that are not live.
-import { chmodSync } from 'node:fs';
+import { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { HostDirectory } from '../setup/host-directory.ts';
@@ -36,6 +36,25 @@ test('a password that everybody can read is only a warning', async (t) => {
   const { exit, err } = await check(host);
   t.is(exit, 0);
   t.regex(err, /warning: .*every user can read the password in .*: chmod 600 /);
+});
+
+test('a password file that another user can replace is named', async (t) => {
+  const host = new HostDirectory(t);
+  const service = 'agent: redis\npassword-file: HERE/home/secret\n';
+  host.write('.', {
+    'home/secret': 'hush',
+    empty: '',
+    'services/10-cache/koi-service.yaml': service,
+  });
+  chmodSync(join(host.folder, 'home'), 0o770);
+  const { exit, err } = await check(host);
+  t.is(exit, 0);
+  t.regex(err, /warning: another user than root can replace .*secret, by writing to .*home: put/);
+  rmSync(join(host.folder, 'home/secret'));
+  symlinkSync('../empty', join(host.folder, 'home/secret'));
+  const linked = await check(host);
+  t.regex(linked.err, /warning: .*secret is a link that another user than root can have made/);
+  t.notRegex(linked.err, /is empty/);
 });
 
 test('--services checks another directory instead of the live one', async (t) => {

@@ -25,6 +25,11 @@ export interface AgentTraits {
     | undefined;
 }
 
+/** Whether a setting names a file that may have secrets, and that root opens. */
+export function isSecretFile(setting: string, names: AgentTraits['names']): boolean {
+  return names[setting] === 'password' || setting.endsWith('-file');
+}
+
 /** Rejects with a `ConfigError` that lists the problems of the file. */
 export async function readTraits(
   folder: string,

@@ -1,11 +1,12 @@
 // Looks at the files and directories that the settings of a service name, for `koi-admin check-config`.
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
+import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
 import { readAgent } from '@koi/lib/settings/agent-file';
-import { type AgentTraits, readTraits } from '@koi/lib/settings/agent-traits';
+import { type AgentTraits, isSecretFile, readTraits } from '@koi/lib/settings/agent-traits';
 import type { ServiceSettings } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
 
@@ -24,7 +25,10 @@ export async function checkNamedFiles(
     const path = variables[variableOf(setting)] ?? '';
     const wanted = names[setting.name];
     if (wanted === undefined || path === '') continue;
+    if (isSecretFile(setting.name, names)) warnOfOthers(path, warn);
     const fault = await faultOf(path, wanted, warn).catch((error) => {
+      // The warning above has named it.
+      if (error instanceof ForeignLinkError) return undefined;
       if (hasCode(error, 'ENOENT')) return 'does not exist: create it, or correct the path';
       warn(`${path} was not checked: ${messageOf(error)}`);
       return undefined;
@@ -32,6 +36,19 @@ export async function checkNamedFiles(
     if (fault !== undefined) problems.push(source.atValue([setting.name], `${path} ${fault}`));
   }
   return problems;
+}
+
+/** Root opens such a file, and so it matters who else can put something in its place. */
+function warnOfOthers(path: string, warn: (text: string) => void): void {
+  const remedy = 'put the file into a directory of root, such as /etc/koi';
+  try {
+    using place = new GuardedPath(path);
+    if (place.shared !== undefined)
+      warn(`another user than root can replace ${path}, by writing to ${place.shared}: ${remedy}`);
+  } catch (error) {
+    if (error instanceof ForeignLinkError) warn(`${error.message}: ${remedy}`);
+    // `faultOf` meets the other errors, too, and reports them.
+  }
 }
 
 async function faultOf(
@@ -45,7 +62,8 @@ async function faultOf(
   if (wanted !== 'password' || !found.isFile()) return undefined;
   if ((found.mode & 0o004) !== 0)
     warn(`every user can read the password in ${path}: chmod 600 ${path}`);
-  return (await readFile(path, 'utf8')).trim() === ''
+  using place = new GuardedPath(path);
+  return place.read().bytes.toString().trim() === ''
     ? 'is empty: write the password into it'
     : undefined;
 }
