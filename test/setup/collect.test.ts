@@ -3,7 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { parse } from 'yaml';
 import { HostDirectory } from './host-directory.ts';
+
+function unpacked(host: HostDirectory, archive: Uint8Array) {
+  mkdirSync(join(host.folder, 'report'));
+  execFileSync('tar', ['-x', '-C', join(host.folder, 'report')], { input: archive });
+  return host.read('report');
+}
 
 test('the archive has settings and logs, but no passwords, keys or scripts', (t) => {
   const host = new HostDirectory(t);
@@ -25,12 +32,35 @@ test('the archive has settings and logs, but no passwords, keys or scripts', (t)
   const { exit, err, bytes } = host.setup(['collect', '--since=-3d']);
   t.deepEqual([exit, err], [0, '']);
   t.deepEqual(bytes.toString().match(/\w+-hush/g), null);
-  mkdirSync(join(host.folder, 'report'));
-  execFileSync('tar', ['-x', '-C', join(host.folder, 'report')], { input: bytes });
-  const report = host.read('report');
-  t.is(report['koi.yaml'], host.read('.')['koi.yaml']);
+  const report = unpacked(host, bytes);
+  t.deepEqual(parse(report['koi.yaml'] ?? ''), parse(host.read('.')['koi.yaml'] ?? ''));
   t.regex(report['journal.txt'] ?? '', /--since=-3d .*: \(hidden\) is wrong, \(hidden\) is over/);
   t.is(report['timeline.txt'], 'answer to events\n(hidden)\n');
-  t.regex(report['services/shop.group/20-web/koi-service.yaml'] ?? '', /--token, \(hidden\)\]/);
+  t.deepEqual(parse(report['services/shop.group/20-web/koi-service.yaml'] ?? ''), {
+    agent: 'command',
+    command: ['/bin/web', '(hidden)', '(hidden)'],
+    'environment-file': `${host.folder}/web.env`,
+  });
   t.regex(report['services.txt'] ?? '', /15-own/);
+});
+
+test('what a program or an error repeats of a hidden setting is hidden in the logs', (t) => {
+  const host = new HostDirectory(t);
+  host.write('bin', {
+    journalctl:
+      '#!/bin/sh\necho "web: start: no option hush1, hush2 or hush3; koi-admin says hush4"\n',
+    'koi-admin': '#!/bin/sh\n',
+    systemctl: '#!/bin/sh\n[ "$1" != status ] || echo "/bin/other -x hush5"\n',
+  });
+  host.write('services', {
+    '10-web/koi-service.yaml':
+      'agent: command\ncommand: [/bin/web, start, admin, -xhush1, a=hush2, "u:hush3@db"]\n',
+    '20-wrong/koi-service.yaml': 'agent: command\ncommand: [/bin/web, *hush4\n',
+  });
+  const { bytes } = host.setup(['collect']);
+  t.deepEqual(bytes.toString().match(/hush\d/g), null);
+  t.is(
+    unpacked(host, bytes)['journal.txt'],
+    'web: start: no option (hidden), (hidden) or (hidden); koi-admin says (hidden)\n',
+  );
 });

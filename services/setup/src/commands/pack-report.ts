@@ -12,7 +12,7 @@ import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 
 const CAUTION =
-  'it has names, addresses and logs, but no keys, and no passwords that koi knows of: read it before you share it';
+  'it has names, addresses, and logs with the output of your scripts: read it before you share it';
 
 interface ReportOptions extends SurveyOptions {
   readonly since?: string;

@@ -1,33 +1,36 @@
 // `koi-setup collect`: writes this host's part of a report to standard output, as a tar archive. It reads no keys and
 // no scripts.
 import { spawnSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { ACTIONS } from '@koi/lib/base/service-action';
+import { readConfigText } from '@koi/lib/config/config-file';
+import { GuardedPath } from '@koi/lib/config/guarded-path';
+import { findAgentsFolder, readAgents } from '@koi/lib/settings/agent-file';
+import { isSecretFile } from '@koi/lib/settings/agent-traits';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
+import { type ReportedFile, reportedConfig, reportedService } from './harmless-settings.ts';
 import { namedFiles } from './password-files.ts';
-import { secretsIn, withoutSecrets } from './secret-filter.ts';
+import { secretsIn, withoutSecrets, withoutValues } from './secret-filter.ts';
 import { serviceEntries } from './service-entries.ts';
 
 const JOURNAL = 'journalctl --no-pager --utc --output=short-iso-precise --lines=50000';
+const UNIT_FACTS =
+  'Id,LoadState,UnitFileState,DropInPaths,ActiveState,SubState,Result,StatusText,' +
+  'ActiveEnterTimestamp,NRestarts,MainPID,TasksCurrent,MemoryCurrent,CPUUsageNSec';
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 /** By the name of the file in the report. $1 is the start of the logs, $2 the services directory. */
 const COMMANDS: Readonly<Record<string, string>> = {
   'system.txt':
     'koi-admin --version; uname -a; cat /etc/os-release; date -u; uptime; free -m; df -h; ip -brief address',
-  'units.txt': 'systemctl status --no-pager --lines=0 koi-elector koi-runner',
+  // `systemctl status` would list the services' processes with their arguments.
+  'units.txt': `systemctl show --property=${UNIT_FACTS} koi-elector koi-runner`,
   'check-config.txt': 'koi-admin check-config',
   'local.txt': 'koi-admin local -o wide',
   'cluster.txt': 'koi-admin get-cluster -o wide; koi-admin why -o wide; koi-admin failures',
@@ -37,30 +40,31 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'journal.txt': `${JOURNAL} --since="$1" -u koi-elector -u koi-runner`,
 };
 
+/** Logs are useless without these words. */
+const OF_KOI = [...ACTIONS, 'master', 'standby', 'leader', 'true', 'false'];
+
 export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' }) => {
   const config = await readConfig(session);
   const { servicesDirectory } = config.runner;
   const hasServices = existsSync(servicesDirectory);
-  const named = hasServices
-    ? await namedFiles(
-        servicesDirectory,
-        (name, isPassword) => isPassword || name.endsWith('-file'),
-      )
-    : [];
-  const secrets = named
-    .filter((file) => statSync(file).isFile())
-    .flatMap((file) => secretsIn(readFileSync(file, 'utf8')));
+  const named = hasServices ? await namedFiles(servicesDirectory, isSecretFile) : [];
+  const notes: string[] = [];
+  const secrets = named.flatMap((file) => secretsOf(file, notes));
+  const settings = new Map([
+    ['koi.yaml', reportedConfig(await readConfigText(config.file))],
+    ...(hasServices ? await reportedServices(servicesDirectory) : []),
+  ]);
+  const files = [...settings.values()];
+  const hidden = files.flatMap((file) => file.hidden);
+  const harmless = new Set([...OF_KOI, ...files.flatMap(({ text }) => text.split(/[\s:/]+/))]);
   const folder = mkdtempSync(join(tmpdir(), 'koi-collect-'));
   const add = (name: string, text: string) => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), withoutSecrets(text, secrets));
+    writeFileSync(join(folder, name), text);
   };
   try {
-    add('koi.yaml', readFileSync(config.file, 'utf8'));
-    for (const { path } of hasServices ? serviceEntries(servicesDirectory) : []) {
-      const file = join(servicesDirectory, path, SERVICE_FILE);
-      if (existsSync(file)) add(join('services', path, SERVICE_FILE), readFileSync(file, 'utf8'));
-    }
+    for (const [name, { text }] of settings) add(name, text);
+    if (notes.length > 0) add('unread.txt', notes.join(''));
     for (const [name, line] of Object.entries(COMMANDS)) {
       const words = ['-c', `exec 2>&1; ${line}`, 'sh', since, servicesDirectory];
       const { stdout, error } = spawnSync('sh', words, {
@@ -68,7 +72,8 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
         timeout: 60_000,
         maxBuffer: OUTPUT_BYTES_MAX,
       });
-      add(name, `${stdout ?? ''}${error?.message ?? ''}`);
+      const said = withoutSecrets(`${stdout ?? ''}${error?.message ?? ''}`, secrets);
+      add(name, withoutValues(said, hidden, harmless));
     }
     if (spawnSync('tar', ['-c', '-C', folder, '.'], { stdio: 'inherit' }).status !== 0)
       throw refused('tar has failed');
@@ -76,3 +81,29 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
     rmSync(folder, { recursive: true, force: true });
   }
 };
+
+function secretsOf(file: string, notes: string[]): readonly string[] {
+  try {
+    using place = new GuardedPath(file);
+    return secretsIn(place.read().bytes.toString());
+  } catch (error) {
+    notes.push(`The logs may have the secrets in ${file}: ${messageOf(error)}\n`);
+    return [];
+  }
+}
+
+/** By the name of the file in the report. */
+async function reportedServices(directory: string): Promise<ReadonlyMap<string, ReportedFile>> {
+  const agents = await readAgents(findAgentsFolder());
+  const found = new Map<string, ReportedFile>();
+  for (const { path } of serviceEntries(directory)) {
+    const file = join(directory, path, SERVICE_FILE);
+    if (!existsSync(file)) continue;
+    const reported = await readConfigText(file, { lasting: true }).then(
+      (text) => reportedService(text, agents),
+      (error) => ({ text: `# ${messageOf(error)}\n`, hidden: [] }),
+    );
+    found.set(join('services', path, SERVICE_FILE), reported);
+  }
+  return found;
+}

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { findAgentsFolder, readAgent } from '@koi/lib/settings/agent-file';
-import { readTraits } from '@koi/lib/settings/agent-traits';
+import { type AgentTraits, readTraits } from '@koi/lib/settings/agent-traits';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -14,7 +14,7 @@ import { serviceEntries } from './service-entries.ts';
 export const run: Run = async (session, [named, ...skipped]) => {
   const directory = resolve(named ?? (await readConfig(session)).runner.servicesDirectory);
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
-  const files = await namedFiles(directory, (_, isPassword) => isPassword, skipped);
+  const files = await namedFiles(directory, (name, names) => names[name] === 'password', skipped);
   for (const file of files)
     if (!file.startsWith(`${directory}/`)) session.terminal.out(`${file}\n`);
 };
@@ -22,7 +22,7 @@ export const run: Run = async (session, [named, ...skipped]) => {
 /** The existing files that these settings name. A koi-service.yaml with a mistake names none. */
 export async function namedFiles(
   directory: string,
-  isWanted: (setting: string, isPassword: boolean) => boolean,
+  isWanted: (setting: string, names: AgentTraits['names']) => boolean,
   skipped: readonly string[] = [],
 ): Promise<readonly string[]> {
   const found = new Set<string>();
@@ -36,7 +36,7 @@ export async function namedFiles(
     const { agent, variables } = service;
     const { settings } = await readAgent(dirname(agent), basename(agent));
     const { names } = await readTraits(agent, settings);
-    for (const setting of settings.filter(({ name }) => isWanted(name, names[name] === 'password')))
+    for (const setting of settings.filter(({ name }) => isWanted(name, names)))
       found.add(variables[variableOf(setting)] ?? '');
   }
   return [...found].filter((file) => existsSync(file));

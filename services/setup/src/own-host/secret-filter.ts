@@ -1,5 +1,5 @@
-// Removes secrets from the texts of a report: those that koi knows, and what looks like one.
-const HIDDEN = '(hidden)';
+// Removes secrets from the logs in a report: those that koi knows, and what looks like one.
+export const HIDDEN = '(hidden)';
 
 /** A shorter text would hide ordinary words and numbers, too. */
 const SECRET_MIN = 4;
@@ -34,6 +34,30 @@ export function secretsIn(text: string): readonly string[] {
     return [line, field, field.replace(/\\(.)/g, '$1'), value];
   });
   return values.map((value) => value.trim()).filter((value) => value.length >= SECRET_MIN);
+}
+
+/**
+ * Hides values of settings that a program has repeated, whole or in part. Most are ordinary words, so only whole words
+ * are replaced, and none of `harmless`.
+ */
+export function withoutValues(
+  text: string,
+  values: readonly string[],
+  harmless: ReadonlySet<string>,
+): string {
+  const parts = values.flatMap((value) => {
+    const [, afterName = ''] = /=(.*)/s.exec(value) ?? [];
+    // As in -pPASSWORD.
+    const [, afterOption = ''] = /^-\w(.*)/s.exec(value) ?? [];
+    return [value, afterName, afterOption, ...value.split(/[\s=:;,@&?/"']+/)];
+  });
+  const forms = parts
+    .filter((part) => part.length >= SECRET_MIN && !harmless.has(part))
+    .flatMap((part) => [part, JSON.stringify(part).slice(1, -1)])
+    .toSorted((one, other) => other.length - one.length);
+  if (forms.length === 0) return text;
+  const choice = [...new Set(forms)].map((form) => form.replaceAll(/\W/g, '\\$&')).join('|');
+  return text.replace(new RegExp(String.raw`(?<![\w-])(?:${choice})(?![\w-])`, 'g'), HIDDEN);
 }
 
 export function withoutSecrets(text: string, secrets: readonly string[]): string {

@@ -1,0 +1,55 @@
+// Tests which settings a report includes.
+import { findAgentsFolder, readAgents } from '@koi/lib/settings/agent-file';
+import test from 'ava';
+import { parse } from 'yaml';
+import { reportedConfig, reportedService } from './harmless-settings.ts';
+
+const agents = await readAgents(findAgentsFolder());
+
+test('names, times, choices, addresses and paths stay', (t) => {
+  const written = `
+    agent: postgresql
+    first-host: a
+    read-replicas: [d, e]
+    passfile: /etc/postgresql.pass
+    synchronous: strict
+    port: 5433
+    delay: 2h
+    peer-networks: [198.51.100.0/28, "2001:db8::/64"]
+    status: { every: 1s, fall: 3 }`;
+  const { text, hidden } = reportedService(written, agents);
+  t.deepEqual([parse(text), hidden], [parse(written), []]);
+});
+
+test('no other text stays, wherever it is written', (t) => {
+  for (const written of [
+    'agent: command\ncommand: [/bin/app, hush]',
+    'agent: command\ncommand: /bin/app -a hush',
+    'agent: command\ncommand: [KEY=hush, /bin/app]',
+    'agent: command\ncommand: [/bin/app, hush: hush]',
+    'agent: command\ncommand: { /bin/app, hush }',
+    'agent: command\ncommand: &hush [/bin/app] # hush',
+    'agent: command\ncommand: [/bin/app, "hush',
+    'agent: command\nuser: app:hush',
+    'agent: ocf\nparameters: [a=b,hush=]',
+    'agent: postgresql\nrestore: fetch hush',
+    'agent: redis\npassword-file: hush',
+    'agent: redis\npassword-file: /hush/x',
+    'agent: redis\npassword: hush',
+    'agent: redis\nport: hush\nstatus: { every: hush }',
+    'agent: hush\nuser: hush',
+    'hush',
+  ]) {
+    const { text, hidden } = reportedService(written, agents);
+    t.notRegex(text, /hush/, written);
+    if (!written.includes('#')) t.regex(hidden.join(), /hush/, written);
+  }
+});
+
+test('koi.yaml loses its comments and its webhook', (t) => {
+  const { text } = reportedConfig(
+    'cluster: shop # hush\nnotify: { webhook: "https://hush.example" }',
+  );
+  t.deepEqual(parse(text), { cluster: 'shop', notify: { webhook: '(hidden)' } });
+  t.is(reportedConfig('notify: /bin/page').text, 'notify: /bin/page\n');
+});

@@ -1,0 +1,111 @@
+// Writes koi.yaml and each koi-service.yaml again for a report, with only the values that are known to be harmless.
+// Nobody can list the ways in which a command line spells a password. Comments are left out, too.
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { ACTIONS } from '@koi/lib/base/service-action';
+import { ConfigError } from '@koi/lib/config/config-error';
+import { ConfigSource } from '@koi/lib/config/config-source';
+import type { Agent } from '@koi/lib/settings/agent-file';
+import type { Setting } from '@koi/lib/settings/setting';
+import { stringify } from 'yaml';
+import { HIDDEN } from './secret-filter.ts';
+
+export interface ReportedFile {
+  readonly text: string;
+  /** What is left out, and so must not appear in the logs either. */
+  readonly hidden: readonly string[];
+}
+
+type KeyPath = readonly (string | number)[];
+type Judge = (value: string, path: KeyPath) => boolean;
+
+/** The sections of koi.yaml with only names, addresses, times and paths. The address of a webhook is a password. */
+const HARMLESS_SECTIONS: readonly unknown[] = [
+  ...['cluster', 'name', 'electors', 'preempt', 'elector', 'runner'],
+  ...['timing', 'services', 'recovery', 'http', 'tls'],
+];
+
+/** The agents' settings of the type `text` that name a host, a user, a unit or a program. */
+const NAMES: readonly string[] = [
+  ...['first-host', 'read-replicas', 'delayed-replicas', 'tls-domain', 'interface'],
+  ...['cluster', 'service', 'user', 'program', 'resource-agent', 'unit', 'base-unit'],
+];
+
+const NAME = /^[\w@./-]+$/;
+const AMOUNT = /^(\d[\d.]* ?(ms|s|m|h|d)? ?)+$/;
+const KEY = /^[a-z][a-zA-Z-]*$/;
+
+export function reportedConfig(written: string): ReportedFile {
+  const { content } = new ConfigSource(written, 'koi.yaml');
+  // The file is valid, so it has only known keys and the names of groups.
+  return reported(content, /^/, (_, [section, key]) =>
+    section === 'notify' ? key === undefined : HARMLESS_SECTIONS.includes(section),
+  );
+}
+
+export function reportedService(written: string, agents: readonly Agent[]): ReportedFile {
+  let content: unknown;
+  try {
+    content = new ConfigSource(written, 'koi-service.yaml').content;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const hidden = written.replaceAll(/^\s*(#.*|[a-z-]+:)/gm, '').split(/[\s,[\]{}"'*&!]+/);
+    return { text: `# This file is not valid YAML: see check-config.txt.\n`, hidden };
+  }
+  const agent = agents.find(({ name }) => name === Object(content).agent);
+  return reported(content, KEY, (value, [key, ...below]) => {
+    if (key === 'agent') return value === agent?.name;
+    if (ACTIONS.some((action) => action === key)) return AMOUNT.test(value);
+    const setting = agent?.settings.find(({ name }) => name === key);
+    return setting !== undefined && below.length <= 1 && isHarmless(value, setting, below[0]);
+  });
+}
+
+/** The form counts too: a file with a mistake may have anything in any place. */
+function isHarmless(value: string, { name, type, choices }: Setting, index: unknown): boolean {
+  switch (type) {
+    case 'number':
+    case 'duration':
+      return AMOUNT.test(value);
+    case 'boolean':
+      return /^(yes|no|true|false|on|off)$/i.test(value);
+    case 'choice':
+      return choices.includes(value);
+    case 'address':
+      return /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:.]+)(\/\d+)?$/i.test(value);
+    case 'path':
+      return isPath(value);
+    case 'text':
+      if (name === 'command') return (index ?? 0) === 0 && NAME.test(value);
+      return NAMES.includes(name) && NAME.test(value);
+  }
+}
+
+/** A password in place of the name of its file has no directory. */
+function isPath(value: string): boolean {
+  return /^\/.+\//.test(value) && NAME.test(value) && existsSync(dirname(value));
+}
+
+function reported(content: unknown, keyForm: RegExp, judge: Judge): ReportedFile {
+  const hidden: string[] = [];
+  const hide = (text: string) => {
+    hidden.push(text);
+    return HIDDEN;
+  };
+  const filter = (value: unknown, path: KeyPath): unknown => {
+    if (value === null) return value;
+    if (typeof value !== 'object') return judge(`${value}`, path) ? value : hide(`${value}`);
+    if (Array.isArray(value)) return value.map((entry, index) => filter(entry, [...path, index]));
+    // A key without a value, or in an entry of a list, is often a part of a text with a colon or a comma.
+    const isText = keyForm === KEY && path.some((step) => typeof step === 'number');
+    const entries = Object.entries(value).map(([key, entry]) => [
+      keyForm.test(key) && entry !== null && !isText ? key : hide(key),
+      filter(entry, [...path, key]),
+    ]);
+    return Object.fromEntries(entries);
+  };
+  return {
+    text: stringify(filter(content, []), { schema: 'failsafe', customTags: ['null'] }),
+    hidden,
+  };
+}
