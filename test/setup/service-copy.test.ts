@@ -1,6 +1,6 @@
-// Tests the steps by which services get to a host: list-passwords, stage-services and take-services.
+// Tests the steps by which services and their password files get to a host.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { type Files, HostDirectory } from './host-directory.ts';
@@ -40,6 +40,19 @@ test('a service is added, and a changed one keeps the files of its host', (t) =>
   t.false(existsSync(join(host.folder, 'services.new')));
   stage(host);
   t.like(host.setup(['take-services']), { exit: 0, out: '' });
+});
+
+test("an administrator's own services.new and services.old are kept", (t) => {
+  const host = new HostDirectory(t);
+  const own = { 'services.new/20-web/start': 'draft', 'services.old/20-web/start': 'backup' };
+  host.write('.', { ...own, 'services/20-web/start': OLD, 'source/20-web/start': NEW });
+  const said = stage(host).out + stage(host).out + host.setup(['take-services']).out;
+  const places = [...said.matchAll(/^moves .* to .*\/(services.*), since/gm)].map(([, to]) => to);
+  t.deepEqual(
+    places.map((place) => host.read(`${place}`)),
+    [{ '20-web/start': 'draft' }, { '20-web/start': 'backup' }],
+  );
+  t.deepEqual(host.read('services.old'), { '20-web/start': OLD });
 });
 
 test('a service with another priority is renamed, and does not exist twice', (t) => {
@@ -104,6 +117,35 @@ test('list-passwords names the password files that a copy of the directory would
   t.like(host.setup(['list-passwords']), { exit: 0, out, err: '' });
   t.like(host.setup(['list-passwords', `${host.folder}/services/`]), { exit: 0, out });
   t.is(host.setup(['list-passwords', `${host.folder}/nothing`]).exit, 1);
+});
+
+test('password files arrive whole, and replace only an empty one', (t) => {
+  const [from, to] = [new HostDirectory(t), new HostDirectory(t)];
+  const names = ['empty', 'own', 'new/one'];
+  from.write('keys', Object.fromEntries(names.map((name) => [name, 'of a'])));
+  to.write('keys', { empty: '', own: 'own' });
+  const on = ({ folder }: HostDirectory) => names.map((name) => join(folder, 'keys', name));
+  const { out } = from.setup(['pack-passwords', ...on(from)]);
+  const cut = to.setup(['take-passwords', ...on(to)], out.slice(0, -9));
+  t.like(cut, { exit: 1, err: 'koi-setup: error: the passwords have not arrived whole\n' });
+  t.like(to.setup(['take-passwords', ...on(to)], `Welcome\n${out}`), { exit: 0, err: '' });
+  t.deepEqual(to.read('keys'), { empty: 'of a', own: 'own', 'new/one': 'of a' });
+  t.is(statSync(join(to.folder, 'keys/empty')).mode & 0o777, 0o600);
+});
+
+test("a password file is neither read nor written through another user's link", (t) => {
+  const host = new HostDirectory(t);
+  host.write('.', { 'private/key': 'hush', 'home/.keep': '' });
+  chmodSync(join(host.folder, 'home'), 0o777);
+  symlinkSync('../private', join(host.folder, 'home/keys'));
+  const refusal =
+    /error: cannot copy .*home\/keys is a link that another user .*\n.*hint: put the file/;
+  const read = host.setup(['pack-passwords', join(host.folder, 'home/keys/key')]);
+  t.like(read, { exit: 1, out: '' });
+  t.regex(read.err, refusal);
+  const { out } = host.setup(['pack-passwords', join(host.folder, 'private/key')]);
+  t.regex(host.setup(['take-passwords', join(host.folder, 'home/keys/new')], out).err, refusal);
+  t.deepEqual(host.read('private'), { key: 'hush' });
 });
 
 test('list-services refuses one service or group, which is no services directory', (t) => {

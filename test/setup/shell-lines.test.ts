@@ -15,7 +15,7 @@ const [from, host] = [overSsh('a', 'a', 'root'), overSsh('b', 'b', 'root')];
 /** It moves /etc/koi into the host's directory. With CUT, the connection to a ends after so many bytes. */
 const SSH = `#!/bin/sh
 root=HERE/\${1#root@}
-line=$(printf %s "$2" | sed "s|/etc/koi|$root|g; s|-C / |-C $root |; s| etc/koi/| |g")
+line=$(printf %s "$2" | sed "s|/etc/koi|$root|g")
 [ -n "$CUT" ] && [ "$1" = root@a ] || exec sh -c "$line"
 sh -c "$line" | head -c "$CUT"
 exit 255
@@ -46,7 +46,7 @@ test('a CA that ends between two files is not put in place', (t) => {
   const move: Action = { kind: 'move-authority', host, from };
   // The headers of the directory and of one file, and that file.
   t.false(succeeds(move, `${3 * 512}`));
-  t.regex(Object.keys(onB()).toSorted().join(), /^koi\.yaml,pki\.new\/ca\.\w+$/);
+  t.regex(Object.keys(onB()).toSorted().join(), /^koi\.yaml,pki\.koi-copy\/ca\.\w+$/);
   t.true(succeeds(move));
   t.deepEqual(onB(), { 'koi.yaml': '', ...authority });
 });
@@ -59,13 +59,6 @@ test('a host has no certificate until it has the whole bundle', (t) => {
   t.true(succeeds(copy));
   const tls = { 'tls/ca.pem': 'ca', 'tls/host.pem': 'new', 'tls/host.key': 'key' };
   t.deepEqual(onB(), { 'koi.yaml': 'config', ...tls });
-});
-
-test('an empty password file is copied again, and no other one', (t) => {
-  const { succeeds, onB } = hosts(t, { x: 'of a', y: 'of a', z: 'of a' }, { x: '', y: 'own' });
-  const files = ['x', 'y', 'z'].map((name) => `/etc/koi/${name}`);
-  t.true(succeeds({ kind: 'copy-passwords', host, from, files }));
-  t.deepEqual(onB(), { x: 'of a', y: 'own', z: 'of a' });
 });
 
 test('a note replaces the one before', (t) => {

@@ -178,6 +178,8 @@ function addOwnHost(program: KoiCommand): void {
   hidden('list-passwords [directory] [skipped...]').runs(
     () => import('./own-host/password-files.ts'),
   );
+  hidden('pack-passwords <file...>').runs(() => import('./own-host/pack-passwords.ts'));
+  hidden('take-passwords <file...>').runs(() => import('./own-host/take-passwords.ts'));
   hidden('stage-services [skipped...]').runs(() => import('./own-host/stage-services.ts'));
   hidden('take-services [skipped...]')
     .option('--delete')

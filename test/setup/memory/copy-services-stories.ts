@@ -1,12 +1,18 @@
 // Interrupts `koi-setup copy-services` at every moment.
 import assert from 'node:assert/strict';
+import { parseConfig } from '@koi/lib/config/config-file';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/copy-services.ts';
+import type { Member } from '../../../services/setup/src/hosts/cluster-survey.ts';
+import { sourceAt } from '../../../services/setup/src/hosts/service-copy.ts';
+import { clusterText } from './file-actions.ts';
 import { requireMembers } from './host-invariants.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
+import { executorOn } from './memory-executor.ts';
 import { SERVICES } from './memory-host.ts';
 import { CRASHING, DATABASE, INVALID, putService, servicesIn, textsOf } from './service-files.ts';
-import { allowing, command, findingsOf, USUAL } from './story-runner.ts';
+import { allowing, clusterOf, command, findingsOf, USUAL } from './story-runner.ts';
 
 const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
 const SOURCE = '/root/services';
@@ -67,4 +73,14 @@ test('copy-services: a service that fails on the first standby goes no further',
     atEnd: (world) => assert.equal(hostsWith(world, CRASHING).length, 1),
   });
   t.deepEqual(findings, []);
+});
+
+test('copy-services: the directory that the copy would empty is no source', async (t) => {
+  const world = clusterOf(THREE);
+  const host = {
+    config: parseConfig(clusterText('b', ['a', 'b', 'c']), CONFIG_FILE, 'b'),
+  } as Member;
+  await t.throwsAsync(sourceAt(executorOn(world), host, `${SERVICES}.new`), {
+    message: /^koi needs .*services\.new for the copy$/,
+  });
 });

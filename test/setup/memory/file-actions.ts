@@ -83,23 +83,22 @@ export const FILE_ACTIONS: Twins = {
   'move-authority'(shell, { from }) {
     const { disk } = shell.machine;
     const source = shell.source(from).disk;
-    disk.remove(`${PKI}.new`);
+    disk.remove(`${PKI}.koi-copy`);
     // tar does not notice if its input ends between two files.
     for (const path of source.list(PKI)) {
       if (!shell.receivesFrom(from)) break;
       const text = source.read(`${PKI}/${path}`);
-      shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.new/${path}`, text));
+      shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.koi-copy/${path}`, text));
     }
     shell.source(from);
-    putInPlace(shell, PKI);
+    putInPlace(shell, PKI, `${PKI}.koi-copy`);
   },
 
   'copy-passwords'(shell, { from, files }) {
     const { disk } = shell.machine;
     const source = shell.source(from).disk;
-    const lacked = files.filter((path) => disk.read(path) === '');
-    unpack(shell, Object.fromEntries(lacked.map((path) => [path, source.read(path)])));
-    sync(shell);
+    for (const path of files.filter((one) => disk.read(one) === ''))
+      shell.effect(`placing ${path}`, () => disk.store(path, source.read(path)));
   },
   'stage-services'(shell, { from, directory, skipped }) {
     const { disk } = shell.machine;
@@ -185,9 +184,9 @@ function unpackBundle(shell: MemoryShell, bundle: Archive): void {
   putInPlace(shell, CERTIFICATE);
 }
 
-function putInPlace(shell: MemoryShell, path: string): void {
+function putInPlace(shell: MemoryShell, path: string, made = `${path}.new`): void {
   sync(shell);
-  shell.effect(`renaming ${path}.new`, () => shell.machine.disk.move(`${path}.new`, path));
+  shell.effect(`renaming ${made}`, () => shell.machine.disk.move(made, path));
 }
 
 function unpack(shell: MemoryShell, archive: Archive): void {

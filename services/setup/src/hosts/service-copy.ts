@@ -2,6 +2,7 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { stageOf } from '../own-host/stage-services.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
 import type { Executor, Step } from './host-work.ts';
@@ -27,6 +28,9 @@ export async function sourceAt(
   host: Member,
   directory = host.config.runner.servicesDirectory,
 ): Promise<ServiceSource> {
+  const stage = stageOf(host.config);
+  if (`${directory}/`.startsWith(`${stage}/`))
+    throw refused(`koi needs ${stage} for the copy`, 'give your directory another name');
   return { host, directory, services: await executor.services(host, directory) };
 }
 

@@ -17,6 +17,9 @@ const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
 
 const CERTIFICATE = '/etc/koi/tls/host.pem';
 
+/** It is emptied before each copy, so it has a name that no administrator would choose. */
+const ARRIVING_PKI = `${PKI}.koi-copy`;
+
 /** tar and the shell leave their files in the cache, and after a power cut such files are empty. */
 const SYNC = 'sync -f /etc/koi';
 
@@ -92,26 +95,20 @@ const LINES: Lines = {
   },
   'move-authority'({ host, from }) {
     const unpack = inTurn(
-      `rm -rf ${PKI}.new`,
-      `mkdir -m 700 ${PKI}.new`,
-      `tar -x -p -C ${PKI}.new`,
+      `rm -rf ${ARRIVING_PKI}`,
+      `mkdir -m 700 ${ARRIVING_PKI}`,
+      `tar -x -p -C ${ARRIVING_PKI}`,
     );
     // tar does not notice if its input ends between two files. Only the pipeline tells that all have arrived.
     return inTurn(
       `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
-      on(host, inTurn(SYNC, `mv -T ${PKI}.new ${PKI}`, SYNC)),
+      on(host, inTurn(SYNC, `mv -T ${ARRIVING_PKI} ${PKI}`, SYNC)),
     );
   },
 
   'write-without': ({ host, services }) => setup(host, 'write-without', ...services),
-  'copy-passwords'({ host, from, files }) {
-    const paths = words(...files);
-    // An earlier copy may have been cut short.
-    const removeEmpty = `for file in ${paths}; do [ -s "$file" ] || [ -L "$file" ] || rm -f "$file"; done`;
-    const unpack = inTurn(removeEmpty, 'tar -x -p --skip-old-files -C /', `sync -f ${paths}`);
-    const pack = words('tar', '-c', '-h', '-C', '/', '--', ...files.map((path) => path.slice(1)));
-    return `${on(from, pack)} | ${on(host, unpack)}`;
-  },
+  'copy-passwords': ({ host, from, files }) =>
+    `${setup(from, 'pack-passwords', ...files)} | ${setup(host, 'take-passwords', ...files)}`,
   'stage-services'({ host, from, directory, skipped, stage }) {
     const pack = on(from, words('tar', '-c', '-C', directory, '.'));
     // The host may boot before it takes them, and would then take empty files.

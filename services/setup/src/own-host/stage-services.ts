@@ -7,6 +7,7 @@ import type { Config } from '@koi/lib/config/config';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
+import { claimDirectory } from './claimed-directory.ts';
 import { serviceEntries } from './service-entries.ts';
 
 export function stageOf({ runner }: Config): string {
@@ -15,6 +16,7 @@ export function stageOf({ runner }: Config): string {
 
 export const run: Run = async (session, skipped) => {
   const stage = stageOf(await readConfig(session));
+  claimDirectory(session, stage);
   rmSync(stage, { recursive: true, force: true });
   mkdirSync(stage, { mode: 0o755 });
   const { status, error } = spawnSync('tar', ['-x', '-p', '-C', stage], { stdio: 'inherit' });

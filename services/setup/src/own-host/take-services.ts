@@ -19,6 +19,7 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
+import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { serviceEntries } from './service-entries.ts';
 import { stageOf } from './stage-services.ts';
 
@@ -34,7 +35,10 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   mkdirSync(live, { recursive: true });
   const say = (text: string) => session.terminal.out(`${text}\n`);
   const [staged, present] = [serviceEntries(stage), serviceEntries(live)];
-  const keep = (path: string) => keepCopy(join(live, path), join(`${live}.old`, path));
+  const keep = (path: string) => {
+    claimDirectory(session, `${live}.old`);
+    keepCopy(join(live, path), join(`${live}.old`, path));
+  };
   for (const { name, path } of staged) {
     const before = present.find((one) => one.name === name)?.path;
     if (before === path && !differs(join(stage, path), join(live, path))) continue;
@@ -63,7 +67,7 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   const groups = new Set(present.map(({ path }) => dirname(path)).filter((group) => group !== '.'));
   for (const group of groups)
     if (readdirSync(join(live, group)).length === 0) rmdirSync(join(live, group));
-  rmSync(stage, { recursive: true });
+  removeClaimed(stage);
   execFileSync('sync', ['-f', live]);
 };
 

@@ -95,9 +95,14 @@ export function createFile(
 }
 
 /** Creates or replaces a file at once: a crash leaves the old one or the new one, and afterwards the new one stays. */
-export function replaceFile(path: string, text: string, mode: number, owner?: Owner): void {
+export function replaceFile(
+  path: string,
+  content: string | Uint8Array,
+  mode: number,
+  owner?: Owner,
+): void {
   const made = unusedName(path);
-  createFile(made, text, mode, owner);
+  createFile(made, content, mode, owner);
   renameDurably(made, path);
 }
 
