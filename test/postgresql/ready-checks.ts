@@ -132,6 +132,18 @@ test('a new password takes effect host by host, and no standby loses its connect
   await trial.untilSaid(b, /gives the role koi the password/);
 });
 
+test('a line of the passfile that only a standby\'s connection would take is named', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const passfile = trial.fileOf(b, 'mixed');
+  const usual = readFileSync(trial.files.passfile, 'utf8');
+  trial.files.write(passfile, `*:*:replication:*:another\n${usual}`, 0o600);
+  trial.enter(b, [], { passfile });
+  t.regex(
+    await trial.untilCheck(b, 'logs-in-to-peers', 'failed'),
+    /mixed gives the role koi different passwords in lines 5 and 1/,
+  );
+});
+
 test('the role koi gets back what an administrator or a restored dump has taken', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   const acts = [

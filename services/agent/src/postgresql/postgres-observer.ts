@@ -14,7 +14,7 @@ import { NoAnswer, now, within } from '../io/waiting.ts';
 import { dataOf } from './data-view.ts';
 import { PostgresProbes } from './postgres-probes.ts';
 import type { Instance } from './server/instance.ts';
-import { readPassfile } from './server/passfile.ts';
+import { readRolePassword } from './server/passfile.ts';
 import type { Postmaster } from './server/postmaster.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
 import { FILES, LOOK, type Look, STATE } from './server/server-questions.ts';
@@ -220,7 +220,7 @@ export class PostgresObserver {
 
   #checks(): readonly Check[] {
     const instance = this.#instance;
-    const { look, details, assignment, settings, places } = instance;
+    const { look, details, assignment, places } = instance;
     if (look === undefined || details === undefined) return [];
     const master = this.#probes.peer(assignment.master?.name);
     const copiesSlots =
@@ -235,7 +235,7 @@ export class PostgresObserver {
       rules: places.rules,
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
-      passfileFault: readPassfile(settings.passfile).fault,
+      passfileFault: readRolePassword(instance).fault,
       failoverSlots: copiesSlots
         ? { wanted: master?.isStandby === false ? master.failoverSlots : undefined, usable }
         : undefined,

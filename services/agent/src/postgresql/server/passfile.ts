@@ -1,31 +1,47 @@
 // The password of the role koi: as libpq reads it in the passfile, and as the server stores it.
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
+import type { Assignment, Member } from '../../core/facts/agent-assignment.ts';
+import {
+  type Password,
+  passwordFor,
+  rolePassword,
+  USUAL_LINE,
+} from '../../core/postgresql/passfile-lines.ts';
 import { mayAccess } from '../../io/owned-files.ts';
+import { libpqHostOf, type Settings } from './postgres-settings.ts';
 
 const ITERATIONS = 4_096;
 
-export type Passfile =
-  | { readonly password: string; readonly fault?: never }
-  | { readonly password?: never; readonly fault: string };
-
-export function readPassfile(file: string): Passfile {
-  const line = '*:*:*:koi:PASSWORD';
+function readPassfile(file: string, choose: (text: string) => Password): Password {
   if (!mayAccess(file, 'read') || !statSync(file).isFile()) {
     return {
-      fault: `postgres cannot read ${file}: it needs a line ${line}, the same on all hosts`,
+      fault: `postgres cannot read ${file}: it needs a line ${USUAL_LINE}, the same on all hosts`,
     };
   }
   if ((statSync(file).mode & 0o077) !== 0) {
     return { fault: `others may read ${file}, so PostgreSQL ignores it: chmod 600 ${file}` };
   }
-  const field =
-    /^[^#:\n]*:[^:\n]*:[^:\n]*:(?:koi|\*):(.*)$/m.exec(readFileSync(file, 'utf8'))?.[1] ?? '';
-  if (field === '') return { fault: `${file} has no line ${line}` };
-  if (field.replace(/\\./g, '').includes(':')) {
-    return { fault: `the password in ${file} has a colon, where it would end: write \\: instead` };
-  }
-  return { password: field.replace(/\\(.)/g, '$1') };
+  const chosen = choose(readFileSync(file, 'utf8'));
+  return chosen.fault === undefined ? chosen : { fault: `${file} ${chosen.fault}` };
+}
+
+export function readPeerPassword(settings: Settings, host: Member): Password {
+  const { passfile, port } = settings;
+  return readPassfile(passfile, (text) => passwordFor(text, libpqHostOf(settings, host), port));
+}
+
+export function readRolePassword({
+  settings,
+  assignment,
+}: {
+  readonly settings: Settings;
+  readonly assignment: Assignment;
+}): Password {
+  const peers = assignment.members
+    .filter(({ name, address }) => name !== assignment.host && address !== '')
+    .map((host) => libpqHostOf(settings, host));
+  return readPassfile(settings.passfile, (text) => rolePassword(text, peers, settings.port));
 }
 
 /** What the server stores instead of a password (RFC 5803). Clients normalise a password before they use it. */

@@ -9,8 +9,8 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Member } from '../../core/facts/agent-assignment.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
-import { readPassfile } from './passfile.ts';
-import type { Settings } from './postgres-settings.ts';
+import { readPeerPassword } from './passfile.ts';
+import { libpqHostOf, type Settings } from './postgres-settings.ts';
 import { codeOf, Session, sessionOptions, TOO_MANY_CONNECTIONS } from './session.ts';
 
 const connectMax: Duration = 2_000;
@@ -22,16 +22,11 @@ const NO_TLS = 'The server does not support SSL connections';
 const KEEPALIVES =
   'keepalives_idle=5 keepalives_interval=2 keepalives_count=5 tcp_user_timeout=15000';
 
-/** The name that a host's certificate must have for `verify-full`. */
-function certificateName({ tlsDomain }: Settings, { name }: Member): string {
-  return tlsDomain === '' ? name : `${name}.${tlsDomain}`;
-}
-
 /** libpq's connection string for the first of these hosts that answers. */
 export function conninfoOf(settings: Settings, hosts: readonly Member[]): string {
   const { port, passfile, tls, tlsCa } = settings;
   const addresses = hosts.map(({ address }) => address).join(',');
-  const names = hosts.map((host) => certificateName(settings, host)).join(',');
+  const names = hosts.map((host) => libpqHostOf(settings, host)).join(',');
   return [
     tls === 'verify-full' ? `host=${names} hostaddr=${addresses}` : `host=${addresses}`,
     `port=${port} user=koi dbname=postgres passfile=${passfile} connect_timeout=${connectMax / 1000} sslmode=${tls}`,
@@ -53,7 +48,7 @@ function tlsOptions(settings: Settings, host: Member): ConnectionOptions {
     ca: readFileSync(file),
     checkServerIdentity: (_, certificate) => {
       return settings.tls === 'verify-full'
-        ? checkServerIdentity(certificateName(settings, host), certificate)
+        ? checkServerIdentity(libpqHostOf(settings, host), certificate)
         : undefined;
     },
   };
@@ -72,9 +67,9 @@ export async function openPeer(
   version: number,
   host: Member,
 ): Promise<Session> {
-  const { password, fault } = readPassfile(settings.passfile);
-  if (password === undefined) throw new Refusal(fault);
   if (host.address === '') throw new Error('koi does not know its address yet');
+  const { password, fault } = readPeerPassword(settings, host);
+  if (password === undefined) throw new Refusal(fault);
   const config = {
     host: host.address,
     port: settings.port,

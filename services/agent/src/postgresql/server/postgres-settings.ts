@@ -44,3 +44,9 @@ export function settingsIn(environment: Environment): Settings {
 export function socketOf({ sockets, port }: Settings): string {
   return `${sockets}/.s.PGSQL.${port}`;
 }
+
+/** libpq looks for this in the passfile, and with `verify-full` in the host's certificate. */
+export function libpqHostOf({ tls, tlsDomain }: Settings, { name, address }: Member): string {
+  if (tls !== 'verify-full') return address;
+  return tlsDomain === '' ? name : `${name}.${tlsDomain}`;
+}

@@ -1,12 +1,13 @@
 // The role koi, as which the servers connect to each other. The primary keeps it as its own passfile says.
 import { quoted } from '../../core/postgresql/server-settings.ts';
 import type { Instance } from '../server/instance.ts';
-import { isVerifierOf, readPassfile, verifierOf } from '../server/passfile.ts';
+import { isVerifierOf, readRolePassword, verifierOf } from '../server/passfile.ts';
 import { FILE_FUNCTIONS, whether } from '../server/server-questions.ts';
 
 /** What koi has to do about the role; undefined if nothing. */
-export function roleCorrection({ details, settings }: Instance): string | undefined {
-  const { password } = readPassfile(settings.passfile);
+export function roleCorrection(instance: Instance): string | undefined {
+  const { details, settings } = instance;
+  const { password } = readRolePassword(instance);
   if (details === undefined || password === undefined) return undefined;
   if (details.role === null) return 'creates the role koi again';
   if (!details.role.hasRights) return 'gives the role koi its rights again';
@@ -19,7 +20,7 @@ export function roleCorrection({ details, settings }: Instance): string | undefi
  * The server gets only a hash of the password. The commit waits for no standby, since that may need this role first.
  */
 export async function makeRole(instance: Instance): Promise<void> {
-  const { password, fault } = readPassfile(instance.settings.passfile);
+  const { password, fault } = readRolePassword(instance);
   if (password === undefined) throw new Error(fault);
   await instance.withServer(5_000, async (session) => {
     const exists = await session.ask(

@@ -8,7 +8,7 @@ import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, replaceDurably, textOf } from '../../io/owned-files.ts';
 import { processesNamed, processText, worksIn } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
-import { readPassfile } from '../server/passfile.ts';
+import { readRolePassword } from '../server/passfile.ts';
 import { socketOf } from '../server/postgres-settings.ts';
 import { askSetting } from '../server/server-places.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
@@ -48,7 +48,7 @@ export async function checkHost(instance: Instance): Promise<void> {
     const remedy = `name ${version} in the service. koi-setup upgrade-postgresql changes the version`;
     throw new Error(`${places.data} is of PostgreSQL ${version}, not ${places.version}: ${remedy}`);
   }
-  const { fault } = readPassfile(settings.passfile);
+  const { fault } = readRolePassword(instance);
   if (fault !== undefined) throw new Error(fault);
 }
 

@@ -1,0 +1,95 @@
+// Finds the password of the role koi in the text of a passfile, as libpq does. The servers use libpq, and the agent
+// does not: if the two took different lines, the agent's logins would prove nothing.
+
+/** libpq looks up a standby's connection and a copy under the second name. */
+const DATABASES = ['postgres', 'replication'];
+
+export const USUAL_LINE = '*:*:*:koi:PASSWORD';
+
+/** A fault follows the name of the file. It never quotes a line. */
+export type Password =
+  | { readonly password: string; readonly fault?: never }
+  | { readonly password?: never; readonly fault: string };
+
+interface Entry {
+  /** The rest of the line, with its backslashes. */
+  readonly field: string;
+  readonly number: number;
+  readonly namesKoi: boolean;
+}
+
+/** Any character may have a backslash before it. The colons of an IPv6 address need none. */
+function spelling(word: string): string {
+  return [...word].map((letter) => `\\\\?${letter.replace(/\W/, '\\$&')}`).join('');
+}
+
+/** The first line that fits. `hostPattern` is a regular expression. */
+function entryIn(
+  text: string,
+  hostPattern: string,
+  port: number,
+  database: string,
+): Entry | undefined {
+  const fields = [hostPattern, spelling(`${port}`), spelling(database), spelling('koi')];
+  const form = new RegExp(`^(?!#)${fields.map((field) => `(\\*|${field}):`).join('')}(.*)$`, 's');
+  for (const [index, line] of text.split('\n').entries()) {
+    const [, , , , user, field] = form.exec(line.replace(/\r+$/, '')) ?? [];
+    if (field !== undefined) return { field, number: index + 1, namesKoi: user !== '*' };
+  }
+  return undefined;
+}
+
+/**
+ * Clients normalise a password (SASLprep), but libpq only if it is valid UTF-8 and has no forbidden character. These
+ * are the passwords for which that makes no difference, and those that end up as plain Latin letters.
+ */
+function isReadAlike(password: string): boolean {
+  if (/[\ufffd\u1680\u1806\p{Default_Ignorable_Code_Point}]/u.test(password)) return false;
+  const normal = password.normalize('NFKC');
+  return normal === password || /^[ -~\u00a1-\u017f]+$/.test(normal);
+}
+
+function passwordOf({ field, number }: Entry): Password {
+  if (field === '') return { fault: `has no password in line ${number}: write ${USUAL_LINE}` };
+  if (field.replace(/\\./gs, '').includes(':')) {
+    const remedy = 'write \\: instead';
+    return { fault: `has a password in line ${number} that has a colon, where it would end: ${remedy}` };
+  }
+  const password = field.replace(/\\(.)/gs, '$1');
+  if (isReadAlike(password)) return { password };
+  const remedy = 'save the file as UTF-8, or choose a password in ASCII';
+  return { fault: `has a password in line ${number} that clients read in different ways: ${remedy}` };
+}
+
+/** The role has one password, so all these lines must have the same. */
+function commonPassword(entries: readonly Entry[]): Password {
+  const [first] = entries;
+  if (first === undefined) return { fault: `has no line ${USUAL_LINE}` };
+  const chosen = passwordOf(first);
+  const other = entries.find((entry) => passwordOf(entry).password !== chosen.password);
+  if (other === undefined || chosen.fault !== undefined) return chosen;
+  const lines = `${first.number} and ${other.number}`;
+  return { fault: `gives the role koi different passwords in lines ${lines}: put ${USUAL_LINE} first` };
+}
+
+function entriesFor(text: string, hostPattern: string, port: number): readonly Entry[] {
+  return DATABASES.flatMap((database) => entryIn(text, hostPattern, port, database) ?? []);
+}
+
+/** What this host sends to another one. `host` is the value of libpq's parameter of that name. */
+export function passwordFor(text: string, host: string, port: number): Password {
+  const entries = entriesFor(text, spelling(host), port);
+  if (entries.length === DATABASES.length) return commonPassword(entries);
+  const wanted = `${host}, port ${port} and the databases ${DATABASES.join(' and ')}`;
+  return { fault: `has no line for ${wanted}: add ${USUAL_LINE}` };
+}
+
+/** The password that the role has to have: the one for the other hosts, as far as koi knows them yet. */
+export function rolePassword(text: string, peers: readonly string[], port: number): Password {
+  const forPeers = peers.flatMap((host) => entriesFor(text, spelling(host), port));
+  const found = [forPeers, entriesFor(text, '\\*', port), entriesFor(text, '.*?', port)];
+  const entries = found.find(({ length }) => length > 0) ?? [];
+  // A line for any user may be meant for another server, on a host that does not have this service.
+  const named = entries.filter(({ namesKoi }) => namesKoi);
+  return commonPassword(named.length > 0 ? named : entries);
+}
