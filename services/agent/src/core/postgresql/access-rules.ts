@@ -22,12 +22,21 @@ export interface Admission {
   readonly isChangedByHand?: boolean;
 }
 
+/** An editor or a tool may have changed the ends of all lines, also of koi's. */
+function withoutEnd(line: string): string {
+  return line.replace(/[ \t\r]+$/, '');
+}
+
+function linesOf(text: string): readonly string[] {
+  return text.split('\n').map(withoutEnd);
+}
+
 export function hasOpenRule(text: string): boolean {
-  return text.split('\n').some((line) => OPEN_RULE.test(line));
+  return linesOf(text).some((line) => OPEN_RULE.test(line));
 }
 
 export function refusesStandbys(text: string): boolean {
-  return text.split('\n').includes(NO_REPLICATION);
+  return linesOf(text).includes(NO_REPLICATION);
 }
 
 /** koi's lines for a file that has this text now. */
@@ -43,7 +52,7 @@ export function ownRules(
     return [rule(`${address}/${address.includes(':') ? 128 : 32}`, `${name}=${member.address}`)];
   });
   // A line stays until its host has left or has another address. After a boot or an election, koi may know neither yet.
-  const kept = text.split('\n').flatMap((line) => {
+  const kept = linesOf(text).flatMap((line) => {
     const [, network = '', note = ''] = OWN_RULE.exec(line) ?? [];
     const [name, address] = note.split('=');
     const stays = members.some((one) => one.name === name && [address, ''].includes(one.address));
@@ -59,7 +68,8 @@ export function ownRules(
 
 /** The file with these lines in the place of koi's earlier ones. */
 export function withOwnRules(text: string, rules: readonly string[]): string {
-  const others = text.split('\n').filter((line) => !OPEN_RULE.test(line) && !OWN_RULE.test(line));
+  const isOwn = (line: string) => OPEN_RULE.test(line) || OWN_RULE.test(line);
+  const others = text.split('\n').filter((line) => !isOwn(withoutEnd(line)));
   return `${[...rules, ...others].join('\n').replace(/\n+$/, '')}\n`;
 }
 
@@ -69,15 +79,35 @@ export function networksIn(rules: readonly string[]): readonly string[] {
     .map((line) => OWN_RULE.exec(line)?.[1] ?? '');
 }
 
-/** The first rule for postgres on the socket, with its line, if that demands a password. */
-export function ruleAgainstPostgres(text: string): string | undefined {
-  const names = (field = '') =>
-    field.split(',').some((name) => name === 'all' || name === 'postgres');
-  const lines = text.split('\n');
-  const index = lines.findIndex((line) => {
-    const [kind, databases, users] = line.trim().split(/\s+/);
-    return kind === 'local' && names(databases) && names(users);
+/** The fields of each rule, with the number of its first line. A backslash at its end continues a line. */
+function rulesIn(text: string): readonly { number: number; fields: readonly string[] }[] {
+  let next = 1;
+  return text.split(/(?<!\\\r*)\n/).map((lines) => {
+    const number = next;
+    next += lines.split('\n').length;
+    const [rule = ''] = /^(?:"[^"]*"|[^#])*/.exec(lines.replace(/\\\r*\n/g, '')) ?? [];
+    return { number, fields: rule.match(/(?:"[^"]*"|,[ \t]*|[^ \t\r])+/g) ?? [] };
   });
-  const line = lines[index] ?? '';
-  return /\s(peer|trust)\s*(#.*)?$/.test(line) ? undefined : `${index + 1}: ${line}`;
+}
+
+/** Whether a field has postgres. Undefined if only the server can tell: for a group, a pattern or another file. */
+function namesPostgres(field = ''): boolean | undefined {
+  const names = field.split(/,\s*/);
+  if (names.some((name) => /^(all|sameuser|samerole|postgres|"postgres")$/.test(name))) return true;
+  return names.some((name) => /^(@|"?[+/])/.test(name)) ? undefined : false;
+}
+
+/**
+ * The number of the line that keeps postgres out on the socket, if this file alone shows that. Not its text: the
+ * options of a rule may have a password.
+ */
+export function ruleAgainstPostgres(text: string): number | undefined {
+  for (const { number, fields } of rulesIn(text)) {
+    const [kind = '', databases, users, method = ''] = fields;
+    if (kind.startsWith('include')) return undefined;
+    const fits = [namesPostgres(databases), namesPostgres(users)];
+    if (kind !== 'local' || fits.includes(false)) continue;
+    return fits.includes(undefined) || /^"?(peer|ident|trust)"?$/.test(method) ? undefined : number;
+  }
+  return undefined;
 }

@@ -37,8 +37,9 @@ export function runningValue({ settings }: Configuration, name: string): string 
   return settings.find((one) => one.name === name)?.setting;
 }
 
+/** PostgreSQL takes each start of a word that is not ambiguous. */
 export function isOn(value: string | undefined): boolean {
-  return /^(on|true|yes|1)$/i.test(value ?? '');
+  return /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value ?? '');
 }
 
 /** The value in the files, even if the command line overrides it. */
@@ -63,7 +64,8 @@ export function pendingSettings(
 ): readonly string[] {
   const pending = configuration.settings.filter(({ name, setting, source, isPending }) => {
     const own = fileValue(configuration, name);
-    if (MIRRORED.some((one) => one === name) && /^\d+$/.test(own ?? '')) {
+    // With a leading zero, a number is octal.
+    if (MIRRORED.some((one) => one === name) && /^(0|[1-9]\d*)$/.test(own ?? '')) {
       return Number(setting) !== Math.max(Number(own), name === 'max_wal_senders' ? hostCount : 0);
     }
     if (!isPending || source === 'command line') return false;

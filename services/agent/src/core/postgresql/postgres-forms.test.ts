@@ -2,7 +2,8 @@
 import test from 'ava';
 import { keptIn } from '../facts/kept-value.ts';
 import { ownRules, ruleAgainstPostgres, withOwnRules } from './access-rules.ts';
-import { fitSettings, settingIn, settingLines, withoutSetting } from './server-settings.ts';
+import { isOn } from './configuration-facts.ts';
+import { fitSettings, settingIn, settingLines, withoutSetting, withSetting } from './server-settings.ts';
 import {
   commandFor,
   endOfTimeline,
@@ -57,6 +58,9 @@ test('a setting is read as it was written, and the last line counts', (t) => {
   t.is(settingIn("#name = 1\nname_too = 2\nother = 'name = 3'\n", 'name'), undefined);
   t.is(settingIn('NAME=plain # why', 'name'), 'plain');
   t.is(withoutSetting("name = 1\nname_too = 2\n Name='3'", 'name'), 'name_too = 2\n');
+  t.is(settingIn("name 'it\\'s\\t\\101'\r\nname.too = 1\r\n", 'name'), "it's\tA");
+  t.is(withoutSetting('name = 1\r\nname.too = 2\r\n', 'name'), 'name.too = 2\r\n');
+  t.is(withSetting('name = 1\n# why', 'name', '2'), "# why\nname = '2'\n");
 });
 
 test("the host's settings are replaced only where they would break a promise", (t) => {
@@ -87,6 +91,8 @@ test("the host's settings are replaced only where they would break a promise", (
   t.like(fit({ listen_addresses: 'localhost, 192.0.2.10' }), {
     listen_addresses: 'localhost,192.0.2.10,192.0.2.1',
   });
+  t.like(fit({ listen_addresses: '::' }), { listen_addresses: '::,192.0.2.1' });
+  t.deepEqual(fit({ listen_addresses: '"*"' }, 'off'), {});
   t.deepEqual(fit({ sync_replication_slots: 'on' }, 'off', true), {
     sync_replication_slots: 'off',
   });
@@ -115,12 +121,32 @@ test("koi's rules come first, once, and admit nothing but addresses of members",
   t.is(rewrite(text), text);
 });
 
+test("koi's rules are recognised after their ends have changed", (t) => {
+  const admission = { aliases: [], networks: [], requiresTls: false };
+  const rewrite = (text: string, address: string) =>
+    withOwnRules(text, ownRules(text, { ...admission, members: [{ name: 'a', address }] }));
+  const text = rewrite('# mine', '192.0.2.1');
+  t.is(rewrite(text.replaceAll('\n', '\r\n'), ''), text.replace('# mine', '# mine\r'));
+});
+
 test('the rule that keeps postgres out is found', (t) => {
-  t.is(ruleAgainstPostgres('local shop all md5\nlocal all postgres peer # why\n'), undefined);
-  t.is(
-    ruleAgainstPostgres('# first\nlocal all all md5\nlocal all postgres peer\n'),
-    '2: local all all md5',
-  );
+  const files = [
+    ['local shop all md5\nlocal all postgres peer # why\n', undefined],
+    ['# first\nlocal all all md5\nlocal all postgres peer\n', 2],
+    ['local all postgres peer map=admins\r\nlocal all all md5\r\n', undefined],
+    ['local "all" all md5\nlocal all Postgres md5\nlocal all all peer', undefined],
+    ['local shop, postgres \\\r\n  "postgres" \\\n ldap', 1],
+    ['# local \\\nlocal all all peer\nlocal all all md5', 3],
+    ['include_dir rules.d\nlocal all all md5', undefined],
+    ['local all @admins peer\nlocal all all md5', undefined],
+    ['host all all all md5', undefined],
+  ] as const;
+  for (const [text, line] of files) t.is(ruleAgainstPostgres(text), line, text);
+});
+
+test('a truth value is read in each spelling', (t) => {
+  const values = ['On', 't', 'YE', '1', 'o', 'of', 'no', ''];
+  t.deepEqual(values.filter(isOn), ['On', 't', 'YE', '1']);
 });
 
 test('the values of all releases are read', (t) => {

@@ -68,22 +68,37 @@ export function settingLines(settings: ServerSettings): string {
   return [...settings].map(([name, value]) => `${name} = ${quoted(value)}\n`).join('');
 }
 
-/** The last value of a setting in a file that PostgreSQL or koi has written. */
+/** A line of a configuration file: the name, perhaps an equals sign, and a quoted or a plain value. */
+const SETTING_LINE = /^[ \t\r]*([\w.\x80-\xff]+)[ \t\r]*=?[ \t\r]*(?:'((?:[^'\\]|\\.|'')*)'|([^ \t\r#]+))?/s;
+
+const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
+
+function unescaped(text: string): string {
+  return text.replace(/''|\\([0-7]{1,3})|\\(.)/gs, (_, octal?: string, letter = "'") =>
+    octal === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(octal, 8)),
+  );
+}
+
+function sets(line: string, name: string): boolean {
+  return SETTING_LINE.exec(line)?.[1]?.toLowerCase() === name.toLowerCase();
+}
+
+/** The last value of a setting in one file, without the files that it includes. */
 export function settingIn(text: string, name: string): string | undefined {
-  const lines = [
-    ...text.matchAll(
-      new RegExp(`^[ \\t]*${name}\\b[ \\t]*=?[ \\t]*('(?:[^'\\n]|'')*'|[^\\s#]+)`, 'gim'),
-    ),
-  ];
-  const value = lines.at(-1)?.[1];
-  return value
-    ?.replace(/^'(.*)'$/, '$1')
-    .replaceAll("''", "'")
-    .replaceAll('\\\\', '\\');
+  const line = text.split('\n').findLast((one) => sets(one, name));
+  const [, , inQuotes, plain] = SETTING_LINE.exec(line ?? '') ?? [];
+  return inQuotes === undefined ? plain : unescaped(inQuotes);
 }
 
 export function withoutSetting(text: string, name: string): string {
-  return text.replace(new RegExp(`^[ \\t]*${name}\\b.*\\n?`, 'gim'), '');
+  const lines = text.split(/(?<=\n)/);
+  return lines.filter((line) => !sets(line, name)).join('');
+}
+
+/** An editor may have left the last line without its end. */
+export function withSetting(text: string, name: string, value: string): string {
+  const others = withoutSetting(text, name).replace(/[^\n]$/, '$&\n');
+  return `${others}${settingLines(new Map([[name, value]]))}`;
 }
 
 export function confirmersText({ needed, hosts }: Confirmers): string {
@@ -151,7 +166,8 @@ export function fitSettings({
   const listened = value('listen_addresses')
     .split(/[\s,]+/)
     .filter(Boolean);
-  if (address !== '' && !listened.some((one) => [address, '*', '0.0.0.0', '::'].includes(one))) {
+  const covering = [address, '*', address.includes(':') ? '::' : '0.0.0.0'];
+  if (address !== '' && !listened.some((one) => covering.includes(one.replaceAll('"', '')))) {
     replace('listen_addresses', [...listened, address].join(','), 'the other hosts connect there');
   }
   // Logical slots follow the primary only if each standby has a slot there.

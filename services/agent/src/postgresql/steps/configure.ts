@@ -14,6 +14,7 @@ import {
   slotOf,
   waitsForDisks,
   withoutSetting,
+  withSetting,
 } from '../../core/postgresql/server-settings.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
@@ -90,7 +91,7 @@ export async function editAutoSetting(
   value?: string,
 ): Promise<void> {
   const before = textOf(instance.inData(AUTO), 'latin1') ?? '';
-  const after = `${withoutSetting(before, name)}${value === undefined ? '' : settingLines(new Map([[name, value]]))}`;
+  const after = value === undefined ? withoutSetting(before, name) : withSetting(before, name, value);
   if (after !== before) await replaceDurably(instance.inData(AUTO), after);
 }
 

@@ -6,6 +6,7 @@ import { ruleAgainstPostgres } from '../../core/postgresql/access-rules.ts';
 import type { Task } from '../../io/database.ts';
 import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, replaceDurably, textOf } from '../../io/owned-files.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
 import { processesNamed, processText, worksIn } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
 import { readRolePassword } from '../server/passfile.ts';
@@ -87,9 +88,13 @@ export async function whySilent(instance: Instance): Promise<string | undefined>
   } catch (error) {
     const { rules } = instance.places;
     const rule = ruleAgainstPostgres(textOf(rules) ?? '');
-    if (rule === undefined) return messageOf(error);
-    const remedy = 'Put a line before it: local all postgres peer';
-    return `${messageOf(error)}\n${rules}:${rule} lets in postgres only with a password. ${remedy}`;
+    const needed = 'local all postgres peer';
+    const hint =
+      rule === undefined
+        ? `koi needs this rule in ${rules}, before others for postgres: ${needed}`
+        : `${rules}:${rule}: postgres needs a password there. Put a line before it: ${needed}`;
+    const isRefused = rule !== undefined || error instanceof Refusal;
+    return isRefused ? `${messageOf(error)}\n${hint}` : messageOf(error);
   }
 }
 
