@@ -1,6 +1,6 @@
 // Tests that backups and archives of other tools can be restored after a change of the primary.
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -92,7 +92,9 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   trial.files.write(place('c/data.koi'), 'broken\n');
   trial.enter('c', [], { restore: 'echo "no backup for" >&2; false' });
   await trial.untilFollows('c');
-  t.regex(trial.said('c'), /of no use, so koi copies b: no backup for\n/);
+  t.regex(trial.said('c'), /of no use, so koi copies b: the command .*\/log says more\n/);
+  t.notRegex(trial.said('c'), /no backup for/);
+  t.regex(readFileSync(trial.files.logOf('c'), 'utf8'), /^no backup for$/m);
   await trial.untilInStep('a', 'b', 'c');
 });
 

@@ -12,6 +12,7 @@ import './admitted-hosts.ts';
 import './planned-switchover.ts';
 import './privileges.ts';
 import './ready-checks.ts';
+import './untold-secrets.ts';
 import './kept-promises.ts';
 import './other-clients.ts';
 import './agent-process.ts';

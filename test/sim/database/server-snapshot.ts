@@ -85,7 +85,6 @@ export function checksOf(server: SimServer, commits: CommitPolicy, now: number):
   };
   const isStandby = server.state !== 'primary';
   const rest = {
-    rules: 'its rules',
     log: 'its log',
     tlsFault: undefined,
     passfileFault: undefined,

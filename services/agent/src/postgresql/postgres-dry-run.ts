@@ -3,6 +3,7 @@ import { readlinkSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Position } from '../core/facts/position.ts';
+import { harmlessPart } from '../core/postgresql/harmless-text.ts';
 import { endOfTimeline, lsnOf, offsetOf } from '../core/postgresql/wal-names.ts';
 import { whyUnmounted } from '../io/data-directory.ts';
 import type { Task } from '../io/database.ts';
@@ -114,7 +115,8 @@ async function askSource(instance: Instance, source: string, command: string): P
         options,
       );
     } catch (error) {
-      why = messageOf(error);
+      // libpq quotes the parts of a connection string that it does not understand.
+      why = harmlessPart(messageOf(error));
     }
   }
   throw new Error(`${source} does not answer this host, which cannot compare its data: ${why}`);

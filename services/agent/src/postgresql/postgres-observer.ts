@@ -220,7 +220,7 @@ export class PostgresObserver {
 
   #checks(): readonly Check[] {
     const instance = this.#instance;
-    const { look, details, assignment, places } = instance;
+    const { look, details, assignment } = instance;
     if (look === undefined || details === undefined) return [];
     const master = this.#probes.peer(assignment.master?.name);
     const copiesSlots =
@@ -232,7 +232,6 @@ export class PostgresObserver {
       configuration: details.configuration,
       commits: assignment.commits,
       isStandby: look.isStandby,
-      rules: places.rules,
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readRolePassword(instance).fault,

@@ -25,7 +25,7 @@ export interface Configuration {
   /** The lines with errors, and those of the settings that concern koi, in the order in which they are read. */
   readonly lines: readonly FileLine[];
   readonly settings: readonly RunningSetting[];
-  /** The first error in pg_hba.conf, with its line. */
+  /** The file and line of the first error in pg_hba.conf. The server's text about it may quote a password. */
   readonly ruleError: string | null;
   /** A role or database with a synchronous_commit of its own that does not wait for a standby's disk. */
   readonly hasty: string | null;

@@ -9,8 +9,7 @@ export interface CheckedFacts {
   readonly configuration: Configuration;
   readonly commits: CommitPolicy;
   readonly isStandby: boolean;
-  /** The paths of pg_hba.conf and of the server's log. */
-  readonly rules: string;
+  /** The path of the server's log. */
   readonly log: string;
   /** Why the server could not use its certificate or key at its next start. */
   readonly tlsFault: string | undefined;
@@ -56,10 +55,10 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     name: 'configuration-starts',
     severity: 'warning',
     applies: ({ configuration }) => configuration.loads,
-    failure: ({ configuration, rules, tlsFault }) => {
+    failure: ({ configuration, tlsFault }) => {
       const mistake =
         mistakeIn(configuration) ??
-        (configuration.ruleError && `${rules}:${configuration.ruleError}`) ??
+        (configuration.ruleError && `${configuration.ruleError} has a mistake, which the view pg_hba_file_rules explains`) ??
         tlsFault;
       return mistake
         ? `${mistake}. The server will not start again until you correct that`

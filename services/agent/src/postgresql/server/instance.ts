@@ -18,6 +18,9 @@ import { findPlaces, type Places, placesText } from './server-places.ts';
 import type { Look, State } from './server-questions.ts';
 import type { Session } from './session.ts';
 
+/** The server's output has statements and commands, and so may have secrets. */
+export const OUTPUT_MODE = 0o640;
+
 /** What the server has answered to the questions that are asked only every few seconds. */
 export interface Details extends Pick<State, 'role' | 'slots'> {
   readonly configuration: Configuration;

@@ -116,7 +116,8 @@ export const FILES: Question<v.InferOutput<typeof Files>> = {
       'lines', json_agg(json_build_object('name', lower(name), 'setting', setting,
         'place', sourcefile || ':' || sourceline, 'error', error) order by seqno)
         filter (where error is not null or lower(name) in (${WATCHED_LIST})),
-      'ruleError', (select line_number || ': ' || error from pg_hba_file_rules where error is not null limit 1))
+      'ruleError', (select coalesce(to_jsonb(line) ->> 'file_name', current_setting('hba_file')) || ':' || line_number
+        from pg_hba_file_rules as line where error is not null limit 1))
     from pg_file_settings`,
 };
 

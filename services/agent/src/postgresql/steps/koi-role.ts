@@ -3,6 +3,7 @@ import { quoted } from '../../core/postgresql/server-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { isVerifierOf, readRolePassword, verifierOf } from '../server/passfile.ts';
 import { FILE_FUNCTIONS, whether } from '../server/server-questions.ts';
+import { codeOf } from '../server/session.ts';
 
 /** What koi has to do about the role; undefined if nothing. */
 export function roleCorrection(instance: Instance): string | undefined {
@@ -26,12 +27,19 @@ export async function makeRole(instance: Instance): Promise<void> {
     const exists = await session.ask(
       whether(`exists (select from pg_roles where rolname = 'koi')`),
     );
-    await session.run(`set synchronous_commit = local;
-      ${exists ? 'alter' : 'create'} role koi login replication connection limit -1 valid until 'infinity'
-        password ${quoted(verifierOf(password))};
-      grant pg_monitor, pg_checkpoint to koi;
+    await session.run('begin; set local synchronous_commit = local');
+    const statement = `${exists ? 'alter' : 'create'} role koi login replication connection limit -1
+      valid until 'infinity' password ${quoted(verifierOf(password))}`;
+    await session.run(statement).catch((error) => {
+      const code = codeOf(error);
+      if (code === undefined) throw error;
+      // The server's text may quote the statement, and with the hash one can guess the password.
+      throw new Error(`the server refuses the password of koi, with the code ${code}: ${instance.log} says why`);
+    });
+    await session.run(`grant pg_monitor, pg_checkpoint to koi;
       grant connect on database postgres to koi;
-      grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi`);
+      grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi;
+      commit`);
   });
 }
 

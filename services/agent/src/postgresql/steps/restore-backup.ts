@@ -1,8 +1,9 @@
 // Starts a copy from a backup, by the command in the setting `restore`: the primary sends only what is newer.
 import { existsSync } from 'node:fs';
-import { rm, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
+import { fatalMessagesIn } from '../../core/postgresql/harmless-text.ts';
 import { forkSegments } from '../../core/postgresql/wal-names.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { makeDirectory, syncFileSystems } from '../../io/data-directory.ts';
@@ -10,7 +11,7 @@ import { namesIn, replaceDurably, textOf, writtenAt } from '../../io/owned-files
 import { outputOf, runProgram } from '../../io/programs.ts';
 import { childrenOf, killAllIn } from '../../io/server-processes.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
-import type { Instance } from '../server/instance.ts';
+import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
 import { openLocal } from '../server/local-session.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { PROCESS_NAMES, postmasterOf, signalServer } from '../server/postmaster.ts';
@@ -122,6 +123,12 @@ function watchForMissedEnd(copy: string): (line: string) => boolean {
   };
 }
 
+/** The output of the administrator's commands may have their keys, so only the server's own log gets it. */
+async function loggedFailure({ output }: Instance, cause: string, errors: string): Promise<Error> {
+  await appendFile(output, `koi could not use a backup:\n${errors}\n`, { mode: OUTPUT_MODE });
+  return new Error(`${cause}. ${output} says more`);
+}
+
 async function replay(instance: Instance, copy: string, task: JobTask): Promise<void> {
   // The configuration may be in the data directory.
   const inCopy = existsSync(instance.places.rules)
@@ -146,8 +153,10 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
     const hasReached = await reachesPrimary(instance, copy, () => isHopeless, task);
     signalServer(copy, hasReached ? 'SIGINT' : 'SIGQUIT');
     const { succeeded, errors } = await unlessAborted(running, task.signal);
-    if (!hasReached || !succeeded)
-      throw new Error(errors || 'its replay does not reach the primary');
+    if (!hasReached || !succeeded) {
+      const cause = fatalMessagesIn(errors).at(-1) ?? 'its replay does not reach the primary';
+      throw await loggedFailure(instance, cause, errors);
+    }
   } finally {
     await killAllIn(copy, PROCESS_NAMES, new AbortController().signal);
   }
@@ -161,10 +170,13 @@ export async function restoreBackup(
   task: JobTask,
 ): Promise<void> {
   const { restore } = instance.settings;
-  task.say(`restores a backup to ${copy}: ${restore}`);
+  task.say(`restores a backup to ${copy}`);
   task.progress('restores a backup');
   await makeDirectory(copy, task);
-  await outputOf('sh', ['-c', `exec >&2; ${restore} "$0"`, copy], { signal: task.signal });
+  const words = ['-c', `exec >&2; ${restore} "$0"`, copy];
+  const { succeeded, errors } = await runProgram('sh', words, { signal: task.signal });
+  if (!succeeded)
+    throw await loggedFailure(instance, 'the command in the setting restore has failed', errors);
   if (wal !== undefined) {
     await outputOf('mv', [join(copy, 'pg_wal'), wal]);
     await symlink(wal, join(copy, 'pg_wal'));

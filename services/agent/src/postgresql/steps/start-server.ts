@@ -5,6 +5,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/facts/read-replica.ts';
 import type { Source } from '../../core/facts/snapshot.ts';
+import { fatalMessagesIn } from '../../core/postgresql/harmless-text.ts';
 import {
   DELAY,
   FITTED,
@@ -20,7 +21,7 @@ import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
-import type { Instance } from '../server/instance.ts';
+import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
 import { socketOf } from '../server/postgres-settings.ts';
 import { askSetting, type Places } from '../server/server-places.ts';
 import { admitPeers } from './admit.ts';
@@ -29,6 +30,9 @@ import { killServer, removePidFile } from './stop-server.ts';
 
 /** The main process writes its pid file before it reads any data. */
 const appearMax: Duration = 25_000;
+
+/** So many bytes at the end of the server's log are searched for errors. */
+const LOG_TAIL = 100_000;
 
 /** The command line of a server with these places and this configuration file, from the host's own settings. */
 export async function commandLineOf(
@@ -99,12 +103,12 @@ export function argumentsOf(data: string, settings: ServerSettings): readonly st
  * sentence about the last.
  */
 export async function tellErrors(instance: Instance, task: Task): Promise<string> {
-  const { out } = await runProgram('tail', ['-c', '200000', instance.log], { signal: task.signal });
-  const errors = out
-    .split('\n')
-    .filter((line) => /FATAL|PANIC|ERROR/.test(line) && !line.includes('the database system is'));
-  for (const line of errors.slice(-5)) task.say(line);
-  const last = errors.at(-1)?.replace(/^.*?(FATAL|PANIC|ERROR):\s*/, '');
+  const { out } = await runProgram('tail', ['-c', `${LOG_TAIL}`, instance.log], { signal: task.signal });
+  // The first line may be the rest of a statement.
+  const lines = out.slice(Buffer.byteLength(out) < LOG_TAIL ? 0 : out.indexOf('\n'));
+  const errors = fatalMessagesIn(lines).filter((text) => !text.includes('the database system is'));
+  for (const text of errors.slice(-5)) task.say(`the server has logged: ${text}`);
+  const last = errors.at(-1);
   return last === undefined ? `${instance.log} says why` : `${last}. ${instance.log} says more`;
 }
 
@@ -169,7 +173,7 @@ export async function launch(
   await removeLeftovers(instance);
   task.signal.throwIfAborted();
   run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
-  const output = openSync(instance.output, 'a', 0o640);
+  const output = openSync(instance.output, 'a', OUTPUT_MODE);
   const server = spawn(instance.program('postgres'), argumentsOf(data, settings), {
     detached: true,
     stdio: ['ignore', output, output],

@@ -15,7 +15,7 @@ import { askSetting } from '../server/server-places.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
 
 /** Settings of the running server that come from its command line, or from files that koi's server will not read. */
-const FOREIGN_SETTINGS = textsFrom(`select name || ' ' || setting from pg_settings
+const FOREIGN_SETTINGS = textsFrom(`select concat_ws(' ', name, vartype, setting) from pg_settings
   where (source = 'command line' or not starts_with(sourcefile, $1) and sourcefile !~ '/postgresql[.]auto[.]conf$')
     and not pending_restart and name !~ ('^(config_file|data_directory|(hba|ident)_file|port|unix_socket_directories|'
       || 'listen_addresses|hot_standby|(recovery|primary|promote)_.*|synchronous_standby_names|wal_log_hints)$')`);
@@ -131,12 +131,12 @@ export async function tellLostSettings(instance: Instance, task: Task): Promise<
     session.ask(FOREIGN_SETTINGS, [`${configuration}/`]),
   );
   for (const line of lines) {
-    const [name = '', value = ''] = line.split(/ (.*)/s);
+    const [, name = '', type, value] = /^(\S+) (\S+) (.*)$/s.exec(line) ?? [];
     if ((await formerSetting(instance, name)) === value) continue;
     const file = join(configuration, 'postgresql.conf');
-    task.say(
-      `the server will lose this setting, unless you write it to ${file}: ${name} = '${value}'`,
-    );
+    // A text may be a command with a key.
+    const setting = type === 'string' ? `${name}, as SHOW prints it` : `${name} = '${value}'`;
+    task.say(`the server will lose this setting, unless you write it to ${file}: ${setting}`);
   }
 }
 
