@@ -28,8 +28,8 @@ export class BootFiles<Name extends string> {
       .filter((line) => line !== '');
   }
 
-  write(name: Name, text = ''): void {
-    if (textOf(this.pathOf(name)) !== text) replaceText(this.pathOf(name), text);
+  write(name: Name, text = '', mode?: number): void {
+    if (textOf(this.pathOf(name)) !== text) replaceText(this.pathOf(name), text, mode);
   }
 
   remove(...names: readonly Name[]): void {

@@ -61,8 +61,8 @@ export function writtenAt(file: string): number {
 }
 
 /** For a file that a boot removes. A reader finds the old text or the new one. */
-export function replaceText(file: string, text: string): void {
-  writeFileSync(`${file}.new`, text);
+export function replaceText(file: string, text: string, mode = 0o666): void {
+  writeFileSync(`${file}.new`, text, { mode });
   renameSync(`${file}.new`, file);
 }
 

@@ -3,7 +3,7 @@ import test from 'ava';
 import { keptIn } from '../facts/kept-value.ts';
 import { ownRules, ruleAgainstPostgres, withOwnRules } from './access-rules.ts';
 import { isOn } from './configuration-facts.ts';
-import { fitSettings, settingIn, settingLines, withoutSetting, withSetting } from './server-settings.ts';
+import { fitSettings, settingIn, settingLines, storedCommand, withoutSetting, withSetting } from './server-settings.ts';
 import {
   commandFor,
   endOfTimeline,
@@ -49,6 +49,7 @@ test('each earlier timeline has a segment with its fork, also one that forks at 
 
 test('a command gets its file as from PostgreSQL', (t) => {
   t.is(commandFor('cp %p /a/%f; date +%%f %s', 'N', 'pg_wal/N'), 'cp pg_wal/N /a/N; date +%f %s');
+  t.is(storedCommand("get '%f' %p %r %%f %s"), "get '@koi-f@' @koi-p@ @koi-r@ %f %s");
 });
 
 test('a setting is read as it was written, and the last line counts', (t) => {
@@ -76,6 +77,7 @@ test("the host's settings are replaced only where they would break a promise", (
       isReadReplica,
       hostCount: 3,
       archiveSwitch: '/s',
+      commandFile: '/c',
     };
     return Object.fromEntries(
       fitSettings({ own: new Map(Object.entries({ listen_addresses: '*', ...own })), ...given })
@@ -91,6 +93,7 @@ test("the host's settings are replaced only where they would break a promise", (
   t.like(fit({ listen_addresses: 'localhost, 192.0.2.10' }), {
     listen_addresses: 'localhost,192.0.2.10,192.0.2.1',
   });
+  t.notRegex(fit({ restore_command: 'KEY=hunter2 get %f' })['restore_command'] ?? '', /hunter2/);
   t.like(fit({ listen_addresses: '::' }), { listen_addresses: '::,192.0.2.1' });
   t.deepEqual(fit({ listen_addresses: '"*"' }, 'off'), {});
   t.deepEqual(fit({ sync_replication_slots: 'on' }, 'off', true), {

@@ -114,6 +114,11 @@ export function waitsForDisks(synchronousCommit: string): boolean {
   return ['on', 'true', 'yes', '1', 'remote_apply'].includes(synchronousCommit.toLowerCase());
 }
 
+/** A restore_command with marks in the places of its parameters. */
+export function storedCommand(command: string): string {
+  return command.replace(/%([%fpr])/g, (_, letter) => (letter === '%' ? '%' : `@koi-${letter}@`));
+}
+
 export interface Fitting {
   readonly own: ServerSettings;
   readonly commits: CommitPolicy;
@@ -124,6 +129,8 @@ export interface Fitting {
   readonly isReadReplica: boolean;
   /** While this file exists, a standby uses the host's restore_command. */
   readonly archiveSwitch: string;
+  /** The file that has that command, as `storedCommand` gives it. Every user can read the server's command line. */
+  readonly commandFile: string;
 }
 
 export interface Fitted {
@@ -141,6 +148,7 @@ export function fitSettings({
   hostCount,
   isReadReplica,
   archiveSwitch,
+  commandFile,
 }: Fitting): Fitted {
   const settings = new Map<string, string>();
   const notes: string[] = [];
@@ -157,10 +165,8 @@ export function fitSettings({
   }
   // An archive that hangs would delay each start and each takeover. A standby gets the WAL from its primary.
   if (value('restore_command') !== '') {
-    settings.set(
-      'restore_command',
-      `test -e ${archiveSwitch} || exit 1; ${value('restore_command')}`,
-    );
+    const command = `sed 's,@koi-f@,%f,g; s,@koi-p@,%p,g; s,@koi-r@,%r,g' ${commandFile}`;
+    settings.set('restore_command', `test -e ${archiveSwitch} || exit 1; eval "$(${command})"`);
   }
   if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys need that');
   const listened = value('listen_addresses')

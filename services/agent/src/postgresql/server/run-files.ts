@@ -12,6 +12,8 @@ type RunFile =
   | 'archive.conf'
   /** The same for the server that replays a restored backup. */
   | 'restoring.conf'
+  /** The host's restore_command. Only postgres may read it. */
+  | 'restore-command'
   /** The segments that this server must not take from the archive, one in each line. */
   | 'forks'
   /** The server's command line, and the host's own values of the mirrored settings at that time. */

@@ -14,6 +14,7 @@ import {
   MIRRORED,
   type ServerSettings,
   settingsBelow,
+  storedCommand,
 } from '../../core/postgresql/server-settings.ts';
 import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
@@ -61,7 +62,9 @@ export async function commandLineOf(
     hostCount: assignment.members.length,
     isReadReplica: isReadReplica(assignment),
     archiveSwitch: run.pathOf('missing'),
+    commandFile: run.pathOf('restore-command'),
   });
+  run.write('restore-command', storedCommand(own.get('restore_command') ?? ''), 0o600);
   for (const note of fitted.notes) task.say(note);
   const mirrored = MIRRORED.map(
     (name) => `#${name}=${fitted.settings.get(name) ?? own.get(name)}\n`,
