@@ -198,6 +198,26 @@ test('settings that give up a promise for some clients get a warning', async (t)
   undo();
 });
 
+test('a subscription that does not wait and an unlogged table get a warning', async (t) => {
+  const { trial, a } = await settledTrial(t);
+  const nowhere = `host=${trial.fileOf(a, 'none')} password=hunter2`;
+  const statements = [
+    `create subscription feed connection '${nowhere}' publication feed with (connect = false)`,
+    'alter subscription feed enable',
+    'create unlogged table cache (text text)',
+  ];
+  for (const statement of statements) trial.sql(a, statement);
+  const text = await trial.untilCheck(a, 'all-commits-wait', 'warning');
+  t.regex(text, /^the subscription feed in the database postgres confirms rows /);
+  t.notRegex(text, /hunter2/);
+  t.regex(await trial.untilCheck(a, 'has-safe-tables', 'warning'), /^the database postgres has /);
+  trial.sql(a, 'alter subscription feed set (synchronous_commit = on); alter table cache set logged');
+  for (const name of ['all-commits-wait', 'has-safe-tables'])
+    await trial.untilCheck(a, name, 'passed');
+  trial.sql(a, 'alter subscription feed disable; alter subscription feed set (slot_name = none)');
+  trial.sql(a, 'drop subscription feed; drop table cache');
+});
+
 test('a query that blocks the replay of a standby does not keep it from sealing and following', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   const undo = trial.configure(c, 'postgresql.conf', 'max_standby_streaming_delay = -1');

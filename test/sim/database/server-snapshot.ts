@@ -82,6 +82,7 @@ export function checksOf(server: SimServer, commits: CommitPolicy, now: number):
     ruleError: null,
     unarchived: null,
     hasty: null,
+    hastySubscriptions: [],
   };
   const isStandby = server.state !== 'primary';
   const rest = {
@@ -89,6 +90,7 @@ export function checksOf(server: SimServer, commits: CommitPolicy, now: number):
     tlsFault: undefined,
     passfileFault: undefined,
     failoverSlots: undefined,
+    unlogged: undefined,
   };
   return postgresChecks({ configuration, commits, isStandby, ...rest }, now);
 }

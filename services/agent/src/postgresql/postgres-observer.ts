@@ -235,6 +235,7 @@ export class PostgresObserver {
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readRolePassword(instance).fault,
+      unlogged: this.#probes.unlogged,
       failoverSlots: copiesSlots
         ? { wanted: master?.isStandby === false ? master.failoverSlots : undefined, usable }
         : undefined,

@@ -1,15 +1,27 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+// It also looks for tables that a takeover would empty.
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
+import type { Unlogged } from '../core/postgresql/postgres-checks.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { now } from '../io/waiting.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
-import { PEER, type Peer } from './server/server-questions.ts';
+import { PEER, type Peer, textsFrom } from './server/server-questions.ts';
 import { codeOf } from './server/session.ts';
+import { databasesWithUnlogged } from './server/unlogged-files.ts';
 
 const diskEvery: Duration = 5_000;
+
+/** With very many tables the search takes long. The pause after it is then so many times as long. */
+const searchEvery: Duration = 5_000;
+const SEARCH_PAUSE_FACTOR = 100;
+
+const DATABASE_NAMES = textsFrom(
+  'select quote_ident(datname) from pg_database where oid = any ($1::oid[]) order by datname',
+);
 
 /** Each login costs both hosts a process and a hash. Changes that koi can see bring the next one at once. */
 const loginEvery: Duration = 20_000;
@@ -27,6 +39,8 @@ export class PostgresProbes {
   readonly #instance: Instance;
   readonly #disk: RepeatedProbe;
   readonly #client: RepeatedProbe;
+  readonly #search: RepeatedProbe<readonly string[]>;
+  #searchTime: Duration = 0;
   readonly #logins = new Map<string, RepeatedProbe<Peer>>();
 
   constructor(instance: Instance) {
@@ -37,6 +51,7 @@ export class PostgresProbes {
       wake,
     );
     this.#client = new RepeatedProbe(async () => (await openLocal(instance.address)).close(), wake);
+    this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
   }
 
   get results(): Probes {
@@ -44,6 +59,14 @@ export class PostgresProbes {
       result ? [[host, result]] : [],
     );
     return { disk: this.#disk.result, client: this.#client.result, logins: new Map(logins) };
+  }
+
+  /** Undefined until a search on this primary has ended. */
+  get unlogged(): Unlogged | undefined {
+    const { value, result } = this.#search;
+    if (this.#instance.look?.isStandby !== false) return undefined;
+    if (value !== undefined) return { databases: value };
+    return result?.failure && { failure: result.failure.why };
   }
 
   /** What a host has answered at the last login. */
@@ -56,6 +79,10 @@ export class PostgresProbes {
     const { settings, look, assignment } = this.#instance;
     const attempts = [this.#disk.refresh(diskEvery)];
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
+    // No status waits for it.
+    if (look?.isStandby === false)
+      void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
+    else this.#search.forget();
     if (look === undefined) {
       this.#client.forget();
     } else {
@@ -87,6 +114,14 @@ export class PostgresProbes {
       }
     }
     await Promise.all(attempts);
+  }
+
+  async #findUnlogged(): Promise<readonly string[]> {
+    const { data, places, local } = this.#instance;
+    const start = now();
+    const found = await databasesWithUnlogged(data, places.version);
+    this.#searchTime = Math.min(now() - start, searchEvery);
+    return found.length === 0 ? [] : await local.ask(DATABASE_NAMES, [`{${found.join(',')}}`]);
   }
 
   #loginTo(host: string): RepeatedProbe<Peer> {

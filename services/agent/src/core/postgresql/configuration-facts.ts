@@ -29,6 +29,8 @@ export interface Configuration {
   readonly ruleError: string | null;
   /** A role or database with a synchronous_commit of its own that does not wait for a standby's disk. */
   readonly hasty: string | null;
+  /** The same for logical subscriptions, each with its database. Theirs is `off` by default. */
+  readonly hastySubscriptions: readonly string[];
   /** The file that the archiver has last failed for, if it has not succeeded since. */
   readonly unarchived: string | null;
 }

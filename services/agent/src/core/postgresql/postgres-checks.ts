@@ -5,6 +5,10 @@ import type { Check } from '../facts/snapshot.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
+export type Unlogged =
+  | { readonly databases: readonly string[]; readonly failure?: never }
+  | { readonly databases?: never; readonly failure: string };
+
 export interface CheckedFacts {
   readonly configuration: Configuration;
   readonly commits: CommitPolicy;
@@ -19,6 +23,8 @@ export interface CheckedFacts {
   readonly failoverSlots:
     | { readonly wanted: readonly string[] | undefined; readonly usable: readonly string[] }
     | undefined;
+  /** The databases with unlogged tables or sequences. Only a primary looks for them. */
+  readonly unlogged: Unlogged | undefined;
 }
 
 interface CheckRow {
@@ -38,6 +44,24 @@ export function confirmsTooEarly(configuration: Configuration, commits: CommitPo
   return (
     commits !== 'off' && !waitsForDisks(serverValue(configuration, 'synchronous_commit') ?? 'on')
   );
+}
+
+function firstOf([first, ...others]: readonly string[]): string | undefined {
+  return others.length === 0 ? first : `${first} (and ${others.length} more)`;
+}
+
+function subscriptionWarning({ hastySubscriptions }: Configuration): string | undefined {
+  const which = firstOf(hastySubscriptions);
+  if (which === undefined) return undefined;
+  const remedy = 'Type ALTER SUBSCRIPTION with SET (synchronous_commit = on)';
+  return `the subscription ${which} confirms rows that no standby has, so a failover may lose them. ${remedy}`;
+}
+
+function roleWarning({ hasty }: Configuration): string | undefined {
+  if (hasty === null) return undefined;
+  const remedy = 'Reset that setting unless you want this';
+  const who = hasty || 'every role';
+  return `${who} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
 }
 
 export const POSTGRES_CHECKS: readonly CheckRow[] = [
@@ -80,11 +104,23 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     name: 'all-commits-wait',
     severity: 'warning',
     applies: ({ commits }) => commits !== 'off',
-    failure: ({ configuration: { hasty } }) => {
-      if (hasty === null) return undefined;
-      const remedy = 'Reset that setting unless you want this';
-      const who = hasty || 'every role';
-      return `${who} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
+    failure: ({ configuration }) => {
+      const texts = [subscriptionWarning(configuration), roleWarning(configuration)];
+      return texts.filter((text) => text !== undefined).join('. ') || undefined;
+    },
+  },
+  {
+    name: 'has-safe-tables',
+    severity: 'warning',
+    applies: ({ unlogged }) => unlogged !== undefined,
+    failure: ({ unlogged }) => {
+      if (unlogged?.failure !== undefined)
+        return `koi cannot look for unlogged tables: ${unlogged.failure}`;
+      const databases = firstOf(unlogged?.databases ?? []);
+      if (databases === undefined) return undefined;
+      const remedy = 'Unless you want this, type ALTER TABLE or ALTER SEQUENCE with SET LOGGED';
+      const fact = 'has unlogged tables or sequences, which each change of the primary resets';
+      return `the database ${databases} ${fact}. ${remedy}`;
     },
   },
   {

@@ -109,9 +109,11 @@ export function slotOf(host: string): string {
   return `koi_${host.toLowerCase().replace(/[^a-z0-9]/g, '_')}`;
 }
 
-/** With other values a commit is confirmed before a standby has it on disk. */
+/** With other values of synchronous_commit, a commit is confirmed before a standby has it on disk. */
+export const WAITING_VALUES: readonly string[] = ['on', 'true', 'yes', '1', 'remote_apply'];
+
 export function waitsForDisks(synchronousCommit: string): boolean {
-  return ['on', 'true', 'yes', '1', 'remote_apply'].includes(synchronousCommit.toLowerCase());
+  return WAITING_VALUES.includes(synchronousCommit.toLowerCase());
 }
 
 /** A restore_command with marks in the places of its parameters. */

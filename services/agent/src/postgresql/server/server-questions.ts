@@ -1,6 +1,6 @@
 // What the agent asks PostgreSQL servers regularly.
 import * as v from 'valibot';
-import { MIRRORED } from '../../core/postgresql/server-settings.ts';
+import { MIRRORED, WAITING_VALUES } from '../../core/postgresql/server-settings.ts';
 import { Offset, type Question } from './session.ts';
 
 const Text = v.nullable(v.string());
@@ -151,11 +151,14 @@ const State = v.object({
   ),
   unarchived: Text,
   hasty: Text,
+  hastySubscriptions: list(v.string()),
   role: v.nullable(v.object({ verifier: Text, hasRights: v.boolean() })),
   slots: list(Slot),
 });
 
 export type State = v.InferOutput<typeof State>;
+
+const WAITING = `(${WAITING_VALUES.join('|')})`;
 
 /** After `FILES`. Columns of newer versions are read through JSON. */
 export const STATE: Question<State> = {
@@ -168,7 +171,10 @@ export const STATE: Question<State> = {
         where last_failed_time > coalesce(last_archived_time, '-infinity')),
       'hasty', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole, 'the database ' || datname)
         from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
-        where line ~* '^synchronous_commit=(?!(on|true|yes|1|remote_apply)$)' limit 1),
+        where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1),
+      'hastySubscriptions', (select json_agg(format('%I in the database %I', subname, datname) order by subname)
+        from pg_subscription join pg_database on pg_database.oid = subdbid
+        where subenabled and subsynccommit !~* '^${WAITING}$'),
       'role', (select json_build_object('verifier', rolpassword, 'hasRights', ${HAS_RIGHTS})
         from pg_authid where rolname = 'koi'),
       'slots', (select json_agg(json_build_object('name', slot_name, 'isActive', active,

@@ -1,0 +1,37 @@
+// Finds unlogged tables and sequences by their files, so that the agent needs no connection to a user's database.
+import { opendir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { namesIn } from '../../io/owned-files.ts';
+
+/** Only an unlogged relation has this fork. It is the empty state that a standby has of it. */
+const INIT_FORK = /^\d+_init$/;
+
+async function hasInitFork(directory: string): Promise<boolean> {
+  try {
+    for await (const { name } of await opendir(directory, { bufferSize: 1_024 }))
+      if (INIT_FORK.test(name)) return true;
+  } catch (error) {
+    // The database has just been dropped.
+    if (!hasCode(error, 'ENOENT')) throw error;
+  }
+  return false;
+}
+
+/** The object identifiers of the databases that have any. A tablespace may also have those of other versions. */
+export async function databasesWithUnlogged(
+  data: string,
+  version: number,
+): Promise<readonly string[]> {
+  const spaces = namesIn(join(data, 'pg_tblspc')).flatMap((link) => {
+    const space = join(data, 'pg_tblspc', link);
+    const own = namesIn(space).filter((name) => name.startsWith(`PG_${version}_`));
+    return own.map((name) => join(space, name));
+  });
+  const found = new Set<string>();
+  for (const space of [join(data, 'base'), ...spaces]) {
+    for (const database of namesIn(space).filter((name) => /^\d+$/.test(name)))
+      if (await hasInitFork(join(space, database))) found.add(database);
+  }
+  return [...found];
+}
