@@ -2,10 +2,11 @@
 // help.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
+import { putOwnFiles } from './own-files.ts';
 import { asPostgres } from './postgres-files.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -60,6 +61,8 @@ test('a copy follows the links to other disks, for the data and for the WAL', as
   asPostgres('ln', '-s', place('large/data'), place('data'));
   renameSync(place('data/pg_wal'), place('fast/wal'));
   asPostgres('ln', '-s', place('fast/wal'), place('data/pg_wal'));
+  // The WAL of other data, and an archive, are on that disk too.
+  asPostgres('mkdir', place('fast/wal/koi.1'), place('fast/wal/archive'));
   trial.files.write(place('data.koi'), 'broken\n');
   const before = trial.said(b).length;
   await trial.untilFollows(b);
@@ -69,7 +72,35 @@ test('a copy follows the links to other disks, for the data and for the WAL', as
   t.true(lstatSync(place('large/data/pg_wal')).isSymbolicLink());
   t.deepEqual(readdirSync(place('large')), ['data']);
   // The old WAL is gone.
-  t.is(readdirSync(place('fast/wal')).length, 1);
+  t.regex(readdirSync(place('fast/wal')).toSorted().join(' '), /^archive koi\.1 koi\.\d+$/);
+  t.regex(trial.said(b).slice(before), /fast\/wal as they are: archive, koi\.1$/m);
+});
+
+test("a copy leaves the host's files and settings alone, and takes no foreign directory for its own", async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  trial.sql(b, "alter system set work_mem = '5MB'");
+  const own = putOwnFiles(t, trial, b, ['server.key', 'base/saved/table', 'koi.copy/notes']);
+  putOwnFiles(t, trial, a, ['server.key', 'koi.rest/notes']);
+  trial.kill(b);
+  trial.files.write(trial.fileOf(b, 'data.koi'), 'broken\n');
+  await untilSays(trial, b, /koi needs the name .*koi\.copy, .*: move it away/);
+  t.deepEqual(own.changed(), []);
+  rmSync(trial.fileOf(b, 'data/koi.copy'), { recursive: true });
+  await trial.untilFollows(b);
+  await trial.untilInStep(a, b, c);
+  t.deepEqual(own.changed(), ['koi.copy/notes']);
+  t.false(existsSync(trial.fileOf(b, 'data/koi.rest')));
+  t.is(trial.sql(b, 'show work_mem'), '5MB');
+  trial.sql(b, 'alter system reset work_mem');
+});
+
+test('nothing is copied into the parent of the data', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  trial.run(b, 'stop');
+  trial.enter(b, [], { data: trial.fileOf(b, '') });
+  await untilSays(trial, b, /is no data directory, and has other directories, .* the setting data/);
+  trial.cutPower(b);
+  t.true(existsSync(trial.fileOf(b, 'data')));
 });
 
 /** Runs a host's scripts as koi would until its log has these words, and then kills its processes. */

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
+import { putOwnFiles } from './own-files.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 import { type SettledTrial, settledTrial } from './shared-trial.ts';
 
@@ -27,6 +28,8 @@ async function partedTrial(t: ExecutionContext): Promise<SettledTrial> {
 
 test('changes that only the old primary has are removed', async (t) => {
   const { trial, a, b, c } = await partedTrial(t);
+  const own = putOwnFiles(t, trial, a, ['dumps/shop.sql', 'server.key']);
+  putOwnFiles(t, trial, b, ['server.key']);
   const forecast = trial.run(a, 'dry-run');
   t.is(forecast.code, 0);
   t.regex(forecast.said, new RegExp(`^rewound: .* has changes since .* that ${b} does not have`));
@@ -37,6 +40,18 @@ test('changes that only the old primary has are removed', async (t) => {
   const said = trial.said(a).slice(before);
   t.regex(said, new RegExp(`removes from .* the changes that ${b} does not have`));
   t.notRegex(said, /copies all data/);
+  t.regex(said, /leaves these files in .* as they are: dumps, server\.key/);
+  t.deepEqual(own.changed(), []);
+});
+
+test('a rewind that would remove a foreign file next to the WAL gives way to a copy', async (t) => {
+  const { trial, a, b, c } = await partedTrial(t);
+  const own = putOwnFiles(t, trial, a, ['pg_wal/archive/segment', 'main/PG_VERSION']);
+  const before = trial.said(a).length;
+  await trial.untilFollows(a);
+  await trial.untilInStep(a, b, c);
+  t.regex(trial.said(a).slice(before), /would remove .*pg_wal\/archive\. So koi copies/);
+  t.deepEqual(own.changed(), []);
 });
 
 test('a server that was promoted and killed at once comes back', async (t) => {
@@ -59,8 +74,9 @@ test('an interrupted rewind and copy are started again, and nothing is removed b
   const data = join(folder, 'data');
   // Enough data to take some seconds.
   trial.sql(b, "create table big as select repeat('x', 1900) from generate_series(1, 20000)");
-  const table = join(data, trial.sql(b, "select pg_relation_filepath('big')"));
+  const table = join(data, 'koi.rewind', trial.sql(b, "select pg_relation_filepath('big')"));
   const size = Number(trial.sql(b, "select pg_relation_size('big')"));
+  const own = putOwnFiles(t, trial, a, ['dumps/shop.sql']);
   const limit = 'root tbf rate 80mbit burst 64kb latency 400ms';
   trial.network.run(b, 'tc', 'qdisc', 'add', 'dev', 'eth0', ...limit.split(' '));
   const before = trial.said(a).length;
@@ -79,7 +95,8 @@ test('an interrupted rewind and copy are started again, and nothing is removed b
   t.regex(trial.said(a).slice(before), /a complete copy is there: removes the old data in /);
   const left = readdirSync(folder).filter((name) => name.startsWith('data'));
   t.deepEqual(left.toSorted(), ['data', 'data.koi']);
-  t.notRegex(readdirSync(data).join(' '), /koi\.(new|copy|rest)/);
+  t.notRegex(readdirSync(data).join(' '), /koi\.(new|copy|rest|rewind)/);
+  t.deepEqual(own.changed(), []);
   await trial.untilInStep(a, b, c);
   t.is(trial.rows(a), '1');
   // Without another copy, the next start removes the rest: a standby would copy that as well.

@@ -85,6 +85,24 @@ test('a copy takes the place of the data after an interruption at any point', as
   }
 });
 
+test('a copy replaces only the spare files, and fills a directory that stays', async (t) => {
+  const data = directoryFor(t);
+  for (const file of ['key', 'wal/old', 'wal/archive', 'koi.new/wal/new', 'koi.new/LAST']) {
+    mkdirSync(join(data, file, '..'), { recursive: true });
+    writeFileSync(join(data, file), file);
+  }
+  await placeCopy(data, 'LAST', ['wal/old']);
+  const left = readdirSync(data, { recursive: true }).toSorted();
+  t.deepEqual(left, ['LAST', 'key', 'wal', 'wal/archive', 'wal/new']);
+});
+
+test("somebody's draft of a file stays when koi rewrites the file", async (t) => {
+  const file = join(directoryFor(t), 'rules');
+  writeFileSync(`${file}.new`, 'draft');
+  await replaceDurably(file, 'koi');
+  t.is(readFileSync(`${file}.new`, 'utf8'), 'draft');
+});
+
 test('a program that hangs is killed with its children, and a missing one fails with the reason', async (t) => {
   t.like(await runProgram('sh', ['-c', 'echo why >&2; sleep 600; :'], { limit: 1_000 }), {
     succeeded: false,

@@ -1,6 +1,6 @@
 // A database's data directory, and how a complete copy replaces what is in it. The copy is made inside: so a link or a
 // mount point stays one.
-import { existsSync, realpathSync, statfsSync } from 'node:fs';
+import { existsSync, lstatSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -70,17 +70,36 @@ export function isHalfPlaced(data: string): boolean {
   return existsSync(join(data, COPY)) || existsSync(join(data, REST));
 }
 
-/** Continues after a crash at any point. `lastFile` goes first and comes last: no server starts without it. */
-export async function placeCopy(data: string, lastFile: string): Promise<void> {
+/** The copy that waits for its place; undefined if there is none, or if its files have begun to move. */
+export function waitingCopyIn(data: string): string | undefined {
+  return [NEW, COPY].map((name) => join(data, name)).find((path) => existsSync(path));
+}
+
+/** A directory of the old data is still there if something in it stays. */
+async function moveEntry(from: string, to: string): Promise<void> {
+  if (!lstatSync(to, { throwIfNoEntry: false })?.isDirectory()) return await rename(from, to);
+  for (const name of namesIn(from)) await moveEntry(join(from, name), join(to, name));
+  await rmdir(from);
+}
+
+/**
+ * Continues after a crash at any point. `lastFile` goes first and comes last: no server starts without it. Of the old
+ * files only `spare` are removed, which are relative to `data`.
+ */
+export async function placeCopy(
+  data: string,
+  lastFile: string,
+  spare: readonly string[] = oldNamesIn(data),
+): Promise<void> {
   const [copy, rest] = [join(data, COPY), join(data, REST)];
   if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), copy);
   if (existsSync(copy)) {
     await rm(join(data, lastFile), { force: true });
-    for (const name of oldNamesIn(data)) await removeTree(join(data, name));
+    for (const path of spare) await removeTree(join(data, path));
     await rename(copy, rest);
   }
   for (const name of namesIn(rest)) {
-    if (name !== lastFile) await rename(join(rest, name), join(data, name));
+    if (name !== lastFile) await moveEntry(join(rest, name), join(data, name));
   }
   await syncFileSystems([data]);
   if (existsSync(join(rest, lastFile))) await rename(join(rest, lastFile), join(data, lastFile));

@@ -103,7 +103,8 @@ export async function replaceDurably(
   text: string,
   before?: string,
 ): Promise<boolean> {
-  const next = `${file}.new`;
+  // People call their drafts .new.
+  const next = `${file}.koi-new`;
   const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0o644;
   await rm(next, { force: true });
   await writeSynced(next, text, 'wx', mode & 0o777);

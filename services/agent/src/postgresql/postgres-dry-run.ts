@@ -1,5 +1,4 @@
 // Tells whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
-import { readlinkSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Position } from '../core/facts/position.ts';
@@ -8,9 +7,9 @@ import { endOfTimeline, lsnOf, offsetOf } from '../core/postgresql/wal-names.ts'
 import { whyUnmounted } from '../io/data-directory.ts';
 import type { Task } from '../io/database.ts';
 import { readMark } from '../io/mark-file.ts';
-import { namesIn } from '../io/owned-files.ts';
 import { outputOf, runProgram } from '../io/programs.ts';
 import { type Control, readControl } from './server/control-data.ts';
+import { checkCopyTarget, findRewindObstacle, linkedSpacesOf, surveyData, tellForeign } from './server/data-survey.ts';
 import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
 import { conninfoOf } from './server/peer-connection.ts';
@@ -149,12 +148,11 @@ async function partingPoint(
   return last.offset > shared ? shared : undefined;
 }
 
-function copied(instance: Instance, why: string): string {
-  const links = namesIn(instance.inData('pg_tblspc')).map((name) =>
-    readlinkSync(instance.inData('pg_tblspc', name)),
-  );
-  if (links.length === 0) return `copied: ${why}`;
-  const remedy = `first remove the old data in ${instance.data} ${links.join(' ')}`;
+async function copied(instance: Instance, why: string): Promise<string> {
+  await checkCopyTarget(instance, []);
+  const spaces = linkedSpacesOf(instance.data);
+  if (spaces.length === 0) return `copied: ${why}`;
+  const remedy = `first move away the old data in ${instance.data} ${spaces.join(' ')}`;
   throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
 }
 
@@ -187,9 +185,12 @@ async function verdictOf(instance: Instance): Promise<string> {
   if (parted === undefined)
     return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;
   const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They are lost`;
-  return control.canBeRewound
-    ? `rewound: ${changes}`
-    : copied(instance, `${changes}. pg_rewind needs data checksums or wal_log_hints = on`);
+  if (!control.canBeRewound)
+    return copied(instance, `${changes}. pg_rewind needs data checksums or wal_log_hints = on`);
+  const obstacle = findRewindObstacle(instance);
+  if (obstacle === undefined) return `rewound: ${changes}`;
+  if (!obstacle.allowsCopy) throw new Error(obstacle.text);
+  return copied(instance, `${changes}. ${obstacle.text}`);
 }
 
 /** Rejects with the reason if koi would refuse the data. */
@@ -200,6 +201,7 @@ export async function dryRun(instance: Instance, task: Task): Promise<void> {
   const verdict = await verdictOf(instance);
   await tellLostSettings(instance, task);
   task.say(verdict);
+  if (!verdict.startsWith('kept')) tellForeign(instance.data, surveyData(instance.data).foreign, task);
   const manager = otherManager(instance);
   if (manager !== undefined) throw new Error(`not yet: ${manager}`);
 }

@@ -1,24 +1,30 @@
 // Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
-import { existsSync, lstatSync, realpathSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Master } from '../../core/facts/agent-assignment.ts';
+import { isTablespaceName, isWalName, WORK_NAMES } from '../../core/postgresql/spare-files.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import {
   freeBytesIn,
   makeDirectory,
   newCopyIn,
-  oldNamesIn,
   placeCopy,
   realPathOf,
   removeTree,
   syncFileSystems,
+  waitingCopyIn,
 } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { createDurably, namesIn } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
+import {
+  checkCopyTarget,
+  linkedWalOf,
+  surveyData,
+  tellForeign,
+} from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { numberFrom, type PrimaryLog, textsFrom } from '../server/server-questions.ts';
@@ -26,6 +32,7 @@ import { restoreBackup } from './restore-backup.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { stopServer } from './stop-server.ts';
 import { runWithProgress } from './tool-progress.ts';
+import { removeUnfinishedCopy, WAL_OF_A_COPY } from './unfinished-copy.ts';
 
 /** A copy may take hours. After so many that did not help, an administrator has to order the next. */
 const COPIES_MAX = 2;
@@ -43,13 +50,14 @@ async function checkCopy(
 ): Promise<readonly string[]> {
   const { data, run, assignment } = instance;
   const spaces = await instance.withPeer(master, 5_000, (session) => session.ask(TABLESPACES));
+  await checkCopyTarget(instance, spaces);
   for (const space of spaces) {
     const isUsable = await mkdir(space, { recursive: true }).then(
       () => namesIn(space).length === 0,
       () => false,
     );
     if (isUsable) continue;
-    const remedy = 'koi replaces no tablespace: empty it, or drop the tablespace';
+    const remedy = 'koi replaces no tablespace: move away what is there, or drop the tablespace';
     throw new Error(
       `${master} has a tablespace in ${space}, which is not an empty directory of postgres here. ${remedy}`,
     );
@@ -76,18 +84,24 @@ async function checkCopy(
   return spaces;
 }
 
+interface WalDisk {
+  readonly old: string;
+  readonly next: string;
+}
+
 /** If pg_wal is a link to another disk, the copy's WAL goes there, too. */
-async function findWalDisk(
-  data: string,
-): Promise<{ readonly old: string; readonly next: string } | undefined> {
-  const link = join(data, 'pg_wal');
-  if (!existsSync(link) || !lstatSync(link).isSymbolicLink()) return undefined;
-  const old = realpathSync(link);
-  const disk = old.replace(/\/koi\.\d+$/, '');
-  // Interrupted copies have left theirs.
-  const left = namesIn(disk).filter((name) => /^koi\.\d+$/.test(name) && join(disk, name) !== old);
-  for (const name of left) await removeTree(join(disk, name));
-  return { old, next: join(disk, `koi.${Date.now()}`) };
+function findWalDisk(data: string): WalDisk | undefined {
+  const old = linkedWalOf(data);
+  if (old === undefined) return undefined;
+  return { old, next: join(old.replace(WAL_OF_A_COPY, ''), `koi.${Date.now()}`) };
+}
+
+async function removeOldWal({ old, next }: WalDisk, task: JobTask): Promise<void> {
+  const disk = dirname(next);
+  for (const name of namesIn(old).filter(isWalName)) await removeTree(join(old, name));
+  if (old !== disk && namesIn(old).length === 0) await rmdir(old);
+  const others = namesIn(disk).filter((name) => name !== 'lost+found' && join(disk, name) !== next);
+  tellForeign(disk, others, task);
 }
 
 function countCopy({ run }: Instance, result: 'complete' | 'failed'): void {
@@ -110,7 +124,10 @@ async function copyBackup(
     task.signal.throwIfAborted();
     const why = messageOf(error).split('\n').slice(-5).join('\n');
     task.say(`the backup is of no use, so koi copies ${instance.assignment.master?.name}: ${why}`);
-    const inSpaces = spaces.flatMap((space) => namesIn(space).map((name) => join(space, name)));
+    const isRestored = (name: string) => isTablespaceName(name, instance.places.version);
+    const inSpaces = spaces.flatMap((space) =>
+      namesIn(space).filter(isRestored).map((name) => join(space, name)),
+    );
     for (const path of [copy, ...(wal === undefined ? [] : [wal]), ...inSpaces])
       await removeTree(path);
     return false;
@@ -144,26 +161,44 @@ async function copyPrimary(
   await createDurably(join(copy, 'standby.signal'));
 }
 
-/** Data that were never koi's are kept. */
+/** Data that were never koi's are kept, with their configuration. */
 async function moveAside(data: string, task: JobTask): Promise<void> {
+  const { spare, configuration } = surveyData(data, newCopyIn(data));
+  const paths = [...spare, ...configuration];
+  if (paths.length === 0) return;
   const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
   task.say(`keeps the old data of ${data} in ${kept}`);
   await makeDirectory(kept, task);
-  for (const name of oldNamesIn(data)) {
-    await rename(join(data, name), join(kept, name)).catch(async (error) => {
+  for (const path of paths) {
+    const [from, to] = [join(data, path), join(kept, path)];
+    await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+    await rename(from, to).catch(async (error) => {
       if (!hasCode(error, 'EXDEV')) throw error;
-      // mv would remove the originals before the other file system has written them. They go with `placeData`.
-      await outputOf('cp', ['-a', '-t', kept, join(data, name)]);
+      // mv would remove the originals before the other file system has written them.
+      await outputOf('cp', ['-a', '-T', from, to]);
     });
   }
   await syncFileSystems([kept]);
+  // The others go with `placeData`.
+  for (const name of configuration) await rm(join(data, name), { force: true });
 }
 
-export async function placeData(instance: Instance, task: JobTask): Promise<void> {
+/** Takes out of the copy what this host has itself, and resolves with the files that the rest replaces. */
+async function fitCopy(data: string, copy: string, task: JobTask): Promise<readonly string[]> {
+  const { spare, foreign, configuration } = surveyData(data, copy);
+  for (const path of [...foreign, ...configuration, ...WORK_NAMES]) await removeTree(join(copy, path));
+  if (spare.length > 0) task.say(`a complete copy is there: removes the old data in ${data}`);
+  tellForeign(data, foreign, task);
+  return spare;
+}
+
+export async function placeData({ data }: Instance, task: JobTask): Promise<void> {
   task.progress('puts the copy in its place');
-  await writeMark(instance.data, { state: 'broken' }, task);
-  await placeCopy(instance.data, 'PG_VERSION');
-  await writeMark(instance.data, { state: 'good' }, task);
+  const copy = waitingCopyIn(data);
+  const spare = copy === undefined ? [] : await fitCopy(data, copy, task);
+  await writeMark(data, { state: 'broken' }, task);
+  await placeCopy(data, 'PG_VERSION', spare);
+  await writeMark(data, { state: 'good' }, task);
 }
 
 export async function copyData(
@@ -174,23 +209,19 @@ export async function copyData(
 ): Promise<void> {
   const { data, settings } = instance;
   await makeDirectory(data, task);
-  await removeTree(newCopyIn(data));
+  await removeUnfinishedCopy(data);
   const spaces = await checkCopy(instance, master.name, task);
-  const wal = await findWalDisk(data);
+  const wal = findWalDisk(data);
   if (settings.restore === '' || !(await copyBackup(instance, wal?.next, spaces, log, task))) {
     await copyPrimary(instance, instance.assignment.master ?? master, wal?.next, task);
   }
   await rm(join(newCopyIn(data), STANDING_SLOTS), { force: true });
   countCopy(instance, 'complete');
+  // A copy may take hours.
+  await checkCopyTarget(instance, spaces);
   if (instance.postmaster !== undefined) await stopServer(instance, 60_000, false, task);
   const isOwn = readMark(data, false).state !== 'none';
-  if (oldNamesIn(data).length > 0) {
-    if (isOwn) task.say(`a complete copy is there: removes the old data in ${data}`);
-    else await moveAside(data, task);
-  }
+  if (!isOwn) await moveAside(data, task);
   await placeData(instance, task);
-  if (wal === undefined || !isOwn) return;
-  const oldWal = namesIn(wal.old).map((name) => join(wal.old, name));
-  for (const path of oldWal)
-    if (path !== wal.next && !path.endsWith('/lost+found')) await removeTree(path);
+  if (wal !== undefined && isOwn) await removeOldWal(wal, task);
 }

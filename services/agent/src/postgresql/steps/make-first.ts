@@ -7,16 +7,17 @@ import {
   newCopyIn,
   oldNamesIn,
   placeCopy,
-  removeTree,
 } from '../../io/data-directory.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
+import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { makeRole } from './koi-role.ts';
 import { launch, prepareStart } from './start-server.ts';
 import { flush, stopServer } from './stop-server.ts';
 import { objectionToTakeover, takeFromDebian, whySilent } from './take-over.ts';
+import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
 /** A large server writes for minutes before it can stop quickly. */
 const flushMax: Duration = 1_800_000;
@@ -24,10 +25,11 @@ const flushMax: Duration = 1_800_000;
 /** Creates an empty database, completely or not at all. */
 export async function createData(instance: Instance, task: Task): Promise<void> {
   const { data } = instance;
+  checkWorkNames(data);
   if (!isHalfPlaced(data)) {
     task.say(`creates an empty database in ${data}`);
     await makeDirectory(data, task);
-    await removeTree(newCopyIn(data));
+    await removeUnfinishedCopy(data);
     if (oldNamesIn(data).length > 0)
       throw new Error(`${data} has files of no database: move them away`);
     const options = [
@@ -42,7 +44,7 @@ export async function createData(instance: Instance, task: Task): Promise<void> 
       signal: task.signal,
     });
   }
-  await placeCopy(data, 'PG_VERSION');
+  await placeCopy(data, 'PG_VERSION', []);
 }
 
 /** The host that lets the role koi in, although no primary has created it for all that the electors know. */

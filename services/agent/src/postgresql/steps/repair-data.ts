@@ -6,6 +6,7 @@ import type { JobTask } from '../../io/background-job.ts';
 import { isHalfPlaced, whyUnmounted } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { now, pause } from '../../io/waiting.ts';
+import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import type { PrimaryLog } from '../server/server-questions.ts';
 import { admitPeers } from './admit.ts';
@@ -14,6 +15,7 @@ import { askMaster } from './compare.ts';
 import { writeConfiguration } from './configure.ts';
 import { copyData, placeData } from './copy-data.ts';
 import { rewind } from './rewind.ts';
+import { unstageData } from './rewind-stage.ts';
 import { stopServer } from './stop-server.ts';
 import { takeFromDebian } from './take-over.ts';
 
@@ -40,6 +42,8 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
   const { data, places } = instance;
   const absence = await whyUnmounted(data);
   if (absence !== undefined) throw new Error(absence);
+  checkWorkNames(data);
+  await unstageData(data);
   writeConfiguration(instance);
   await admitPeers(instance, task);
   // PostgreSQL's programs cannot read this directory. If it stays, because it is not empty, they say so.

@@ -9,11 +9,13 @@ import { readMark, writeMark } from '../../io/mark-file.ts';
 import { namesIn } from '../../io/owned-files.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
+import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import type { PrimaryLog } from '../server/server-questions.ts';
 import { unarchivedFiles } from './archive.ts';
 import { askMaster, masterEndOf } from './compare.ts';
+import { withStagedData } from './rewind-stage.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { runWithProgress } from './tool-progress.ts';
 
@@ -53,19 +55,16 @@ export async function rewind(
   for (const name of ['standby.signal', STANDING_SLOTS])
     await rm(instance.inData(name), { force: true });
   const words = [
-    '-D',
-    data,
     `--config-file=${run.pathOf('postgresql.conf')}`,
     `--source-server=${conninfoOf(settings, [master])}`,
   ];
   const call = {
     program: 'pg_rewind',
-    words,
     activity: `removes the changes that ${master.name} does not have`,
   };
   const trial = await runWithProgress(
     instance,
-    { ...call, words: [...words, '--dry-run'], activity: 'prepares a rewind' },
+    { ...call, words: ['-D', data, ...words, '--dry-run'], activity: 'prepares a rewind' },
     task,
   );
   if (trial.errors.includes('no rewind required')) return true;
@@ -77,10 +76,19 @@ export async function rewind(
     task.say(trial.errors);
     return false;
   }
+  const obstacle = findRewindObstacle(instance);
+  if (obstacle !== undefined) {
+    if (!obstacle.allowsCopy) throw new Error(obstacle.text);
+    task.say(obstacle.text);
+    return false;
+  }
   task.say(`pg_rewind removes from ${data} the changes that ${master.name} does not have`);
+  tellForeign(data, surveyData(data).foreign, task);
   // An interrupted pg_rewind leaves mixed data, with which the server would start.
   await writeMark(data, { state: 'broken' }, task);
-  const { succeeded, errors } = await runWithProgress(instance, call, task);
+  const { succeeded, errors } = await withStagedData(data, (stage) =>
+    runWithProgress(instance, { ...call, words: ['-D', stage, ...words] }, task),
+  );
   if (!succeeded) task.say(errors);
   // It copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance))

@@ -16,7 +16,7 @@ import {
   settingsBelow,
   storedCommand,
 } from '../../core/postgresql/server-settings.ts';
-import { newCopyIn, removeTree } from '../../io/data-directory.ts';
+import { spareHistories } from '../../core/postgresql/spare-files.ts';
 import type { Task } from '../../io/database.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
@@ -28,6 +28,7 @@ import { askSetting, type Places } from '../server/server-places.ts';
 import { admitPeers } from './admit.ts';
 import { editAutoSetting, follow, writeConfiguration } from './configure.ts';
 import { killServer, removePidFile } from './stop-server.ts';
+import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
 /** The main process writes its pid file before it reads any data. */
 const appearMax: Duration = 25_000;
@@ -150,15 +151,10 @@ async function removeLeftovers(instance: Instance): Promise<void> {
   if (textOf(`${socket}.lock`)?.split('\n')[1] === data) {
     for (const file of [socket, `${socket}.lock`]) await rm(file, { force: true });
   }
-  // Standbys would copy the rest of an interrupted copy, too.
-  await removeTree(newCopyIn(data));
-  // An interrupted promotion leaves history files of skipped timelines, and no timeline after them. The server would
-  // take the last one for its own. An interrupted write leaves an empty file.
-  const histories = namesIn(instance.inData('pg_wal')).filter((name) => name.endsWith('.history'));
-  for (const name of histories.toSorted().toReversed()) {
-    if (/^[^#]/.test(textOf(instance.inData('pg_wal', name)) ?? '')) break;
-    await rm(instance.inData('pg_wal', name));
-  }
+  await removeUnfinishedCopy(data);
+  const inWal = (name: string) => instance.inData('pg_wal', name);
+  for (const name of spareHistories(namesIn(inWal('')), (one) => textOf(inWal(one)) ?? ''))
+    await rm(inWal(name));
   // ALTER SYSTEM would override the primary and the delay that koi has set.
   for (const name of ['primary_conninfo', DELAY]) await editAutoSetting(instance, name);
   instance.run.remove('missing');

@@ -1,0 +1,213 @@
+// Which files a copy, a rewind or a start may remove. Only what PostgreSQL or koi has made is spare: people also keep
+// keys, logs, dumps, archives and whole clusters next to the data.
+import type { MarkState } from '../facts/snapshot.ts';
+import { forksIn } from './wal-names.ts';
+
+/** The directories in which koi makes a copy, places it, and rewinds. */
+export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind'] as const;
+
+/** They belong to the host, and not to its data. */
+const CONFIGURATION_NAMES: readonly string[] = [
+  'postgresql.conf',
+  'postgresql.auto.conf',
+  'pg_hba.conf',
+  'pg_ident.conf',
+];
+
+/** So many paths are named in a message. */
+const NAMED_MAX = 10;
+
+export function pathsText(paths: readonly string[]): string {
+  const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : '';
+  return `${paths.slice(0, NAMED_MAX).join(', ')}${more}`;
+}
+
+function anyOf(...forms: readonly RegExp[]): RegExp {
+  return new RegExp(`^(${forms.map(({ source }) => source).join('|')})$`);
+}
+
+/** PostgreSQL's backups leave out what is named like this. The agent's disk probe uses that. */
+const TEMPORARY = /pgsql_tmp(\.koi|[\d.]*)/;
+
+const IN_DATA = anyOf(
+  /PG_VERSION|base|global/,
+  /pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots)/,
+  /pg_(stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)/,
+  /postmaster\.(pid|opts)|(standby|recovery)\.signal|promote|logrotate/,
+  /(backup_label|tablespace_map)(\.old)?|backup_manifest/,
+  /(current_logfiles|autoprewarm\.blocks)(\.tmp)?|postgresql\.auto\.conf\.tmp/,
+  // These extensions keep a part of the database there.
+  /pg_tde|orioledb_(data|undo)/,
+  /koi\.(slots|origin|links)(\.new)?|.*\.koi-new/,
+  TEMPORARY,
+);
+
+const IN_WAL = anyOf(
+  /[0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?|[0-9A-F]{8}\.history/,
+  /archive_status|summaries|xlogtemp\.\d+|RECOVERY(XLOG|HISTORY)|koi\.fetched/,
+  // WAL-G's caches.
+  /\.wal-g|walg_data/,
+  TEMPORARY,
+);
+
+/** The directories of the data in which koi knows every name. In deeper ones it takes everything for PostgreSQL's. */
+const INNER: ReadonlyMap<string, RegExp> = new Map([
+  ['base', anyOf(/\d+/, TEMPORARY)],
+  ['pg_tblspc', /^\d+$/],
+  ['pg_wal', IN_WAL],
+]);
+
+function isDataName(name: string): boolean {
+  return IN_DATA.test(name);
+}
+
+export function isWalName(name: string): boolean {
+  return IN_WAL.test(name);
+}
+
+/** Other versions, and so other clusters, may have their directories in the same tablespace. */
+export function isTablespaceName(name: string, version: number): boolean {
+  return new RegExp(`^PG_${version}_\\d+$`).test(name);
+}
+
+export function isWithin(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(`${directory}/`);
+}
+
+/** All paths are relative to the data directory. */
+export interface DataListing {
+  /** The names in a directory; undefined for a file, and for a link. The data directory itself is ''. */
+  readonly namesIn: (path: string) => readonly string[] | undefined;
+  /** What the server and koi use here besides the data, with links resolved: tablespaces, or the place of the WAL. */
+  readonly used: readonly string[];
+}
+
+export interface SortedFiles {
+  /** What a copy replaces. None of these has anything of the next list in it. */
+  readonly spare: readonly string[];
+  /** What koi does not recognise, and what is used besides the data. */
+  readonly foreign: readonly string[];
+  readonly configuration: readonly string[];
+}
+
+export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
+  const spare: string[] = [];
+  const foreign: string[] = [];
+  const sort = (path: string, isKnown: boolean): void => {
+    if (!isKnown || used.includes(path)) {
+      foreign.push(path);
+      return;
+    }
+    const form = INNER.get(path);
+    const hasUsed = used.some((one) => isWithin(one, path));
+    const names = form !== undefined || hasUsed ? (namesIn(path) ?? []) : [];
+    const knows = (name: string) => form?.test(name) ?? true;
+    if (!hasUsed && names.every(knows)) spare.push(path);
+    else for (const name of names) sort(`${path}/${name}`, knows(name));
+  };
+  const skipped = [...WORK_NAMES, ...CONFIGURATION_NAMES, 'lost+found'];
+  const names = namesIn('') ?? [];
+  for (const name of names) if (!skipped.includes(name)) sort(name, isDataName(name));
+  return { spare, foreign, configuration: names.filter((name) => CONFIGURATION_NAMES.includes(name)) };
+}
+
+export interface WorkDirectory {
+  readonly name: (typeof WORK_NAMES)[number];
+  /** Undefined if it is no directory. */
+  readonly names: readonly string[] | undefined;
+  /** Whether its pg_wal is the one of the data. */
+  readonly sharesWal: boolean;
+  /** Whether the data directory has PG_VERSION, and the mark next to it. */
+  readonly hasData: boolean;
+  readonly state: MarkState;
+}
+
+/** Whether a directory with one of koi's names is in a state in which koi leaves it. */
+export function isOwnWork({ name, names, sharesWal, hasData, state }: WorkDirectory): boolean {
+  if (names === undefined) return false;
+  switch (name) {
+    case 'koi.new':
+      return names.length === 0 || names.some(isDataName);
+    case 'koi.copy':
+      return names.includes('PG_VERSION') && (state === 'broken' || !hasData);
+    case 'koi.rest':
+      return hasData ? names.length === 0 : names.includes('PG_VERSION');
+    case 'koi.rewind':
+      return names.length === 0 || sharesWal;
+  }
+}
+
+export interface CopyTarget {
+  readonly data: string;
+  readonly state: MarkState;
+  readonly hasData: boolean;
+  /** What the cluster calls its database, and the one here; undefined if that is not known. */
+  readonly clusterIdentity: string | undefined;
+  readonly identity: string | undefined;
+  readonly files: SortedFiles;
+  /** The foreign directories that are not empty, except those with a tablespace of the primary. */
+  readonly directories: readonly string[];
+  /** The mount points below the data directory. */
+  readonly mounts: readonly string[];
+}
+
+function mountText(data: string, mount: string): string {
+  return `${data}/${mount} is a mount point, which koi cannot replace: mount that disk elsewhere, and link to it`;
+}
+
+/** Why no copy may take the place of what is here. */
+export function objectionToCopy(target: CopyTarget): string | undefined {
+  const { data, state, hasData, identity, clusterIdentity, files, directories, mounts } = target;
+  if (state === 'none' && !hasData && directories.length > 0) {
+    const remedy = 'correct the setting data, or move them away';
+    return `${data} is no data directory, and has other directories, such as ${directories[0]}: ${remedy}`;
+  }
+  // Data without a mark are kept next to the new ones.
+  if (state !== 'none' && identity && clusterIdentity && identity !== clusterIdentity)
+    return `${data} belongs to another database than the cluster's: move it away`;
+  const mount = mounts.find((one) => files.spare.some((path) => isWithin(one, path)));
+  return mount === undefined ? undefined : mountText(data, mount);
+}
+
+/** Whether koi moves this name of the data directory for pg_rewind. The two exceptions may be mount points. */
+export function isRewound(name: string): boolean {
+  return isDataName(name) && name !== 'pg_wal' && name !== 'pg_stat_tmp';
+}
+
+export interface RewindTarget extends Pick<CopyTarget, 'data' | 'files' | 'mounts'> {
+  readonly hasSpaces: boolean;
+  /** What is foreign in the directories of the WAL and of the tablespaces, as whole paths. */
+  readonly linked: readonly string[];
+}
+
+export interface Obstacle {
+  readonly text: string;
+  readonly allowsCopy: boolean;
+}
+
+/** koi hides the foreign files at the top of the data directory from pg_rewind. It cannot hide any others. */
+export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
+  const { data, files, mounts, hasSpaces, linked } = target;
+  const mount = mounts.find(isRewound);
+  if (mount !== undefined) return { text: mountText(data, mount), allowsCopy: false };
+  const inner = files.foreign.filter((path) => path.includes('/') && !isWithin(path, 'pg_wal'));
+  const paths = [...inner.map((path) => `${data}/${path}`), ...linked];
+  if (paths.length === 0) return undefined;
+  const text = `pg_rewind would remove files that koi does not recognise: ${pathsText(paths)}`;
+  // A copy needs empty tablespaces.
+  return { text: `${text}. ${hasSpaces ? 'Move them away' : 'So koi copies the primary'}`, allowsCopy: !hasSpaces };
+}
+
+/**
+ * The history files that an interrupted promotion has left: those of skipped timelines without a timeline after them,
+ * and empty ones. The server would take the last one for its own.
+ */
+export function spareHistories(
+  names: readonly string[],
+  textOf: (name: string) => string,
+): readonly string[] {
+  const histories = names.filter((name) => /^[0-9A-F]{8}\.history$/.test(name)).toSorted();
+  // A skipped timeline ends before all data.
+  const isReal = (name: string) => forksIn(textOf(name)).some(({ offset }) => offset > 1n);
+  return histories.slice(histories.findLastIndex(isReal) + 1);
+}

@@ -1,0 +1,153 @@
+// Looks at what is in and around the data directory, with links resolved. spare-files.ts decides what that means.
+import { existsSync, lstatSync } from 'node:fs';
+import { endianness } from 'node:os';
+import { join, relative } from 'node:path';
+import { keptIn } from '../../core/facts/kept-value.ts';
+import {
+  isOwnWork,
+  isTablespaceName,
+  isWalName,
+  isWithin,
+  type Obstacle,
+  objectionToCopy,
+  obstacleToRewind,
+  pathsText,
+  type SortedFiles,
+  sortFiles,
+  WORK_NAMES,
+  type WorkDirectory,
+} from '../../core/postgresql/spare-files.ts';
+import { realPathOf } from '../../io/data-directory.ts';
+import type { Task } from '../../io/database.ts';
+import { readMark } from '../../io/mark-file.ts';
+import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
+import { readControl } from './control-data.ts';
+import type { Instance } from './instance.ts';
+import { identityOf } from './origin-file.ts';
+import { hasData } from './server-places.ts';
+
+export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
+  if (foreign.length > 0) task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
+}
+
+function entryOf(path: string) {
+  return lstatSync(path, { throwIfNoEntry: false });
+}
+
+function namesInDirectory(path: string): readonly string[] | undefined {
+  return entryOf(path)?.isDirectory() ? namesIn(path) : undefined;
+}
+
+/** Where a link leads; undefined if the path is none, or leads nowhere. */
+function targetOf(path: string): string | undefined {
+  return entryOf(path)?.isSymbolicLink() && existsSync(path) ? realPathOf(path) : undefined;
+}
+
+/** The directory of the WAL, if pg_wal is a link. */
+export function linkedWalOf(data: string): string | undefined {
+  return targetOf(join(data, 'pg_wal'));
+}
+
+/** The server finds its tablespaces by these links, and has no other record of their places. */
+export function linkedSpacesOf(data: string): readonly string[] {
+  const links = join(data, 'pg_tblspc');
+  return namesIn(links).flatMap((name) => (/^\d+$/.test(name) && targetOf(join(links, name))) || []);
+}
+
+/** Those of the paths that are below the data directory, relative to it. */
+function below(data: string, paths: readonly string[]): readonly string[] {
+  const home = realPathOf(data);
+  const inside = paths.filter((path) => path !== home && isWithin(path, home));
+  return inside.map((path) => relative(home, path));
+}
+
+/** `copy`: the directory with their replacement. Its tablespaces and its WAL are in their final places already. */
+export function surveyData(data: string, copy?: string): SortedFiles {
+  const used = [data, ...(copy === undefined ? [] : [copy])].flatMap((directory) => [
+    ...linkedSpacesOf(directory),
+    linkedWalOf(directory) ?? '',
+  ]);
+  return sortFiles({
+    namesIn: (path) => (path === '' ? namesIn(data) : namesInDirectory(join(data, path))),
+    used: below(data, used),
+  });
+}
+
+function strangersIn(directory: string, isOwn: (name: string) => boolean): readonly string[] {
+  const names = namesIn(directory).filter((name) => !isOwn(name) && name !== 'lost+found');
+  return names.map((name) => join(directory, name));
+}
+
+/** Whether there is something with this name of koi's that koi has not made. */
+export function isForeignWork(data: string, name: WorkDirectory['name']): boolean {
+  const path = join(data, name);
+  if (entryOf(path) === undefined) return false;
+  return !isOwnWork({
+    name,
+    names: namesInDirectory(path),
+    sharesWal: isSameFile(join(path, 'pg_wal'), join(data, 'pg_wal')),
+    hasData: hasData(data),
+    state: readMark(data, false).state,
+  });
+}
+
+/** Throws if koi cannot use one of its names. */
+export function checkWorkNames(data: string): void {
+  const name = WORK_NAMES.find((one) => isForeignWork(data, one));
+  if (name !== undefined)
+    throw new Error(`koi needs the name ${join(data, name)}, and has not made what is there: move it away`);
+}
+
+function mountPoints(): readonly string[] {
+  const lines = (textOf('/proc/self/mountinfo') ?? '').split('\n');
+  const letterOf = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
+  return lines.map((line) => (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, letterOf));
+}
+
+function mountsBelow(data: string): readonly string[] {
+  return below(data, mountPoints());
+}
+
+/** pg_controldata reads only the file of its own version. In every version, that file starts with this number. */
+async function systemOf({ data, places }: Instance): Promise<string | undefined> {
+  if (Number.parseInt(textOf(join(data, 'PG_VERSION')) ?? '', 10) === places.version)
+    return (await readControl(places))?.identity;
+  const bytes = Buffer.from(textOf(join(data, 'global/pg_control'), 'latin1') ?? '', 'latin1');
+  if (bytes.length < 8) return undefined;
+  return `${endianness() === 'LE' ? bytes.readBigUInt64LE() : bytes.readBigUInt64BE()}`;
+}
+
+/** Rejects if no copy may take the place of what is there. `spaces`: the tablespaces of the primary. */
+export async function checkCopyTarget(instance: Instance, spaces: readonly string[]): Promise<void> {
+  const { data, assignment } = instance;
+  const files = surveyData(data);
+  const inside = below(data, spaces.map(realPathOf));
+  const isOtherDirectory = (path: string) =>
+    !inside.some((space) => isWithin(space, path)) && (namesInDirectory(join(data, path)) ?? []).length > 0;
+  const objection = objectionToCopy({
+    data,
+    state: readMark(data, false).state,
+    hasData: hasData(data),
+    clusterIdentity: keptIn(assignment.value)?.identity,
+    identity: identityOf(data, await systemOf(instance)),
+    files,
+    directories: files.foreign.filter(isOtherDirectory),
+    mounts: mountsBelow(data),
+  });
+  if (objection !== undefined) throw new Error(objection);
+}
+
+export function findRewindObstacle({ data, places }: Instance): Obstacle | undefined {
+  const spaces = linkedSpacesOf(data);
+  const isOwn = (name: string) => isTablespaceName(name, places.version);
+  return obstacleToRewind({
+    data,
+    files: surveyData(data),
+    mounts: mountsBelow(data),
+    hasSpaces: spaces.length > 0,
+    linked: [
+      ...strangersIn(realPathOf(join(data, 'pg_wal')), isWalName),
+      ...spaces.flatMap((space) => strangersIn(space, isOwn)),
+    ],
+  });
+}
