@@ -141,6 +141,7 @@ const HAS_RIGHTS = [
 const Slot = v.object({
   name: v.string(),
   isActive: v.boolean(),
+  isPhysical: v.boolean(),
   isSynced: v.boolean(),
   isUsable: v.boolean(),
 });
@@ -178,6 +179,7 @@ export const STATE: Question<State> = {
       'role', (select json_build_object('verifier', rolpassword, 'hasRights', ${HAS_RIGHTS})
         from pg_authid where rolname = 'koi'),
       'slots', (select json_agg(json_build_object('name', slot_name, 'isActive', active,
+        'isPhysical', slot_type = 'physical',
         'isSynced', to_jsonb(slot) ->> 'synced' is not distinct from 'true',
         'isUsable', not temporary and wal_status is distinct from 'lost'
           and to_jsonb(slot) ->> 'invalidation_reason' is null)) from pg_replication_slots as slot))`,

@@ -15,10 +15,9 @@ import {
   dropFormerSlot,
   dropOldSlots,
   dropSlot,
-  dropUnusedSlots,
-  hasUnusedSlots,
   ownSlot,
   STANDING_SLOTS,
+  slotOfFormerFollower,
   slotOfReadReplica,
 } from './slots.ts';
 
@@ -120,7 +119,8 @@ const CHORES: readonly Chore[] = [
     name: 'drops-unused-slots',
     due: (instance) => {
       const applies = followedMaster(instance) !== undefined && ownSlot(instance) !== undefined;
-      return applies && hasUnusedSlots(instance) && (() => dropUnusedSlots(instance));
+      const slot = applies ? slotOfFormerFollower(instance) : undefined;
+      return slot !== undefined && (() => dropSlot(instance, slot));
     },
   },
   {
@@ -148,7 +148,7 @@ const CHORES: readonly Chore[] = [
       return (
         master !== undefined &&
         instance.run.has('former-slot') &&
-        (() => dropFormerSlot(instance, master))
+        ((task) => dropFormerSlot(instance, master, task))
       );
     },
   },

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/facts/read-replica.ts';
-import { quoted, slotOf } from '../../core/postgresql/server-settings.ts';
+import { quoted } from '../../core/postgresql/server-settings.ts';
+import { slotsOfOldPrimary, unusedSlotsOf } from '../../core/postgresql/spare-slots.ts';
 import type { Task } from '../../io/database.ts';
 import { namesIn, removeDurably, replaceDurably, textOf } from '../../io/owned-files.ts';
 import { unlessAborted } from '../../io/waiting.ts';
@@ -51,8 +52,7 @@ export async function dropOldSlots(instance: Instance, task: Task): Promise<void
   const file = instance.inData(STANDING_SLOTS);
   const standing = (textOf(file) ?? '').split(/\s+/);
   const master = instance.assignment.master?.name;
-  for (const { name, isActive, isSynced } of instance.details?.slots ?? []) {
-    if (isActive || isSynced || standing.includes(name)) continue;
+  for (const name of slotsOfOldPrimary(instance.details?.slots ?? [], standing)) {
     await dropSlot(instance, name);
     task.say(
       `drops the replication slot ${name} of the old primary, which would fill this disk: ` +
@@ -62,21 +62,18 @@ export async function dropOldSlots(instance: Instance, task: Task): Promise<void
   await removeDurably(file);
 }
 
-/** Whether a standby has slots of hosts that no longer follow it. */
-export function hasUnusedSlots({ details }: Instance): boolean {
-  return details?.slots.some(({ name, isActive }) => name.startsWith('koi_') && !isActive) ?? false;
-}
-
-export async function dropUnusedSlots(instance: Instance): Promise<void> {
-  await instance.local.run(dropping(`slot_name ~ '^koi_'`));
+/** On a standby: the slot of a host that no longer follows it. */
+export function slotOfFormerFollower({ assignment, details }: Instance): string | undefined {
+  const hosts = assignment.members.map(({ name }) => name);
+  return unusedSlotsOf(details?.slots ?? [], hosts)[0];
 }
 
 /** The slot that a host has left on the primary when it became a read replica. It would keep WAL for nobody. */
 export function slotOfReadReplica({ assignment, details }: Instance): string | undefined {
-  const left = assignment.readReplicas
-    .filter((host) => isReadReplica({ ...assignment, host, isPromoted: false }))
-    .map(slotOf);
-  return details?.slots.find(({ name, isActive }) => !isActive && left.includes(name))?.name;
+  const hosts = assignment.readReplicas.filter((host) =>
+    isReadReplica({ ...assignment, host, isPromoted: false }),
+  );
+  return unusedSlotsOf(details?.slots ?? [], hosts)[0];
 }
 
 export async function dropSlot(instance: Instance, slot: string): Promise<void> {
@@ -84,8 +81,10 @@ export async function dropSlot(instance: Instance, slot: string): Promise<void> 
 }
 
 /** The slot that this standby used before koi would fill the primary's disk. */
-export async function dropFormerSlot(instance: Instance, master: string): Promise<void> {
-  const statement = dropping(`slot_name = ${quoted(instance.run.read('former-slot'))}`);
+export async function dropFormerSlot(instance: Instance, master: string, task: Task): Promise<void> {
+  const slot = instance.run.read('former-slot');
+  task.say(`drops the replication slot ${slot} on ${master}, which this standby used before koi`);
+  const statement = dropping(`slot_type = 'physical' and slot_name = ${quoted(slot)}`);
   await instance.withPeer(master, answerMax, (session) => session.run(statement));
   instance.run.remove('former-slot');
 }
