@@ -10,7 +10,7 @@ import { now } from '../io/waiting.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
 import { PEER, type Peer, textsFrom } from './server/server-questions.ts';
-import { codeOf } from './server/session.ts';
+import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { databasesWithUnlogged } from './server/unlogged-files.ts';
 
 const diskEvery: Duration = 5_000;
@@ -31,9 +31,6 @@ const urgentEvery: Duration = 1_000;
 
 /** Backups and pg_rewind leave out files whose names begin like this. */
 const PROBE_FILE = 'pgsql_tmp.koi';
-
-const WRONG_PASSWORD = '28P01';
-const NOT_ADMITTED = '28000';
 
 export class PostgresProbes {
   readonly #instance: Instance;

@@ -88,7 +88,7 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     identity: '1',
     files: { spare: ['base', 'pg_wal'], foreign: ['dumps'], configuration: [] },
     directories: ['dumps'],
-    mounts: ['dumps', 'base.old'],
+    mounts: ['dumps', 'dumps/old'],
   };
   const rows: readonly (readonly [Partial<CopyTarget>, RegExp])[] = [
     [{}, /^$/],
@@ -98,6 +98,7 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     [{ state: 'none', hasData: false }, /is no data directory.* dumps/],
     [{ identity: '2' }, /another database/],
     [{ mounts: ['pg_wal'] }, /^\/data\/pg_wal is a mount point/],
+    [{ mounts: ['pg_wal'], files: { ...usual.files, spare: ['pg_wal/summaries'] } }, /mount point/],
     [{ mounts: ['base/pgsql_tmp'] }, /is a mount point/],
   ];
   for (const [changes, words] of rows) t.regex(objectionToCopy({ ...usual, ...changes }) ?? '', words);

@@ -165,7 +165,8 @@ export function objectionToCopy(target: CopyTarget): string | undefined {
   // Data without a mark are kept next to the new ones.
   if (state !== 'none' && identity && clusterIdentity && identity !== clusterIdentity)
     return `${data} belongs to another database than the cluster's: move it away`;
-  const mount = mounts.find((one) => files.spare.some((path) => isWithin(one, path)));
+  const stays = [...files.foreign, ...files.configuration];
+  const mount = mounts.find((one) => !stays.some((path) => isWithin(one, path)));
   return mount === undefined ? undefined : mountText(data, mount);
 }
 

@@ -20,7 +20,7 @@ import {
 import { realPathOf } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { readMark } from '../../io/mark-file.ts';
-import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
+import { isSameFile, mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { readControl } from './control-data.ts';
 import type { Instance } from './instance.ts';
 import { identityOf } from './origin-file.ts';
@@ -36,6 +36,11 @@ function entryOf(path: string) {
 
 function namesInDirectory(path: string): readonly string[] | undefined {
   return entryOf(path)?.isDirectory() ? namesIn(path) : undefined;
+}
+
+function isFilledDirectory(path: string): boolean {
+  if (!entryOf(path)?.isDirectory()) return false;
+  return !mayAccess(path, 'read') || namesIn(path).length > 0;
 }
 
 /** Where a link leads; undefined if the path is none, or leads nowhere. */
@@ -123,7 +128,7 @@ export async function checkCopyTarget(instance: Instance, spaces: readonly strin
   const files = surveyData(data);
   const inside = below(data, spaces.map(realPathOf));
   const isOtherDirectory = (path: string) =>
-    !inside.some((space) => isWithin(space, path)) && (namesInDirectory(join(data, path)) ?? []).length > 0;
+    !inside.some((space) => isWithin(space, path)) && isFilledDirectory(join(data, path));
   const objection = objectionToCopy({
     data,
     state: readMark(data, false).state,

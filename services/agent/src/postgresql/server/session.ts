@@ -36,10 +36,12 @@ export function sessionOptions(
     .join(' ');
 }
 
+export const NOT_ADMITTED = '28000';
+export const WRONG_PASSWORD = '28P01';
 export const TOO_MANY_CONNECTIONS = '53300';
 
 /** Codes of a server that works, but does not let this client in: its rules, its password, its database, its rights. */
-const REFUSALS = ['28000', '28P01', '3D000', '42501', TOO_MANY_CONNECTIONS];
+const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', '42501', TOO_MANY_CONNECTIONS];
 
 export function codeOf(error: unknown): string | undefined {
   if (error instanceof DatabaseError) return error.code;

@@ -6,13 +6,13 @@ import { ruleAgainstPostgres } from '../../core/postgresql/access-rules.ts';
 import type { Task } from '../../io/database.ts';
 import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, replaceDurably, textOf } from '../../io/owned-files.ts';
-import { Refusal } from '../../io/repeated-probe.ts';
 import { processesNamed, processText, worksIn } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
 import { readRolePassword } from '../server/passfile.ts';
 import { socketOf } from '../server/postgres-settings.ts';
 import { askSetting } from '../server/server-places.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
+import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from '../server/session.ts';
 
 /** Settings of the running server that come from its command line, or from files that koi's server will not read. */
 const FOREIGN_SETTINGS = textsFrom(`select concat_ws(' ', name, vartype, setting) from pg_settings
@@ -93,7 +93,7 @@ export async function whySilent(instance: Instance): Promise<string | undefined>
       rule === undefined
         ? `koi needs this rule in ${rules}, before others for postgres: ${needed}`
         : `${rules}:${rule}: postgres needs a password there. Put a line before it: ${needed}`;
-    const isRefused = rule !== undefined || error instanceof Refusal;
+    const isRefused = rule !== undefined || [NOT_ADMITTED, WRONG_PASSWORD].includes(codeOf(error) ?? '');
     return isRefused ? `${messageOf(error)}\n${hint}` : messageOf(error);
   }
 }
