@@ -6,7 +6,7 @@ const WORDS = '[A-Za-z0-9 _,.:;()/+-]';
 
 /** In quotation marks after these words stands the name of a file, a setting or a server. */
 const NOUNS = 'file|directory|library|parameter|socket|server at';
-const NAME = String.raw`(?<=\b(?:${NOUNS}) )"[\w/.:$+-]+"|(?<=\buser )"(?:koi|postgres)"`;
+const NAME = String.raw`(?<=\b(?:${NOUNS}) )"(?:/[^"\n]*|[\w/.:$+-]+)"|(?<=\buser )"(?:koi|postgres)"`;
 
 const HARMLESS_START = new RegExp(`^(?:${WORDS}|${NAME})*`);
 
