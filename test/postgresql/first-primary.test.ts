@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from './namespaced-test.ts';
+import { putOwnFiles } from './own-files.ts';
 import { copyServer, makeServer } from './own-server.ts';
 import { asPostgres, BIN, VERSION } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
@@ -57,7 +58,14 @@ test('no data are overwritten: a new server is kept aside, and databases are ref
   t.is(code, 1);
   t.regex(said, /has databases of its own/);
   trial.sql('b', 'drop database shop');
+  const [ofA, ofB] = [
+    putOwnFiles(t, trial, 'a', ['conf.d/archive.conf', 'server.key']),
+    putOwnFiles(t, trial, 'b', ['conf.d/other.conf', 'server.key', 'dumps/shop.sql']),
+  ];
   await trial.untilFollows('b');
+  t.deepEqual([ofA.changed(), ofB.changed()], [[], ['conf.d/other.conf']]);
+  t.deepEqual(readdirSync(trial.fileOf('b', 'data/conf.d')), ['archive.conf']);
+  t.regex(trial.said('b'), /keeps the old data of .*: conf\.d, /);
   const names = readdirSync(join(trial.files.folder, 'b'));
   t.is(names.filter((name) => name.startsWith('data.before-koi.')).length, 1, names.join(' '));
 });

@@ -149,7 +149,7 @@ async function partingPoint(
 }
 
 async function copied(instance: Instance, why: string): Promise<string> {
-  await checkCopyTarget(instance, []);
+  await checkCopyTarget(instance);
   const spaces = linkedSpacesOf(instance.data);
   if (spaces.length === 0) return `copied: ${why}`;
   const remedy = `first move away the old data in ${instance.data} ${spaces.join(' ')}`;

@@ -2,6 +2,7 @@
 import test from 'ava';
 import {
   type CopyTarget,
+  displacedFiles,
   isOwnWork,
   isTablespaceName,
   objectionToCopy,
@@ -87,14 +88,14 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     clusterIdentity: '1',
     identity: '1',
     files: { spare: ['base', 'pg_wal'], foreign: ['dumps'], configuration: [] },
-    directories: ['dumps'],
+    clusters: ['dumps'],
     mounts: ['dumps', 'dumps/old'],
   };
   const rows: readonly (readonly [Partial<CopyTarget>, RegExp])[] = [
     [{}, /^$/],
     [{ hasData: false, identity: undefined }, /^$/],
     [{ state: 'none', identity: '2' }, /^$/],
-    [{ state: 'none', hasData: false, directories: [] }, /^$/],
+    [{ state: 'none', hasData: false, clusters: [] }, /^$/],
     [{ state: 'none', hasData: false }, /is no data directory.* dumps/],
     [{ identity: '2' }, /another database/],
     [{ mounts: ['pg_wal'] }, /^\/data\/pg_wal is a mount point/],
@@ -102,6 +103,15 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     [{ mounts: ['base/pgsql_tmp'] }, /is a mount point/],
   ];
   for (const [changes, words] of rows) t.regex(objectionToCopy({ ...usual, ...changes }) ?? '', words);
+});
+
+test("at a first copy, a file makes way only for the primary's, and never if it is pinned", (t) => {
+  const foreign = ['conf.d', 'certs', 'space', 'dumps'];
+  const pinned = ['certs/server.key', 'space', 'conf.d.old'];
+  t.deepEqual(
+    displacedFiles(foreign, (path) => path !== 'dumps', pinned),
+    ['conf.d'],
+  );
 });
 
 test('no rewind runs where it would remove what is foreign', (t) => {
@@ -112,7 +122,7 @@ test('no rewind runs where it would remove what is foreign', (t) => {
   const rows: readonly (readonly [Partial<RewindTarget>, RegExp, boolean])[] = [
     [{ files: { ...files, foreign: ['base/old'] } }, /: \/data\/base\/old\. So koi copies/, true],
     [{ linked: ['/wal/archive'] }, /: \/wal\/archive\. /, true],
-    [{ linked: ['/space/PG_14_1'], hasSpaces: true }, /PG_14_1\. Move them away$/, false],
+    [{ linked: ['/space/PG_14_1'], hasSpaces: true }, /PG_14_1\. Move them away, .*--finish$/, false],
     [{ mounts: ['base'] }, /is a mount point/, false],
   ];
   for (const [changes, words, allowsCopy] of rows) {

@@ -145,8 +145,8 @@ export interface CopyTarget {
   readonly clusterIdentity: string | undefined;
   readonly identity: string | undefined;
   readonly files: SortedFiles;
-  /** The foreign directories that are not empty, except those with a tablespace of the primary. */
-  readonly directories: readonly string[];
+  /** The foreign directories that have a cluster in them. */
+  readonly clusters: readonly string[];
   /** The mount points below the data directory. */
   readonly mounts: readonly string[];
 }
@@ -157,10 +157,10 @@ function mountText(data: string, mount: string): string {
 
 /** Why no copy may take the place of what is here. */
 export function objectionToCopy(target: CopyTarget): string | undefined {
-  const { data, state, hasData, identity, clusterIdentity, files, directories, mounts } = target;
-  if (state === 'none' && !hasData && directories.length > 0) {
-    const remedy = 'correct the setting data, or move them away';
-    return `${data} is no data directory, and has other directories, such as ${directories[0]}: ${remedy}`;
+  const { data, state, hasData, identity, clusterIdentity, files, clusters, mounts } = target;
+  if (state === 'none' && !hasData && clusters.length > 0) {
+    const remedy = 'correct the setting data, or move that cluster away';
+    return `${data} is no data directory, and has a cluster in ${clusters[0]}: ${remedy}`;
   }
   // Data without a mark are kept next to the new ones.
   if (state !== 'none' && identity && clusterIdentity && identity !== clusterIdentity)
@@ -168,6 +168,18 @@ export function objectionToCopy(target: CopyTarget): string | undefined {
   const stays = [...files.foreign, ...files.configuration];
   const mount = mounts.find((one) => !stays.some((path) => isWithin(one, path)));
   return mount === undefined ? undefined : mountText(data, mount);
+}
+
+/**
+ * The foreign files that make way for the primary's when the host gets its first copy, or its configuration: they
+ * may belong to that. `pinned`: the paths that have to stay, such as tablespaces, mount points and the host's own keys.
+ */
+export function displacedFiles(
+  foreign: readonly string[],
+  isInCopy: (path: string) => boolean,
+  pinned: readonly string[],
+): readonly string[] {
+  return foreign.filter((path) => isInCopy(path) && !pinned.some((one) => isWithin(one, path)));
 }
 
 /** Whether koi moves this name of the data directory for pg_rewind. The two exceptions may be mount points. */
@@ -196,7 +208,10 @@ export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
   if (paths.length === 0) return undefined;
   const text = `pg_rewind would remove files that koi does not recognise: ${pathsText(paths)}`;
   // A copy needs empty tablespaces.
-  return { text: `${text}. ${hasSpaces ? 'Move them away' : 'So koi copies the primary'}`, allowsCopy: !hasSpaces };
+  if (!hasSpaces) return { text: `${text}. So koi copies the primary`, allowsCopy: true };
+  const finish = ', or after a major upgrade, finish that: koi-setup upgrade-postgresql VERSION --finish';
+  const hasOtherVersion = paths.some((path) => /\/PG_\d+_\d+$/.test(path));
+  return { text: `${text}. Move them away${hasOtherVersion ? finish : ''}`, allowsCopy: false };
 }
 
 /**

@@ -1,9 +1,10 @@
 // Looks at what is in and around the data directory, with links resolved. spare-files.ts decides what that means.
 import { existsSync, lstatSync } from 'node:fs';
 import { endianness } from 'node:os';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { keptIn } from '../../core/facts/kept-value.ts';
 import {
+  displacedFiles,
   isOwnWork,
   isTablespaceName,
   isWalName,
@@ -24,7 +25,7 @@ import { isSameFile, mayAccess, namesIn, textOf } from '../../io/owned-files.ts'
 import { readControl } from './control-data.ts';
 import type { Instance } from './instance.ts';
 import { identityOf } from './origin-file.ts';
-import { hasData } from './server-places.ts';
+import { askSetting, hasData } from './server-places.ts';
 
 export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
   if (foreign.length > 0) task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
@@ -38,9 +39,10 @@ function namesInDirectory(path: string): readonly string[] | undefined {
   return entryOf(path)?.isDirectory() ? namesIn(path) : undefined;
 }
 
-function isFilledDirectory(path: string): boolean {
-  if (!entryOf(path)?.isDirectory()) return false;
-  return !mayAccess(path, 'read') || namesIn(path).length > 0;
+/** Debian's clusters are two levels below the home of postgres. */
+function holdsCluster(path: string): boolean {
+  const names = mayAccess(path, 'read') ? namesInDirectory(path) : undefined;
+  return names !== undefined && ['', ...names].some((name) => hasData(join(path, name)));
 }
 
 /** Where a link leads; undefined if the path is none, or leads nowhere. */
@@ -66,16 +68,42 @@ function below(data: string, paths: readonly string[]): readonly string[] {
   return inside.map((path) => relative(home, path));
 }
 
+function linkTargetsOf(data: string): readonly string[] {
+  return [...linkedSpacesOf(data), linkedWalOf(data) ?? ''];
+}
+
 /** `copy`: the directory with their replacement. Its tablespaces and its WAL are in their final places already. */
-export function surveyData(data: string, copy?: string): SortedFiles {
-  const used = [data, ...(copy === undefined ? [] : [copy])].flatMap((directory) => [
-    ...linkedSpacesOf(directory),
-    linkedWalOf(directory) ?? '',
-  ]);
+export function surveyData(data: string, copy = data): SortedFiles {
   return sortFiles({
     namesIn: (path) => (path === '' ? namesIn(data) : namesInDirectory(join(data, path))),
-    used: below(data, used),
+    used: below(data, [data, copy].flatMap(linkTargetsOf)),
   });
+}
+
+/** The files by which the next server shows that it is this host. */
+async function certificateFiles({ data, places }: Instance, copy: string): Promise<readonly string[]> {
+  const directory = isSameFile(places.configuration, data) ? copy : places.configuration;
+  const ask = (name: string) => askSetting(places.bin, name, copy, join(directory, 'postgresql.conf'));
+  const answers = await Promise.all(['ssl_cert_file', 'ssl_key_file'].map(ask));
+  return answers.map(({ out }) => resolve(data, out));
+}
+
+export async function findDisplaced(instance: Instance, copy: string): Promise<readonly string[]> {
+  const { data, settings } = instance;
+  const { foreign } = surveyData(data, copy);
+  const used = [
+    ...(await certificateFiles(instance, copy)),
+    ...[data, copy].flatMap(linkTargetsOf),
+    settings.passfile,
+    settings.tlsCa,
+  ];
+  // A link has to stay as well as its target.
+  const paths = used.flatMap((path) => [path.replace(data, realPathOf(data)), realPathOf(path)]);
+  const pinned = [
+    ...below(data, [...paths, ...mountPoints()]),
+    ...foreign.filter((path) => holdsCluster(join(data, path))),
+  ];
+  return displacedFiles(foreign, (path) => entryOf(join(copy, path)) !== undefined, pinned);
 }
 
 function strangersIn(directory: string, isOwn: (name: string) => boolean): readonly string[] {
@@ -122,13 +150,10 @@ async function systemOf({ data, places }: Instance): Promise<string | undefined>
   return `${endianness() === 'LE' ? bytes.readBigUInt64LE() : bytes.readBigUInt64BE()}`;
 }
 
-/** Rejects if no copy may take the place of what is there. `spaces`: the tablespaces of the primary. */
-export async function checkCopyTarget(instance: Instance, spaces: readonly string[]): Promise<void> {
+/** Rejects if no copy may take the place of what is there. */
+export async function checkCopyTarget(instance: Instance): Promise<void> {
   const { data, assignment } = instance;
   const files = surveyData(data);
-  const inside = below(data, spaces.map(realPathOf));
-  const isOtherDirectory = (path: string) =>
-    !inside.some((space) => isWithin(space, path)) && isFilledDirectory(join(data, path));
   const objection = objectionToCopy({
     data,
     state: readMark(data, false).state,
@@ -136,7 +161,7 @@ export async function checkCopyTarget(instance: Instance, spaces: readonly strin
     clusterIdentity: keptIn(assignment.value)?.identity,
     identity: identityOf(data, await systemOf(instance)),
     files,
-    directories: files.foreign.filter(isOtherDirectory),
+    clusters: files.foreign.filter((path) => holdsCluster(join(data, path))),
     mounts: mountsBelow(data),
   });
   if (objection !== undefined) throw new Error(objection);

@@ -1,9 +1,10 @@
 // Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
+import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Master } from '../../core/facts/agent-assignment.ts';
-import { isTablespaceName, isWalName, WORK_NAMES } from '../../core/postgresql/spare-files.ts';
+import { isTablespaceName, isWalName, pathsText, WORK_NAMES } from '../../core/postgresql/spare-files.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import {
   freeBytesIn,
@@ -21,6 +22,7 @@ import { outputOf } from '../../io/programs.ts';
 import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
 import {
   checkCopyTarget,
+  findDisplaced,
   linkedWalOf,
   surveyData,
   tellForeign,
@@ -50,7 +52,7 @@ async function checkCopy(
 ): Promise<readonly string[]> {
   const { data, run, assignment } = instance;
   const spaces = await instance.withPeer(master, 5_000, (session) => session.ask(TABLESPACES));
-  await checkCopyTarget(instance, spaces);
+  await checkCopyTarget(instance);
   for (const space of spaces) {
     const isUsable = await mkdir(space, { recursive: true }).then(
       () => namesIn(space).length === 0,
@@ -161,13 +163,10 @@ async function copyPrimary(
   await createDurably(join(copy, 'standby.signal'));
 }
 
-/** Data that were never koi's are kept, with their configuration. */
-async function moveAside(data: string, task: JobTask): Promise<void> {
-  const { spare, configuration } = surveyData(data, newCopyIn(data));
-  const paths = [...spare, ...configuration];
+async function moveAside(data: string, paths: readonly string[], task: JobTask): Promise<void> {
   if (paths.length === 0) return;
   const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
-  task.say(`keeps the old data of ${data} in ${kept}`);
+  task.say(`keeps the old data of ${data} in ${kept}: ${pathsText(paths)}`);
   await makeDirectory(kept, task);
   for (const path of paths) {
     const [from, to] = [join(data, path), join(kept, path)];
@@ -179,8 +178,16 @@ async function moveAside(data: string, task: JobTask): Promise<void> {
     });
   }
   await syncFileSystems([kept]);
-  // The others go with `placeData`.
-  for (const name of configuration) await rm(join(data, name), { force: true });
+  for (const path of paths) await removeTree(join(data, path));
+}
+
+/** Data that were never koi's are kept. So is what would mix with a configuration that comes from the primary. */
+async function pathsToKeep(instance: Instance, isOwn: boolean): Promise<readonly string[]> {
+  const { data, places } = instance;
+  if (isOwn && existsSync(join(places.configuration, 'postgresql.conf'))) return [];
+  const displaced = await findDisplaced(instance, newCopyIn(data));
+  const { spare, configuration } = surveyData(data, newCopyIn(data));
+  return isOwn ? displaced : [...displaced, ...configuration, ...spare];
 }
 
 /** Takes out of the copy what this host has itself, and resolves with the files that the rest replaces. */
@@ -218,10 +225,10 @@ export async function copyData(
   await rm(join(newCopyIn(data), STANDING_SLOTS), { force: true });
   countCopy(instance, 'complete');
   // A copy may take hours.
-  await checkCopyTarget(instance, spaces);
+  await checkCopyTarget(instance);
   if (instance.postmaster !== undefined) await stopServer(instance, 60_000, false, task);
   const isOwn = readMark(data, false).state !== 'none';
-  if (!isOwn) await moveAside(data, task);
+  await moveAside(data, await pathsToKeep(instance, isOwn), task);
   await placeData(instance, task);
   if (wal !== undefined && isOwn) await removeOldWal(wal, task);
 }
