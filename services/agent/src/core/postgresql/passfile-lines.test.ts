@@ -37,6 +37,8 @@ test('a line of a passfile is read with its escapes and its end', (t) => {
     ['2001\\:db8\\:\\:1:*:*:koi:one', 'one'],
     ['*:*:replication:koi:one\n*:*:postgres:koi:one', 'one'],
     ['*:*:*:koi:#caf\u00e9', '#caf\u00e9'],
+    ['*:*:*:koi:5\u00b5m', '5\u00b5m'],
+    ['*:5432:replication:koi:one', 'one'],
     ['*:*:*:koi:cafe\u0301', 'cafe\u0301'],
   ] as const;
   for (const [text, password] of lines)
@@ -46,7 +48,7 @@ test('a line of a passfile is read with its escapes and its end', (t) => {
 test('a passfile with which some connection would fail is refused, and is not quoted', (t) => {
   const faults = [
     ['', /^has no line for a, port 5432 /],
-    ['*:*:postgres:koi:secret', /postgres and replication/],
+    ['*:*:postgres:koi:secret', /the database replication/],
     ['*:*:replication:*:secret\n*:*:*:koi:other', /different passwords in lines 2 and 1/],
     [`*:*:*:koi:\n${USUAL}`, /no password in line 1/],
     ['*:*:*:koi:secret:two', /has a colon/],
@@ -70,5 +72,8 @@ test("the role's password is the one for the other hosts", (t) => {
   ] as const)
     t.deepEqual(rolePassword(text, peers, 5432), { password: 'right' }, text);
   t.regex(rolePassword(`b:*:*:koi:old\n${USUAL}`, ['b', 'c'], 5432).fault ?? '', /lines 1 and 2/);
+  const { password, fault = '' } = rolePassword('*:*:replication:koi:right', ['b'], 5432);
+  t.is(password, 'right');
+  t.regex(fault, /which a rewind needs/);
   t.regex(rolePassword('*:*:*:shop:other', ['b'], 5432).fault ?? '', /^has no line /);
 });

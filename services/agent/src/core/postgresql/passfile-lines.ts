@@ -6,15 +6,16 @@ const DATABASES = ['postgres', 'replication'];
 
 export const USUAL_LINE = '*:*:*:koi:PASSWORD';
 
-/** A fault follows the name of the file. It never quotes a line. */
+/** With a fault, some connections fail. It follows the name of the file, and never quotes a line. */
 export type Password =
-  | { readonly password: string; readonly fault?: never }
+  | { readonly password: string; readonly fault?: string }
   | { readonly password?: never; readonly fault: string };
 
 interface Entry {
   /** The rest of the line, with its backslashes. */
   readonly field: string;
   readonly number: number;
+  readonly database: string;
   readonly namesKoi: boolean;
 }
 
@@ -34,19 +35,19 @@ function entryIn(
   const form = new RegExp(`^(?!#)${fields.map((field) => `(\\*|${field}):`).join('')}(.*)$`, 's');
   for (const [index, line] of text.split('\n').entries()) {
     const [, , , , user, field] = form.exec(line.replace(/\r+$/, '')) ?? [];
-    if (field !== undefined) return { field, number: index + 1, namesKoi: user !== '*' };
+    if (field !== undefined) return { field, number: index + 1, database, namesKoi: user !== '*' };
   }
   return undefined;
 }
 
 /**
  * Clients normalise a password (SASLprep), but libpq only if it is valid UTF-8 and has no forbidden character. These
- * are the passwords for which that makes no difference, and those that end up as plain Latin letters.
+ * are the passwords for which that makes no difference, and those that end up as plain Latin or Greek letters.
  */
 function isReadAlike(password: string): boolean {
   if (/[\ufffd\u1680\u1806\p{Default_Ignorable_Code_Point}]/u.test(password)) return false;
   const normal = password.normalize('NFKC');
-  return normal === password || /^[ -~\u00a1-\u017f]+$/.test(normal);
+  return normal === password || /^[ -~\u00a1-\u017f\u0391-\u03c9]+$/.test(normal);
 }
 
 function passwordOf({ field, number }: Entry): Password {
@@ -58,7 +59,7 @@ function passwordOf({ field, number }: Entry): Password {
   const password = field.replace(/\\(.)/gs, '$1');
   if (isReadAlike(password)) return { password };
   const remedy = 'save the file as UTF-8, or choose a password in ASCII';
-  return { fault: `has a password in line ${number} that clients read in different ways: ${remedy}` };
+  return { password, fault: `has a password in line ${number} that clients read in different ways: ${remedy}` };
 }
 
 /** The role has one password, so all these lines must have the same. */
@@ -67,7 +68,7 @@ function commonPassword(entries: readonly Entry[]): Password {
   if (first === undefined) return { fault: `has no line ${USUAL_LINE}` };
   const chosen = passwordOf(first);
   const other = entries.find((entry) => passwordOf(entry).password !== chosen.password);
-  if (other === undefined || chosen.fault !== undefined) return chosen;
+  if (other === undefined || chosen.password === undefined) return chosen;
   const lines = `${first.number} and ${other.number}`;
   return { fault: `gives the role koi different passwords in lines ${lines}: put ${USUAL_LINE} first` };
 }
@@ -79,9 +80,8 @@ function entriesFor(text: string, hostPattern: string, port: number): readonly E
 /** What this host sends to another one. `host` is the value of libpq's parameter of that name. */
 export function passwordFor(text: string, host: string, port: number): Password {
   const entries = entriesFor(text, spelling(host), port);
-  if (entries.length === DATABASES.length) return commonPassword(entries);
-  const wanted = `${host}, port ${port} and the databases ${DATABASES.join(' and ')}`;
-  return { fault: `has no line for ${wanted}: add ${USUAL_LINE}` };
+  if (entries.some(({ database }) => database === 'replication')) return commonPassword(entries);
+  return { fault: `has no line for ${host}, port ${port} and the database replication: add ${USUAL_LINE}` };
 }
 
 /** The password that the role has to have: the one for the other hosts, as far as koi knows them yet. */
@@ -91,5 +91,7 @@ export function rolePassword(text: string, peers: readonly string[], port: numbe
   const entries = found.find(({ length }) => length > 0) ?? [];
   // A line for any user may be meant for another server, on a host that does not have this service.
   const named = entries.filter(({ namesKoi }) => namesKoi);
-  return commonPassword(named.length > 0 ? named : entries);
+  const chosen = commonPassword(named.length > 0 ? named : entries);
+  if (chosen.fault !== undefined || entries.some(({ database }) => database === 'postgres')) return chosen;
+  return { ...chosen, fault: `has no line for the database postgres, which a rewind needs: add ${USUAL_LINE}` };
 }

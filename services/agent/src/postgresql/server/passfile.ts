@@ -23,7 +23,7 @@ function readPassfile(file: string, choose: (text: string) => Password): Passwor
     return { fault: `others may read ${file}, so PostgreSQL ignores it: chmod 600 ${file}` };
   }
   const chosen = choose(readFileSync(file, 'utf8'));
-  return chosen.fault === undefined ? chosen : { fault: `${file} ${chosen.fault}` };
+  return chosen.fault === undefined ? chosen : { ...chosen, fault: `${file} ${chosen.fault}` };
 }
 
 export function readPeerPassword(settings: Settings, host: Member): Password {

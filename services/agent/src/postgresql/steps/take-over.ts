@@ -49,8 +49,9 @@ export async function checkHost(instance: Instance): Promise<void> {
     const remedy = `name ${version} in the service. koi-setup upgrade-postgresql changes the version`;
     throw new Error(`${places.data} is of PostgreSQL ${version}, not ${places.version}: ${remedy}`);
   }
-  const { fault } = readRolePassword(instance);
-  if (fault !== undefined) throw new Error(fault);
+  // With a password the server can work, and a check shows any other fault.
+  const { password, fault } = readRolePassword(instance);
+  if (password === undefined) throw new Error(fault);
 }
 
 /**
