@@ -1,6 +1,6 @@
 // Tests that no part of a secret survives in PostgreSQL's messages, and that their causes do.
 import test from 'ava';
-import { configurationMistakesIn, fatalMessagesIn, harmlessPart } from './harmless-text.ts';
+import { configurationMistakesIn, fatalMessagesIn, harmlessPart, rewindMessagesIn } from './harmless-text.ts';
 
 test("a server's message ends before the first value", (t) => {
   const messages = [
@@ -53,4 +53,10 @@ test('a refused configuration is described without its values', (t) => {
   );
   const unread = 'postgres: could not access directory "/data": Permission denied';
   t.is(configurationMistakesIn(unread), unread);
+});
+
+test("pg_rewind's output loses the values in the lines of its server", (t) => {
+  const own = 'pg_rewind: error: postgres single-user mode in target cluster failed';
+  const errors = `12:00 LOG:  syntax error near token "hunter2"\n12:00 FATAL:  no start\n${own}`;
+  t.is(rewindMessagesIn(errors), `no start\n${own}`);
 });

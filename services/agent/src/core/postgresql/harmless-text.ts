@@ -36,3 +36,9 @@ export function fatalMessagesIn(log: string): readonly string[] {
 export function configurationMistakesIn(errors: string): string {
   return messagesIn(errors, ['LOG', 'FATAL']).join('; ') || harmlessPart(errors);
 }
+
+/** pg_rewind's own lines. The others are those of the server that it has run, which reads the host's configuration. */
+export function rewindMessagesIn(errors: string): string {
+  const own = errors.split('\n').filter((line) => line.startsWith('pg_rewind: '));
+  return [...fatalMessagesIn(errors), ...own].join('\n') || harmlessPart(errors);
+}

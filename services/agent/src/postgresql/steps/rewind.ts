@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../../core/facts/agent-assignment.ts';
+import { rewindMessagesIn } from '../../core/postgresql/harmless-text.ts';
 import { newestTimeline } from '../../core/postgresql/wal-names.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
@@ -72,8 +73,8 @@ export async function rewind(
     // A7: a master that has gone meanwhile says nothing about these data.
     const isStillThere = (await askMaster(instance, 0, task)).log?.timeline === log.timeline;
     if (!isStillThere || /could not connect|connection to server/.test(trial.errors))
-      throw new Error(trial.errors);
-    task.say(trial.errors);
+      throw new Error(rewindMessagesIn(trial.errors));
+    task.say(rewindMessagesIn(trial.errors));
     return false;
   }
   const obstacle = findRewindObstacle(instance);
@@ -89,7 +90,7 @@ export async function rewind(
   const { succeeded, errors } = await withStagedData(data, (stage) =>
     runWithProgress(instance, { ...call, words: ['-D', stage, ...words] }, task),
   );
-  if (!succeeded) task.say(errors);
+  if (!succeeded) task.say(rewindMessagesIn(errors));
   // It copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance))
     await rm(instance.inData('pg_wal/archive_status', `${name}.ready`));
