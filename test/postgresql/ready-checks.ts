@@ -132,7 +132,7 @@ test('a new password takes effect host by host, and no standby loses its connect
   await trial.untilSaid(b, /gives the role koi the password/);
 });
 
-test('a line of the passfile that only a standby\'s connection would take is named', async (t) => {
+test("a line of the passfile that only a standby's connection would take is named", async (t) => {
   const { trial, b } = await settledTrial(t);
   const passfile = trial.fileOf(b, 'mixed');
   const usual = readFileSync(trial.files.passfile, 'utf8');
@@ -211,7 +211,10 @@ test('a subscription that does not wait and an unlogged table get a warning', as
   t.regex(text, /^the subscription feed in the database postgres confirms rows /);
   t.notRegex(text, /hunter2/);
   t.regex(await trial.untilCheck(a, 'has-safe-tables', 'warning'), /^the database postgres has /);
-  trial.sql(a, 'alter subscription feed set (synchronous_commit = on); alter table cache set logged');
+  trial.sql(
+    a,
+    'alter subscription feed set (synchronous_commit = on); alter table cache set logged',
+  );
   for (const name of ['all-commits-wait', 'has-safe-tables'])
     await trial.untilCheck(a, name, 'passed');
   trial.sql(a, 'alter subscription feed disable; alter subscription feed set (slot_name = none)');

@@ -9,7 +9,13 @@ import type { Task } from '../io/database.ts';
 import { readMark } from '../io/mark-file.ts';
 import { outputOf, runProgram } from '../io/programs.ts';
 import { type Control, readControl } from './server/control-data.ts';
-import { checkCopyTarget, findRewindObstacle, linkedSpacesOf, surveyData, tellForeign } from './server/data-survey.ts';
+import {
+  checkCopyTarget,
+  findRewindObstacle,
+  linkedSpacesOf,
+  surveyData,
+  tellForeign,
+} from './server/data-survey.ts';
 import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
 import { conninfoOf } from './server/peer-connection.ts';
@@ -201,7 +207,8 @@ export async function dryRun(instance: Instance, task: Task): Promise<void> {
   const verdict = await verdictOf(instance);
   await tellLostSettings(instance, task);
   task.say(verdict);
-  if (!verdict.startsWith('kept')) tellForeign(instance.data, surveyData(instance.data).foreign, task);
+  if (!verdict.startsWith('kept'))
+    tellForeign(instance.data, surveyData(instance.data).foreign, task);
   const manager = otherManager(instance);
   if (manager !== undefined) throw new Error(`not yet: ${manager}`);
 }

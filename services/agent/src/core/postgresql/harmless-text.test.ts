@@ -1,6 +1,11 @@
 // Tests that no part of a secret survives in PostgreSQL's messages, and that their causes do.
 import test from 'ava';
-import { configurationMistakesIn, fatalMessagesIn, harmlessPart, rewindMessagesIn } from './harmless-text.ts';
+import {
+  configurationMistakesIn,
+  fatalMessagesIn,
+  harmlessPart,
+  rewindMessagesIn,
+} from './harmless-text.ts';
 
 test("a server's message ends before the first value", (t) => {
   const messages = [

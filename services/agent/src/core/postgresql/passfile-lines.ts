@@ -54,12 +54,17 @@ function passwordOf({ field, number }: Entry): Password {
   if (field === '') return { fault: `has no password in line ${number}: write ${USUAL_LINE}` };
   if (field.replace(/\\./gs, '').includes(':')) {
     const remedy = 'write \\: instead';
-    return { fault: `has a password in line ${number} that has a colon, where it would end: ${remedy}` };
+    return {
+      fault: `has a password in line ${number} that has a colon, where it would end: ${remedy}`,
+    };
   }
   const password = field.replace(/\\(.)/gs, '$1');
   if (isReadAlike(password)) return { password };
   const remedy = 'save the file as UTF-8, or choose a password in ASCII';
-  return { password, fault: `has a password in line ${number} that clients read in different ways: ${remedy}` };
+  return {
+    password,
+    fault: `has a password in line ${number} that clients read in different ways: ${remedy}`,
+  };
 }
 
 /** The role has one password, so all these lines must have the same. */
@@ -70,7 +75,9 @@ function commonPassword(entries: readonly Entry[]): Password {
   const other = entries.find((entry) => passwordOf(entry).password !== chosen.password);
   if (other === undefined || chosen.password === undefined) return chosen;
   const lines = `${first.number} and ${other.number}`;
-  return { fault: `gives the role koi different passwords in lines ${lines}: put ${USUAL_LINE} first` };
+  return {
+    fault: `gives the role koi different passwords in lines ${lines}: put ${USUAL_LINE} first`,
+  };
 }
 
 function entriesFor(text: string, hostPattern: string, port: number): readonly Entry[] {
@@ -81,7 +88,9 @@ function entriesFor(text: string, hostPattern: string, port: number): readonly E
 export function passwordFor(text: string, host: string, port: number): Password {
   const entries = entriesFor(text, spelling(host), port);
   if (entries.some(({ database }) => database === 'replication')) return commonPassword(entries);
-  return { fault: `has no line for ${host}, port ${port} and the database replication: add ${USUAL_LINE}` };
+  return {
+    fault: `has no line for ${host}, port ${port} and the database replication: add ${USUAL_LINE}`,
+  };
 }
 
 /** The password that the role has to have: the one for the other hosts, as far as koi knows them yet. */
@@ -92,6 +101,10 @@ export function rolePassword(text: string, peers: readonly string[], port: numbe
   // A line for any user may be meant for another server, on a host that does not have this service.
   const named = entries.filter(({ namesKoi }) => namesKoi);
   const chosen = commonPassword(named.length > 0 ? named : entries);
-  if (chosen.fault !== undefined || entries.some(({ database }) => database === 'postgres')) return chosen;
-  return { ...chosen, fault: `has no line for the database postgres, which a rewind needs: add ${USUAL_LINE}` };
+  if (chosen.fault !== undefined || entries.some(({ database }) => database === 'postgres'))
+    return chosen;
+  return {
+    ...chosen,
+    fault: `has no line for the database postgres, which a rewind needs: add ${USUAL_LINE}`,
+  };
 }

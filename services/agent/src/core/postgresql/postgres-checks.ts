@@ -82,7 +82,8 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
     failure: ({ configuration, tlsFault }) => {
       const mistake =
         mistakeIn(configuration) ??
-        (configuration.ruleError && `${configuration.ruleError} has a mistake, which the view pg_hba_file_rules explains`) ??
+        (configuration.ruleError &&
+          `${configuration.ruleError} has a mistake, which the view pg_hba_file_rules explains`) ??
         tlsFault;
       return mistake
         ? `${mistake}. The server will not start again until you correct that`

@@ -3,7 +3,14 @@ import test from 'ava';
 import { keptIn } from '../facts/kept-value.ts';
 import { ownRules, ruleAgainstPostgres, withOwnRules } from './access-rules.ts';
 import { isOn } from './configuration-facts.ts';
-import { fitSettings, settingIn, settingLines, storedCommand, withoutSetting, withSetting } from './server-settings.ts';
+import {
+  fitSettings,
+  settingIn,
+  settingLines,
+  storedCommand,
+  withoutSetting,
+  withSetting,
+} from './server-settings.ts';
 import {
   commandFor,
   endOfTimeline,

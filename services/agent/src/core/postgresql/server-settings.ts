@@ -69,13 +69,16 @@ export function settingLines(settings: ServerSettings): string {
 }
 
 /** A line of a configuration file: the name, perhaps an equals sign, and a quoted or a plain value. */
-const SETTING_LINE = /^[ \t\r]*([\w.\x80-\xff]+)[ \t\r]*=?[ \t\r]*(?:'((?:[^'\\]|\\.|'')*)'|([^ \t\r#]+))?/s;
+const SETTING_LINE =
+  /^[ \t\r]*([\w.\x80-\xff]+)[ \t\r]*=?[ \t\r]*(?:'((?:[^'\\]|\\.|'')*)'|([^ \t\r#]+))?/s;
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
 function unescaped(text: string): string {
   return text.replace(/''|\\([0-7]{1,3})|\\(.)/gs, (_, octal?: string, letter = "'") =>
-    octal === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(octal, 8)),
+    octal === undefined
+      ? (ESCAPES[letter] ?? letter)
+      : String.fromCharCode(Number.parseInt(octal, 8)),
   );
 }
 

@@ -38,7 +38,12 @@ test("only PostgreSQL's and koi's own files in a data directory are spare", (t) 
 });
 
 test('a directory of the server stays around what is foreign or used in it', (t) => {
-  const paths = [`pg_wal/${SEGMENT}`, `pg_wal/${SEGMENT}.gz`, 'pg_tblspc/16384', 'pg_tblspc/mine/x'];
+  const paths = [
+    `pg_wal/${SEGMENT}`,
+    `pg_wal/${SEGMENT}.gz`,
+    'pg_tblspc/16384',
+    'pg_tblspc/mine/x',
+  ];
   t.like(sorted(paths), {
     spare: [`pg_wal/${SEGMENT}`, 'pg_tblspc/16384'],
     foreign: [`pg_wal/${SEGMENT}.gz`, 'pg_tblspc/mine'],
@@ -102,7 +107,8 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     [{ mounts: ['pg_wal'], files: { ...usual.files, spare: ['pg_wal/summaries'] } }, /mount point/],
     [{ mounts: ['base/pgsql_tmp'] }, /is a mount point/],
   ];
-  for (const [changes, words] of rows) t.regex(objectionToCopy({ ...usual, ...changes }) ?? '', words);
+  for (const [changes, words] of rows)
+    t.regex(objectionToCopy({ ...usual, ...changes }) ?? '', words);
 });
 
 test("at a first copy, a file makes way only for the primary's, and never if it is pinned", (t) => {
@@ -117,12 +123,23 @@ test("at a first copy, a file makes way only for the primary's, and never if it 
 test('no rewind runs where it would remove what is foreign', (t) => {
   const files = { spare: ['base'], foreign: ['dumps'], configuration: [] };
   const obstacle = (changes: Partial<RewindTarget>) =>
-    obstacleToRewind({ data: '/data', files, mounts: [], hasSpaces: false, linked: [], ...changes });
+    obstacleToRewind({
+      data: '/data',
+      files,
+      mounts: [],
+      hasSpaces: false,
+      linked: [],
+      ...changes,
+    });
   t.is(obstacle({ hasSpaces: true, mounts: ['dumps', 'pg_wal', 'base/pgsql_tmp'] }), undefined);
   const rows: readonly (readonly [Partial<RewindTarget>, RegExp, boolean])[] = [
     [{ files: { ...files, foreign: ['base/old'] } }, /: \/data\/base\/old\. So koi copies/, true],
     [{ linked: ['/wal/archive'] }, /: \/wal\/archive\. /, true],
-    [{ linked: ['/space/PG_14_1'], hasSpaces: true }, /PG_14_1\. Move them away, .*--finish$/, false],
+    [
+      { linked: ['/space/PG_14_1'], hasSpaces: true },
+      /PG_14_1\. Move them away, .*--finish$/,
+      false,
+    ],
     [{ mounts: ['base'] }, /is a mount point/, false],
   ];
   for (const [changes, words, allowsCopy] of rows) {

@@ -108,7 +108,11 @@ export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
   const skipped = [...WORK_NAMES, ...CONFIGURATION_NAMES, 'lost+found'];
   const names = namesIn('') ?? [];
   for (const name of names) if (!skipped.includes(name)) sort(name, isDataName(name));
-  return { spare, foreign, configuration: names.filter((name) => CONFIGURATION_NAMES.includes(name)) };
+  return {
+    spare,
+    foreign,
+    configuration: names.filter((name) => CONFIGURATION_NAMES.includes(name)),
+  };
 }
 
 export interface WorkDirectory {
@@ -209,7 +213,8 @@ export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
   const text = `pg_rewind would remove files that koi does not recognise: ${pathsText(paths)}`;
   // A copy needs empty tablespaces.
   if (!hasSpaces) return { text: `${text}. So koi copies the primary`, allowsCopy: true };
-  const finish = ', or after a major upgrade, finish that: koi-setup upgrade-postgresql VERSION --finish';
+  const finish =
+    ', or after a major upgrade, finish that: koi-setup upgrade-postgresql VERSION --finish';
   const hasOtherVersion = paths.some((path) => /\/PG_\d+_\d+$/.test(path));
   return { text: `${text}. Move them away${hasOtherVersion ? finish : ''}`, allowsCopy: false };
 }

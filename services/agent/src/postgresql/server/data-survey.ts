@@ -28,7 +28,8 @@ import { identityOf } from './origin-file.ts';
 import { askSetting, hasData } from './server-places.ts';
 
 export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
-  if (foreign.length > 0) task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
+  if (foreign.length > 0)
+    task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
 }
 
 function entryOf(path: string) {
@@ -58,7 +59,9 @@ export function linkedWalOf(data: string): string | undefined {
 /** The server finds its tablespaces by these links, and has no other record of their places. */
 export function linkedSpacesOf(data: string): readonly string[] {
   const links = join(data, 'pg_tblspc');
-  return namesIn(links).flatMap((name) => (/^\d+$/.test(name) && targetOf(join(links, name))) || []);
+  return namesIn(links).flatMap(
+    (name) => (/^\d+$/.test(name) && targetOf(join(links, name))) || [],
+  );
 }
 
 /** Those of the paths that are below the data directory, relative to it. */
@@ -81,9 +84,13 @@ export function surveyData(data: string, copy = data): SortedFiles {
 }
 
 /** The files by which the next server shows that it is this host. */
-async function certificateFiles({ data, places }: Instance, copy: string): Promise<readonly string[]> {
+async function certificateFiles(
+  { data, places }: Instance,
+  copy: string,
+): Promise<readonly string[]> {
   const directory = isSameFile(places.configuration, data) ? copy : places.configuration;
-  const ask = (name: string) => askSetting(places.bin, name, copy, join(directory, 'postgresql.conf'));
+  const ask = (name: string) =>
+    askSetting(places.bin, name, copy, join(directory, 'postgresql.conf'));
   const answers = await Promise.all(['ssl_cert_file', 'ssl_key_file'].map(ask));
   return answers.map(({ out }) => resolve(data, out));
 }
@@ -128,7 +135,9 @@ export function isForeignWork(data: string, name: WorkDirectory['name']): boolea
 export function checkWorkNames(data: string): void {
   const name = WORK_NAMES.find((one) => isForeignWork(data, one));
   if (name !== undefined)
-    throw new Error(`koi needs the name ${join(data, name)}, and has not made what is there: move it away`);
+    throw new Error(
+      `koi needs the name ${join(data, name)}, and has not made what is there: move it away`,
+    );
 }
 
 function mountPoints(): readonly string[] {

@@ -91,7 +91,8 @@ export async function editAutoSetting(
   value?: string,
 ): Promise<void> {
   const before = textOf(instance.inData(AUTO), 'latin1') ?? '';
-  const after = value === undefined ? withoutSetting(before, name) : withSetting(before, name, value);
+  const after =
+    value === undefined ? withoutSetting(before, name) : withSetting(before, name, value);
   if (after !== before) await replaceDurably(instance.inData(AUTO), after);
 }
 

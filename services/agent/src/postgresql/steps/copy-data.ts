@@ -4,7 +4,12 @@ import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Master } from '../../core/facts/agent-assignment.ts';
-import { isTablespaceName, isWalName, pathsText, WORK_NAMES } from '../../core/postgresql/spare-files.ts';
+import {
+  isTablespaceName,
+  isWalName,
+  pathsText,
+  WORK_NAMES,
+} from '../../core/postgresql/spare-files.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import {
   freeBytesIn,
@@ -128,7 +133,9 @@ async function copyBackup(
     task.say(`the backup is of no use, so koi copies ${instance.assignment.master?.name}: ${why}`);
     const isRestored = (name: string) => isTablespaceName(name, instance.places.version);
     const inSpaces = spaces.flatMap((space) =>
-      namesIn(space).filter(isRestored).map((name) => join(space, name)),
+      namesIn(space)
+        .filter(isRestored)
+        .map((name) => join(space, name)),
     );
     for (const path of [copy, ...(wal === undefined ? [] : [wal]), ...inSpaces])
       await removeTree(path);
@@ -193,7 +200,8 @@ async function pathsToKeep(instance: Instance, isOwn: boolean): Promise<readonly
 /** Takes out of the copy what this host has itself, and resolves with the files that the rest replaces. */
 async function fitCopy(data: string, copy: string, task: JobTask): Promise<readonly string[]> {
   const { spare, foreign, configuration } = surveyData(data, copy);
-  for (const path of [...foreign, ...configuration, ...WORK_NAMES]) await removeTree(join(copy, path));
+  for (const path of [...foreign, ...configuration, ...WORK_NAMES])
+    await removeTree(join(copy, path));
   if (spare.length > 0) task.say(`a complete copy is there: removes the old data in ${data}`);
   tellForeign(data, foreign, task);
   return spare;

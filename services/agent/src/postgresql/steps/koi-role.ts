@@ -34,7 +34,9 @@ export async function makeRole(instance: Instance): Promise<void> {
       const code = codeOf(error);
       if (code === undefined) throw error;
       // The server's text may quote the statement, and with the hash one can guess the password.
-      throw new Error(`the server refuses the password of koi, with the code ${code}: ${instance.log} says why`);
+      throw new Error(
+        `the server refuses the password of koi, with the code ${code}: ${instance.log} says why`,
+      );
     });
     await session.run(`grant pg_monitor, pg_checkpoint to koi;
       grant connect on database postgres to koi;

@@ -81,10 +81,16 @@ export async function dropSlot(instance: Instance, slot: string): Promise<void> 
 }
 
 /** The slot that this standby used before koi would fill the primary's disk. */
-export async function dropFormerSlot(instance: Instance, master: string, task: Task): Promise<void> {
+export async function dropFormerSlot(
+  instance: Instance,
+  master: string,
+  task: Task,
+): Promise<void> {
   const slot = instance.run.read('former-slot');
   const statement = dropping(`slot_type = 'physical' and slot_name = ${quoted(slot)}`);
   await instance.withPeer(master, answerMax, (session) => session.run(statement));
-  task.say(`drops the replication slot ${slot} on ${master} that this standby had before koi, unless it is in use`);
+  task.say(
+    `drops the replication slot ${slot} on ${master} that this standby had before koi, unless it is in use`,
+  );
   instance.run.remove('former-slot');
 }

@@ -107,7 +107,9 @@ export function argumentsOf(data: string, settings: ServerSettings): readonly st
  * sentence about the last.
  */
 export async function tellErrors(instance: Instance, task: Task): Promise<string> {
-  const { out } = await runProgram('tail', ['-c', `${LOG_TAIL}`, instance.log], { signal: task.signal });
+  const { out } = await runProgram('tail', ['-c', `${LOG_TAIL}`, instance.log], {
+    signal: task.signal,
+  });
   // The first line may be the rest of a statement.
   const lines = out.slice(Buffer.byteLength(out) < LOG_TAIL ? 0 : out.indexOf('\n'));
   const errors = fatalMessagesIn(lines).filter((text) => !text.includes('the database system is'));

@@ -94,7 +94,8 @@ export async function whySilent(instance: Instance): Promise<string | undefined>
       rule === undefined
         ? `koi needs this rule in ${rules}, before others for postgres: ${needed}`
         : `${rules}:${rule}: postgres needs a password there. Put a line before it: ${needed}`;
-    const isRefused = rule !== undefined || [NOT_ADMITTED, WRONG_PASSWORD].includes(codeOf(error) ?? '');
+    const isRefused =
+      rule !== undefined || [NOT_ADMITTED, WRONG_PASSWORD].includes(codeOf(error) ?? '');
     return isRefused ? `${messageOf(error)}\n${hint}` : messageOf(error);
   }
 }

@@ -1,7 +1,8 @@
 // Removes the rest of an interrupted copy. It takes room, and this host's standbys would copy it, too.
-import { newCopyIn, realPathOf, removeTree } from '../../io/data-directory.ts';
+
 import { join } from 'node:path';
 import { isWithin } from '../../core/postgresql/spare-files.ts';
+import { newCopyIn, realPathOf, removeTree } from '../../io/data-directory.ts';
 import { isForeignWork, linkedWalOf } from '../server/data-survey.ts';
 
 /** If pg_wal is a link to another disk, each copy has such a directory there. */
@@ -13,7 +14,11 @@ export async function removeUnfinishedCopy(data: string): Promise<void> {
   const copy = newCopyIn(data);
   const wal = linkedWalOf(copy);
   // The name alone proves nothing: other data may have their WAL on that disk, too.
-  if (wal !== undefined && WAL_OF_A_COPY.test(wal) && !isWithin(realPathOf(join(data, 'pg_wal')), wal))
+  if (
+    wal !== undefined &&
+    WAL_OF_A_COPY.test(wal) &&
+    !isWithin(realPathOf(join(data, 'pg_wal')), wal)
+  )
     await removeTree(wal);
   await removeTree(copy);
 }
