@@ -35,7 +35,7 @@ export function newestTimeline(names: readonly string[]): number | undefined {
 
 /** Where each earlier timeline ends, as a history file lists them: the oldest first. */
 export function forksIn(history: string): readonly Position[] {
-  return [...history.matchAll(/^(\d{1,10})\s+(\S+)/gm)].flatMap(([, timeline, end]) => {
+  return [...history.matchAll(/^[ \t]*(\d{1,10})\s+(\S+)/gm)].flatMap(([, timeline, end]) => {
     const offset = offsetOf(end);
     return offset === undefined ? [] : [{ history: Number(timeline), offset }];
   });
