@@ -50,7 +50,7 @@ test('a rewind that would remove a foreign file next to the WAL gives way to a c
   const before = trial.said(a).length;
   await trial.untilFollows(a);
   await trial.untilInStep(a, b, c);
-  t.regex(trial.said(a).slice(before), /would remove .*pg_wal\/archive\. So koi copies/);
+  t.regex(trial.said(a).slice(before), /would remove .*\/archive\. So koi copies/);
   t.deepEqual(own.changed(), []);
 });
 

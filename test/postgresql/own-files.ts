@@ -1,5 +1,5 @@
 // Puts an administrator's files into a host's data directory, where a repair has to leave them alone.
-import { rmSync } from 'node:fs';
+import { realpathSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { textOf } from '../../services/agent/src/io/owned-files.ts';
@@ -23,5 +23,7 @@ export function putOwnFiles(
       for (const owner of HOSTS) rmSync(fileOf(top, owner), { recursive: true, force: true });
     });
   }
-  return { changed: () => paths.filter((path) => textOf(fileOf(path)) !== `of ${host}`) };
+  // If pg_wal is a link, it leads elsewhere after a copy.
+  const files = paths.map((path) => realpathSync(fileOf(path)));
+  return { changed: () => paths.filter((_, index) => textOf(files[index] ?? '') !== `of ${host}`) };
 }

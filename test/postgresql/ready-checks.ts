@@ -200,6 +200,7 @@ test('settings that give up a promise for some clients get a warning', async (t)
 
 test('a subscription that does not wait and an unlogged table get a warning', async (t) => {
   const { trial, a } = await settledTrial(t);
+  await trial.untilCheck(a, 'all-commits-wait', 'passed');
   const nowhere = `host=${trial.fileOf(a, 'none')} password=hunter2`;
   const statements = [
     `create subscription feed connection '${nowhere}' publication feed with (connect = false)`,
