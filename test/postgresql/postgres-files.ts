@@ -36,13 +36,6 @@ const RULES = `local all all peer
 host all app all trust
 `;
 
-/** libpq skips all lines but the last. */
-const PASSFILE = `reports.example.com:5432:*:*:another
-*:5433:*:koi:another
-*:*:shop:koi:another
-*:*:*:koi:it's a \\: secret\r
-`;
-
 export class PostgresFiles {
   readonly folder: string;
   readonly user = idOf('-u');
@@ -51,7 +44,7 @@ export class PostgresFiles {
   constructor(hosts: readonly string[]) {
     this.folder = mkdtempSync(join(tmpdir(), 'koi-postgres-'));
     chmodSync(this.folder, 0o755);
-    this.write(this.passfile, PASSFILE, 0o600);
+    this.write(this.passfile, "*:*:*:koi:it's a \\: secret\n", 0o600);
     for (const host of hosts) {
       for (const name of ['', 'configuration', 'sockets']) this.#directory(join(host, name));
       this.write(join(this.folder, host, 'configuration/postgresql.conf'), CONFIGURATION);

@@ -112,7 +112,9 @@ test('a new password takes effect host by host, and no standby loses its connect
   const senders = "select string_agg(pid::text, ' ' order by pid) from pg_stat_replication";
   const connections = trial.sql(a, senders);
   const passfile = trial.fileOf(a, 'renewed');
-  trial.files.write(passfile, '*:*:*:koi:rénewed\n', 0o600);
+  // libpq skips the lines for other servers.
+  const renewed = 'reports:5432:*:*:another\n*:5433:*:koi:another\n*:*:*:koi:rénewed\r\n';
+  trial.files.write(passfile, renewed, 0o600);
   const shared = readFileSync(trial.files.passfile, 'utf8');
   trial.enter(a, [], { passfile });
   await trial.untilSaid(a, /gives the role koi the password in .*renewed/);
@@ -121,7 +123,7 @@ test('a new password takes effect host by host, and no standby loses its connect
     text,
     /password authentication failed .* Put the same password into .*passfile on all hosts/,
   );
-  trial.files.write(trial.files.passfile, '*:*:*:koi:rénewed\n', 0o600);
+  trial.files.write(trial.files.passfile, renewed, 0o600);
   for (const host of [b, c]) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
   t.is(trial.sql(a, senders), connections);
   trial.kill(a);
@@ -140,7 +142,7 @@ test("a line of the passfile that only a standby's connection would take is name
   trial.enter(b, [], { passfile });
   t.regex(
     await trial.untilCheck(b, 'logs-in-to-peers', 'failed'),
-    /mixed gives the role koi different passwords in lines 5 and 1/,
+    /mixed gives the role koi different passwords in lines 2 and 1/,
   );
 });
 
