@@ -106,6 +106,8 @@ export const UpgradeRequest = v.variant('step', [
     /** Only for the host whose data were converted: what the cluster calls its database. */
     identity: v.optional(v.pipe(v.string(), v.regex(/^\d+$/))),
   }),
+  // Asks what `clean` would remove.
+  v.object({ step: v.literal('preview'), move: Move, end: v.optional(v.string()) }),
   v.object({
     step: v.picklist(UPGRADE_STEPS),
     upgrade: Upgrade,
@@ -116,6 +118,15 @@ export const UpgradeRequest = v.variant('step', [
 
 export type UpgradeRequest = v.InferOutput<typeof UpgradeRequest>;
 
+const Removal = v.object({
+  /** The directories in which the old version has files that are spare, with the size of these. */
+  removed: v.array(v.object({ path: v.string(), bytes: v.number() })),
+  kept: v.array(v.object({ path: v.string(), reason: v.string() })),
+});
+
+/** What `--finish` does on one host. */
+export type Removal = v.InferOutput<typeof Removal>;
+
 export const UpgradeAnswer = v.object({
   /** Sentences for the administrator. */
   notes: v.optional(Notes, []),
@@ -124,6 +135,10 @@ export const UpgradeAnswer = v.object({
   rehearsal: v.optional(v.number()),
   /** After `stop`: as `end` above. Absent if the server has not shut down in order. */
   end: v.optional(v.string()),
+  /** After `check`, `preview` and `clean`. */
+  removal: v.optional(Removal),
+  /** After `check-converted`, if the new data directory has databases or tables. `isManaged`: they are koi's copy. */
+  found: v.optional(v.object({ system: v.string(), isManaged: v.boolean() })),
 });
 
 export type UpgradeAnswer = v.InferOutput<typeof UpgradeAnswer>;

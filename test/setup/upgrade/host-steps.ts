@@ -24,6 +24,8 @@ export class StepError extends Error {}
 const SWITCH_MAX: Duration = 30_000;
 const SWITCH_LOOK: Duration = 5_000;
 
+const REMOVAL = { removed: [{ path: layoutOf(OLD).data, bytes: 2 ** 30 }], kept: [] };
+
 function layoutOf(version: Version): Layout {
   const configuration = `/etc/postgresql/${version}/main`;
   return {
@@ -91,7 +93,7 @@ function* checkUpgrade(host: DatabaseHost): Changes<Answer> {
   yield 'removes the trial';
   removeNext(host);
   requireServer(host, OLD);
-  return { move: moveFrom(OLD), rehearsal: 1_000 };
+  return { move: moveFrom(OLD), rehearsal: 1_000, removal: REMOVAL };
 }
 
 function freezePrimary(host: DatabaseHost): Answer {
@@ -139,6 +141,7 @@ function* applyPatch(host: DatabaseHost, upgrade: Upgrade, hasPatch: () => boole
 }
 
 function* openNext(host: DatabaseHost, now: () => Duration): Changes {
+  if (host.isOpen && host.old.content === undefined) return;
   if (!host.isOpen && host.work?.has('complete')) {
     host.old.isDisabled = true;
     yield 'marks the new data';
@@ -252,7 +255,9 @@ function* runAgent(
       return {};
     case 'clean':
       yield* cleanOld(host);
-      return {};
+      return { removal: REMOVAL };
+    case 'preview':
+      return { removal: REMOVAL };
     default:
       return unreachable(request);
   }

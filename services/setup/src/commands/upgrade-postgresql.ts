@@ -15,8 +15,9 @@ import {
   openSteps,
   tendSteps,
 } from '../upgrade/conversion-steps.ts';
+import { describeRemoval, requireReplaceable } from '../upgrade/removal-plan.ts';
 import { SSH_UPGRADE } from '../upgrade/ssh-upgrade.ts';
-import { commandOf, courseOf } from '../upgrade/upgrade-course.ts';
+import { commandOf, courseOf, hostsBefore } from '../upgrade/upgrade-course.ts';
 import type { UpgradeExecutor } from '../upgrade/upgrade-executor.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
@@ -26,6 +27,7 @@ import {
   databaseIn,
   describeMoves,
   describePlan,
+  moveOf,
   movesIn,
   requireCalm,
 } from '../upgrade/upgrade-plan.ts';
@@ -96,7 +98,13 @@ function take({ session, interpreter, options }: Job, steps: readonly Step[]): P
   return takeSteps(session, interpreter, steps, options);
 }
 
-/** Prints sentences, also in a dry run, and then asks. */
+/** Prints sentences, also in a dry run. */
+async function announce(job: Job, title: string, notes: readonly string[]): Promise<void> {
+  await takeSteps(job.session, job.interpreter, [remark(title)], {});
+  printNotes(job.session, notes);
+}
+
+/** Prints sentences, and then asks. */
 async function confirm(
   job: Job,
   word: string,
@@ -104,8 +112,7 @@ async function confirm(
   notes: readonly string[],
 ): Promise<void> {
   const { session, options } = job;
-  await takeSteps(session, job.interpreter, [remark(title)], {});
-  printNotes(session, notes);
+  await announce(job, title, notes);
   if (options.yes || options.dryRun) return;
   await confirmByTyping(session, { word, needs: 'upgrade-postgresql', risks: [] });
 }
@@ -116,9 +123,8 @@ async function checkHosts(
   names: readonly string[],
   primary: string | undefined,
 ) {
-  const { session, hosts, version, options } = job;
-  const title = `checks PostgreSQL ${version} on ${names.join(', ')}`;
-  await takeSteps(session, job.interpreter, [remark(title)], {});
+  const { hosts, version, options } = job;
+  await announce(job, `checks PostgreSQL ${version} on ${names.join(', ')}`, []);
   const programs = options.programs?.replace(/(.)\/+$/, '$1');
   return await onAll(names, (name) =>
     hosts.request(name, { step, version, programs, isPrimary: name === primary }),
@@ -218,12 +224,14 @@ async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
 
 async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   const steps = finishSteps(job.hosts, upgrade);
-  const removed = Object.entries(upgrade.moves).map(
-    ([name, { old }]) =>
-      `${name}: removes ${[...new Set([old.data, old.configuration])].join(' and ')}`,
+  const { moves, end, stage } = upgrade;
+  const answers = await onAll(hostsBefore('finished', upgrade, job.hosts.stored), (name) =>
+    job.hosts.request(name, { step: 'preview', move: moveOf(moves, name), end }),
   );
-  if (upgrade.stage === 'upgraded')
-    await confirm(job, 'finish', 'afterwards only a backup leads back to the old version', removed);
+  const title = 'afterwards only a backup leads back to the old version';
+  await (stage === 'upgraded'
+    ? confirm(job, 'finish', title, describeRemoval(answers))
+    : announce(job, title, describeRemoval(answers)));
   return await take(job, steps);
 }
 
@@ -235,7 +243,9 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);
   if (group.isServed && !cluster.maintenance) return await endAdoption(job, database);
   const identity = await hosts.identity(primary, service);
-  const moves = movesIn(await checkHosts(job, 'check-converted', names, primary));
+  const answers = await checkHosts(job, 'check-converted', names, primary);
+  const moves = movesIn(answers);
+  requireReplaceable(answers, primary, moves);
   const others = names.filter((name) => name !== primary).join(', ');
   await confirm(
     job,

@@ -1,6 +1,6 @@
 // Takes the steps that hand converted data to koi.
-import { refused } from '@koi/lib/terminal/command-failure';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
+import { moveOf } from './upgrade-plan.ts';
 import type { AdoptionWork } from './upgrade-steps.ts';
 
 /** Resolves with sentences for people. */
@@ -18,8 +18,7 @@ export async function adoptData(
   }
   const { primary, moves, identity } = work;
   const answers = await onAll(names, (name) => {
-    const move = moves[name];
-    if (move === undefined) throw refused(`${name} has not told where its data are`);
+    const move = moveOf(moves, name);
     return hosts.request(name, { step: 'adopt', move, ...(name === primary && { identity }) });
   });
   await hosts.order({ kind: 'reconfigure' });

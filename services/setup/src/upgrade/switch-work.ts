@@ -3,6 +3,7 @@ import { unreachable } from '@koi/lib/base/assert';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { describeKept } from './removal-plan.ts';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
 import type { SwitchWork } from './upgrade-steps.ts';
 
@@ -82,10 +83,11 @@ export async function switchData(
       return [];
     case 'bring-along':
       return await bringAlong(hosts, work.name, upgrade);
-    case 'clean':
-      await hosts.takeOnAll(work.names, 'clean', upgrade);
+    case 'clean': {
+      const answers = await hosts.takeOnAll(work.names, 'clean', upgrade);
       await hosts.takeOnAll(work.names, 'note', { ...upgrade, stage: 'finished' });
-      return [];
+      return describeKept(answers);
+    }
     default:
       return unreachable(work);
   }

@@ -23,12 +23,16 @@ import type { HostRequest, Order, UpgradeExecutor } from './upgrade-executor.ts'
 /** Clients may be waiting, and ssh itself would wait for a dead host for hours. */
 const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
 
+export const EARLIER_RELEASE = 'has an earlier release of koi: upgrade that first';
+
 /** A login may print something first. */
 function lastLine({ out }: Said): string {
   return out.trimEnd().split('\n').at(-1) ?? '';
 }
 
 function failureOn(name: string, { errors }: Said): Error {
+  if (/unknown command|the request is not valid: (step|upgrade\.stage):/.test(errors))
+    return refused(`${name} ${EARLIER_RELEASE}`);
   const text = errors.replaceAll(/^koi-setup: (error|hint): /gm, '');
   return refused(`on ${name}: ${text || 'the step was interrupted'}`);
 }
@@ -91,9 +95,6 @@ export class UpgradeHosts {
     );
     this.facts.clear();
     for (const [name, said] of answers) {
-      const why = said.errors.includes('unknown command')
-        ? `${name} has an earlier release of koi: upgrade that first`
-        : failureOn(name, said).message;
       if (said.succeeded) {
         this.facts.set(
           name,
@@ -101,7 +102,7 @@ export class UpgradeHosts {
         );
         this.absent.delete(name);
       } else {
-        this.absent.set(name, why);
+        this.absent.set(name, failureOn(name, said).message);
       }
     }
   }

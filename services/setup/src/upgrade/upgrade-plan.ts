@@ -7,6 +7,7 @@ import type { Move, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgra
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
+import { describeRemoval } from './removal-plan.ts';
 import { commandOf } from './upgrade-course.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
@@ -82,6 +83,12 @@ export function movesIn(answers: ReadonlyMap<string, UpgradeAnswer>): Record<str
   );
 }
 
+export function moveOf(moves: Upgrade['moves'], name: string): Move {
+  const move = moves[name];
+  if (move === undefined) throw refused(`${name} has not told where its data are`);
+  return move;
+}
+
 export function describeMoves(moves: Upgrade['moves']): readonly string[] {
   const sentence = ({ next }: Move) =>
     `PostgreSQL ${next.version} runs from ${next.bin}, ` +
@@ -131,5 +138,6 @@ export function describePlan(
       : `${wayBack}: keeps the old data as the way back, and serves nobody until \`${commandOf(upgrade, '--finish')}\``,
     ...describePause(hosts, answers.get(primary)?.rehearsal ?? 0),
     ...notesOf(answers),
+    ...describeRemoval(answers, '--finish '),
   ];
 }

@@ -5,24 +5,39 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { syncFileSystems } from '../../io/data-directory.ts';
-import { removeHold } from '../../io/hold-file.ts';
+import { readHold, removeHold } from '../../io/hold-file.ts';
 import { writeMark } from '../../io/mark-file.ts';
 import { namesIn, writeSynced } from '../../io/owned-files.ts';
 import { writeOrigin } from '../server/origin-file.ts';
 import { FIRST_USER_OBJECT, hasData, hasDatabases } from '../server/server-places.ts';
 import { copyConfiguration, dropUnknownSettings } from './next-configuration.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { foundIn } from './version-files.ts';
 
-/** Rejects unless the new data have something of a user. A package may have created an empty database there. */
+/** A package may have created an empty database in the new data directory. */
+function hasUserObjects(data: string): boolean {
+  const base = join(data, 'base');
+  const files = namesIn(base).flatMap((database) => namesIn(join(base, database)));
+  return hasDatabases(data) || files.some((name) => Number(name) >= FIRST_USER_OBJECT);
+}
+
+/** Rejects unless the new data have something of a user. */
 export async function checkConverted({ next }: UpgradedHost): Promise<void> {
   const remedy =
     'Convert the old primary to that directory, or name yours with data: in the service';
   if (!hasData(next.data)) throw new Error(`there are no data in ${next.data}. ${remedy}`);
   await controlOf(next);
-  const base = join(next.data, 'base');
-  const files = namesIn(base).flatMap((database) => namesIn(join(base, database)));
-  if (!hasDatabases(next.data) && !files.some((name) => Number(name) >= FIRST_USER_OBJECT))
+  if (!hasUserObjects(next.data))
     throw new Error(`${next.data} has no database and no table. ${remedy}`);
+}
+
+/** What a user has in the new data directory. */
+export function userDataIn(host: UpgradedHost): UpgradeAnswer['found'] {
+  const { next } = host;
+  if (!hasUserObjects(next.data)) return undefined;
+  // After a way back the hold remains, and the data may have writes that somebody wants to save.
+  const isManaged = host.isOpen && readHold(next.data) === undefined;
+  return { system: foundIn(next).system ?? '', isManaged };
 }
 
 /** `identity`: only on the host with the converted data. koi has stopped the service. */
@@ -35,8 +50,9 @@ export async function adoptConverted(
   await mkdir(next.data, { recursive: true, mode: 0o700 });
   const lacksConfiguration = !existsSync(join(next.configuration, 'postgresql.conf'));
   const copies = lacksConfiguration && next.configuration !== next.data;
-  if (copies) await copyConfiguration(host);
-  const notes = copies ? await dropUnknownSettings(host) : [];
+  const notes = copies
+    ? [...(await copyConfiguration(host)), ...(await dropUnknownSettings(host))]
+    : [];
   if (identity !== undefined) {
     await writeSynced(join(next.data, 'standby.signal'), '');
     await writeOrigin(next.data, (await controlOf(next)).identity, identity);
@@ -46,5 +62,5 @@ export async function adoptConverted(
   await writeMark(next.data, { state: identity === undefined ? 'broken' : 'none' }, ALONE);
   await removeHold(next.data);
   run.remove('places', 'copies', 'vain', 'unarchived', 'inherited');
-  return { notes: [...notes] };
+  return { notes };
 }

@@ -10,6 +10,7 @@ import { now } from '../../io/waiting.ts';
 import { type LocalAddress, openLocal } from '../server/local-session.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
 import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
+import { previewRemoval } from './old-files.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
 import { withPrivateServer } from './private-server.ts';
 import { restoreSchema } from './trial-schema.ts';
@@ -115,10 +116,10 @@ async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
 export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Promise<UpgradeAnswer> {
   const { old, next } = host;
   if (isPrimary) await requireNoPrepared(host);
-  await claimNext(host);
+  const copied = await claimNext(host);
   try {
     requireRoom(host, ROOM_LEAST);
-    const notes = await createNext(host);
+    const notes = [...copied, ...(await createNext(host))];
     const isHeldBack = await host.withServer(old, answerMax, (one) => one.ask(IS_HELD_BACK));
     await withPrivateServer(
       host,
@@ -136,9 +137,11 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
       join(old.data, 'pg_xact'),
       join(old.data, 'pg_multixact'),
     );
+    const removal = previewRemoval(host, undefined);
     await emptyNext(host);
     requireRoom(host, ROOM_LEAST + 2 * bytes);
-    return { notes: [...notes, ...risks, ...(isPrimary ? await lossesOf(host) : [])], rehearsal };
+    const losses = isPrimary ? await lossesOf(host) : [];
+    return { notes: [...notes, ...risks, ...losses], rehearsal, removal };
   } finally {
     await removeNext(host);
   }

@@ -9,10 +9,13 @@ import { basename, dirname, join } from 'node:path';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { createDurably, isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
+import { shown } from './byte-paths.ts';
 import { endOf } from './freeze-data.ts';
+import { fillNext } from './next-claim.ts';
 import { copyHostFiles, dropUnknownSettings, hostFilesIn } from './next-configuration.ts';
-import { emptyNext, moveWal, syncHost, tablespacesOf } from './next-data.ts';
+import { emptyNext, moveWal, syncHost } from './next-data.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
+import { tablespacesOf } from './version-files.ts';
 
 const LINKS = 'koi.links';
 
@@ -36,7 +39,7 @@ function oldPathOf(path: string, { old }: UpgradedHost): string {
 function entriesIn(host: UpgradedHost, directory: string): readonly string[] {
   const { data, version } = host.next;
   const isTablespace = /^pg_tblspc\/\d+$/.test(directory);
-  const skipped = directory === '' ? [...hostFilesIn(data), 'postmaster.opts'] : [];
+  const skipped = directory === '' ? [...hostFilesIn(data).map(shown), 'postmaster.opts'] : [];
   return readdirSync(join(data, directory)).flatMap((name) => {
     if (skipped.includes(name) || (isTablespace && !name.startsWith(`PG_${version}_`))) return [];
     const path = join(directory, name);
@@ -78,8 +81,8 @@ async function unpack(data: string): Promise<void> {
 }
 
 async function placeTablespaces({ old, next }: UpgradedHost): Promise<void> {
-  for (const [name, space] of tablespacesOf(old)) {
-    const link = join(next.data, 'pg_tblspc', name);
+  for (const [name, path] of tablespacesOf(old)) {
+    const [link, space] = [join(next.data, 'pg_tblspc', name), shown(path)];
     for (const part of namesIn(link)) await outputOf('mv', ['-t', space, join(link, part)]);
     await rmdir(link);
     await symlink(space, link);
@@ -104,7 +107,7 @@ export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<
   if (end === undefined || (await endOf(host)) !== end)
     throw new Error(`${old.data} is not identical to the old primary's data`);
   await emptyNext(host);
-  await unpack(next.data);
+  await fillNext(host, () => unpack(next.data));
   await placeTablespaces(host);
   linkRelations(host, (textOf(join(next.data, LINKS)) ?? '').split('\n').filter(Boolean));
   await rm(join(next.data, LINKS));

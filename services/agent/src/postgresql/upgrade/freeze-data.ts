@@ -52,7 +52,7 @@ export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> 
   const left = namesIn(`${old.data}/pg_wal/archive_status`).filter((one) => one.endsWith('.ready'));
   const gap =
     `the archive lacks the last ${left.length} WAL files of PostgreSQL ${old.version}. ` +
-    `They stay in ${old.data}/pg_wal until --finish`;
+    `They stay in ${old.data}/pg_wal, also after --finish`;
   return { end: await endOf(host), notes: left.length === 0 ? [] : [gap] };
 }
 

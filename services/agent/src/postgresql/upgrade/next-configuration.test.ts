@@ -1,14 +1,44 @@
-// Tests which files of a data directory go along to the new version.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// Tests which files go along to the new version, and how they change.
+import { chmodSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import test from 'ava';
-import { hostFilesIn } from './next-configuration.ts';
+import { copyConfiguration, copyHostFiles } from './next-configuration.ts';
+import { dataFiles, FileHost } from './upgrade-files.fixture.ts';
 
-test("a host's own files go along, but no temporary one", (t) => {
-  const data = mkdtempSync(join(tmpdir(), 'koi-host-files-'));
-  t.teardown(() => rmSync(data, { recursive: true }));
-  for (const name of ['PG_VERSION', 'pgsql_tmp.koi', 'server.key'])
-    writeFileSync(join(data, name), '');
-  t.deepEqual(hostFilesIn(data), ['server.key']);
+const LAYOUT = { data: '15/main', configuration: 'etc/15/main' };
+
+test("a host's own files go along, but no temporary one, log or backup", async (t) => {
+  const host = new FileHost(t, LAYOUT);
+  const names = ['pgsql_tmp.koi', 'server.key', 'log/one', 'pg_log/one', 'pg_tls/key', 'backup_1/one'];
+  host.write({
+    ...dataFiles('15/main'),
+    ...Object.fromEntries(names.map((name) => [`15/main/${name}`, ''])),
+    'etc/15/main/postgresql.conf': "SSL_Key_File = 'pg_tls/key'\nlog_directory = pg_log",
+  });
+  mkdirSync(host.next.data, { recursive: true });
+  await copyHostFiles(host);
+  t.deepEqual(host.files('18'), [
+    '18/main/pg_tls/key',
+    '18/main/postgresql.auto.conf',
+    '18/main/server.key',
+  ]);
+});
+
+test('includes and links of a copy lead to the same files', async (t) => {
+  const host = new FileHost(t, LAYOUT);
+  host.write({
+    'etc/15/main/postgresql.conf': "include_if_exists '../all.conf' # f\xfcr alle\r\ninclude own\r\n",
+    'etc/15/main/own': `hba_file = '${host.old.rules}'`,
+    'etc/15/main/server.key': '-> ../tls/key',
+    'etc/15/tls/key': '',
+  });
+  chmodSync(host.old.configuration, 0o700);
+  await copyConfiguration(host);
+  const copied = (name: string) => host.at(`etc/18/main/${name}`);
+  t.is(
+    readFileSync(copied('postgresql.conf'), 'latin1'),
+    `include_if_exists '${host.at('etc/15/all.conf')}' # f\xfcr alle\r\ninclude own\r\n`,
+  );
+  t.is(readFileSync(copied('own'), 'utf8'), `hba_file = '${host.next.rules}'`);
+  t.is(realpathSync(copied('server.key')), host.at('etc/15/tls/key'));
+  t.is(statSync(host.next.configuration).mode & 0o777, 0o700);
 });

@@ -1,81 +1,126 @@
 // Gives the new version a copy of this host's configuration. The old one stays as it is, for the way back.
-import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { constants, existsSync } from 'node:fs';
+import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { withoutSetting } from '../../core/postgresql/server-settings.ts';
-import { namesIn, replaceDurably, textOf } from '../../io/owned-files.ts';
-import { outputOf } from '../../io/programs.ts';
+import {
+  modeOfCopy,
+  pathsIn,
+  withAbsolutePaths,
+  withNewPaths,
+} from '../../core/postgresql/upgrade-configuration.ts';
+import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
+import { isWithin } from '../../core/postgresql/upgrade-paths.ts';
+import { isMadeByServer } from '../../core/postgresql/upgrade-removal.ts';
+import { realPathOf } from '../../io/data-directory.ts';
+import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { askSetting } from '../server/server-places.ts';
+import {
+  bytesOf,
+  contentOf,
+  pathsBelow,
+  permits,
+  resolved,
+  shown,
+  statusOf,
+  targetOf,
+} from './byte-paths.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
+import { configurationOf } from './version-files.ts';
 
-/** What PostgreSQL, its backups and koi put into a data directory. */
-const OF_THE_SERVER = [
-  /^(base|global|log|PG_VERSION|pg_\w+(\.d)?|postmaster\.\w+|current_logfiles|\w+\.signal|promote)$/,
-  /^(backup_\w+|tablespace_map)(\.old)?$/,
-  /^(koi\..+|lost\+found)$/,
-  // Temporary files come and go, such as that of the agent's check of the disk.
-  /^pgsql_tmp/,
-];
+/** In a data directory, these belong to neither the server nor the host's configuration. */
+const NEVER_COPIED = /^(log|pg_upgrade_output\.d|koi\..+|lost\+found)$/;
+
+/** Logs, backups and the state of extensions have such names. They are copied only if the configuration names them. */
+const SELDOM_COPIED = /^(pg_\w+(\.d)?|backup_\w+|postmaster\.\w+|\w+\.signal)$/;
 
 const UNKNOWN = /unrecognized configuration parameter "([\w.]+)" in file "([^"]+)" line (\d+)/g;
 
 /** The entries of a data directory that belong to its host, such as postgresql.auto.conf and certificates. */
 export function hostFilesIn(data: string): readonly string[] {
-  return namesIn(data).filter((name) => !OF_THE_SERVER.some((form) => form.test(name)));
+  const names = pathsBelow(data).map((path) => basename(path));
+  return names.filter((name) => !isMadeByServer(name) && !NEVER_COPIED.test(name));
 }
 
-function withNewPaths(text: string, { old, next, settings }: UpgradedHost): string {
-  const name = settings.cluster.split('/')[1] ?? 'main';
-  const pairs = new Map([
-    [old.data, next.data],
-    [old.configuration, next.configuration],
-    // Debian's external_pid_file and cluster_name.
-    [`/${old.version}-${name}.pid`, `/${next.version}-${name}.pid`],
-    [`'${old.version}/${name}'`, `'${next.version}/${name}'`],
-  ]);
-  const any = [...pairs.keys()].map((one) => one.replace(/[.+]/g, '\\$&')).join('|');
-  return text.replace(
-    new RegExp(`(${any})(?![\\w.+-])`, 'g'),
-    (found) => pairs.get(found) ?? found,
-  );
+function isOwn({ uid }: { readonly uid: bigint }): boolean {
+  return Number(uid) === process.geteuid?.();
 }
 
+/** Copies entries of one old directory. Resolves with sentences about those that differ from their originals. */
 async function copyEntries(
-  host: UpgradedHost,
-  from: string,
+  { old, next, settings }: UpgradedHost,
+  root: string,
   names: readonly string[],
-  to: string,
-): Promise<void> {
-  if (names.length === 0) return;
-  await outputOf('cp', ['-R', '-P', '--preserve=mode', '-t', to, '--', ...names], {
-    directory: from,
-  });
-  const files = names.flatMap((name) => {
-    const path = join(to, name);
-    if (!lstatSync(path).isDirectory()) return path;
-    return readdirSync(path, { recursive: true, encoding: 'utf8' }).map((one) => join(path, one));
-  });
-  for (const file of files.filter((one) => one.endsWith('.conf') && lstatSync(one).isFile())) {
-    const before = textOf(file, 'latin1') ?? '';
-    const moved = withNewPaths(before, host);
-    const after = file.endsWith('.auto.conf') ? withoutSetting(moved, 'primary_conninfo') : moved;
-    if (after !== before) await replaceDurably(file, after);
-  }
+  target: string,
+): Promise<readonly string[]> {
+  const { files } = configurationOf(old);
+  const read = new Set(files.map(resolved));
+  const notes: string[] = [];
+  const adapt = (file: string) => {
+    const own = contentOf(file);
+    const pinned = read.has(resolved(file)) ? withAbsolutePaths(own, file, resolved(old.data)) : own;
+    const moved = withNewPaths(pinned, old, next, settings.cluster.split('/')[1] ?? 'main');
+    return file.endsWith('.auto.conf') ? withoutSetting(moved, 'primary_conninfo') : moved;
+  };
+  const copy = async (from: string, to: string) => {
+    const status = statusOf(from);
+    // A directory with this file has the data of a server.
+    if (status === undefined || from.endsWith('/lost+found') || statusOf(join(from, 'PG_VERSION')))
+      return;
+    const mode = modeOfCopy(Number(status.mode), isOwn(status));
+    if (status.isSymbolicLink()) {
+      const written = targetOf(from);
+      const leaves = !isAbsolute(written) && written.split('/').includes('..');
+      const absolute = join(resolved(dirname(from)), written);
+      await symlink(bytesOf(leaves ? absolute : written), bytesOf(to));
+    } else if (!permits(from)) {
+      await symlink(bytesOf(from), bytesOf(to));
+      notes.push(shown(`postgres cannot read ${from}, so ${to} is a link to it`));
+    } else if (status.isDirectory()) {
+      await mkdir(bytesOf(to), 0o700);
+      for (const path of pathsBelow(from)) await copy(path, join(to, basename(path)));
+      await chmod(bytesOf(to), mode | 0o700);
+    } else if (status.isFile()) {
+      if (from.endsWith('.conf') || read.has(resolved(from)))
+        await writeFile(bytesOf(to), bytesOf(adapt(from)), { flag: 'wx', mode: 0o600 });
+      else await copyFile(bytesOf(from), bytesOf(to), constants.COPYFILE_EXCL);
+      await chmod(bytesOf(to), mode);
+      if (!isOwn(status) && (mode & 0o077) === 0)
+        notes.push(shown(`${to} belongs to postgres, unlike its original, and has no rights for the group`));
+    }
+  };
+  for (const name of names) await copy(join(root, name), join(target, name));
+  return notes;
 }
 
-/** Does nothing if the configuration is in the data directory. */
-export async function copyConfiguration(host: UpgradedHost): Promise<void> {
+/** Does nothing if the configuration is in the data directory. Resolves with sentences for people. */
+export async function copyConfiguration(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
-  if (old.configuration === old.data) return;
-  await mkdir(next.configuration, { recursive: true });
-  await copyEntries(host, old.configuration, namesIn(old.configuration), next.configuration);
+  if (old.configuration === old.data) return [];
+  // The permissions of the directory may be all that protects a password in it.
+  const status = statusOf(resolved(old.configuration));
+  const mode = status === undefined ? 0 : modeOfCopy(Number(status.mode), isOwn(status));
+  await mkdir(dirname(next.configuration), { recursive: true });
+  await mkdir(next.configuration, { recursive: true, mode: mode | 0o700 });
+  const names = pathsBelow(old.configuration)
+    .filter((path) => !statusOf(join(next.configuration, basename(path))))
+    .filter((path) => !isWithin(next.configuration, path))
+    .map((path) => basename(path));
+  return await copyEntries(host, old.configuration, names, next.configuration);
 }
 
-/** Replaces those that initdb has made. */
-export async function copyHostFiles(host: UpgradedHost): Promise<void> {
+/** Replaces those that initdb has made. Resolves with sentences for people. */
+export async function copyHostFiles(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
-  for (const name of hostFilesIn(next.data)) await rm(join(next.data, name), { recursive: true });
-  await copyEntries(host, old.data, hostFilesIn(old.data), next.data);
+  for (const name of hostFilesIn(next.data))
+    await rm(bytesOf(join(next.data, name)), { recursive: true });
+  const named = configurationOf(old)
+    .parameters.filter(({ name }) => name !== 'log_directory')
+    .flatMap(({ value }) => pathsIn(value, old.data))
+    .map((path) => join(path));
+  const isNeeded = (name: string) =>
+    !SELDOM_COPIED.test(name) || named.some((path) => isWithin(path, join(old.data, name)));
+  return await copyEntries(host, old.data, hostFilesIn(old.data).filter(isNeeded), next.data);
 }
 
 /** Turns settings that the new version no longer has into comments. Resolves with a sentence for each. */
@@ -87,18 +132,20 @@ export async function dropUnknownSettings({ next }: UpgradedHost): Promise<reado
     const { succeeded, errors } = await askSetting(next.bin, 'port', next.data, main);
     if (succeeded) return notes;
     const found = [...errors.matchAll(UNKNOWN)].filter(([, , file = '']) => {
-      const isCopy = [next.configuration, next.data].some((one) => file.startsWith(`${one}/`));
-      return isCopy && existsSync(file) && lstatSync(file).isFile();
+      // A link may lead to a file that the old version reads, too.
+      const directories = [next.configuration, next.data].map(realPathOf);
+      return existsSync(file) && directories.some((one) => isWithin(realPathOf(file), one));
     });
     if (found.length === 0) {
       const remedy = 'Correct the present configuration, so that both versions accept it';
-      throw new Error(`PostgreSQL ${next.version} refuses the configuration: ${errors}\n${remedy}`);
+      const why = withoutValues(errors);
+      throw new Error(`PostgreSQL ${next.version} refuses the configuration: ${why}\n${remedy}`);
     }
     for (const [, name, file = '', number] of found) {
       const lines = (textOf(file, 'latin1') ?? '').split('\n');
       const place = Number(number) - 1;
       await replaceDurably(
-        file,
+        realPathOf(file),
         lines.with(place, `# not in PostgreSQL ${next.version}: ${lines[place]}`).join('\n'),
       );
       notes.push(`PostgreSQL ${next.version} has no ${name}: ${file}:${number} becomes a comment`);

@@ -79,9 +79,9 @@ async function requirePrograms({ bin, doubt }: Places, version: number): Promise
 }
 
 function layoutOf({ data, configuration, rules, bin, version }: Places): Layout {
-  const odd = [data, configuration, rules, bin].find((path) => /[^\w/.+-]/.test(path));
+  const odd = [data, configuration, rules, bin].find((path) => /[^\w/.+-]|\/\.\.(\/|$)/.test(path));
   if (odd === undefined) return { data, configuration, rules, bin, version };
-  throw new Error(`a path may have letters, digits and /._+- here, not: ${odd}`);
+  throw new Error(`a path may have letters, digits and /._+- here, and no /../, unlike: ${odd}`);
 }
 
 function given(settings: Pick<Settings, keyof LayoutSettings>): LayoutSettings {

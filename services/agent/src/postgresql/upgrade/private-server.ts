@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Layout } from '@koi/lib/services/major-upgrade';
 import { FIXED, type ServerSettings } from '../../core/postgresql/server-settings.ts';
+import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
 import { replaceText } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
@@ -56,7 +57,10 @@ export async function privateSettings(host: UpgradedHost, layout: Layout): Promi
     ['synchronous_standby_names', ''],
     ['logging_collector', 'off'],
     ['log_destination', 'stderr'],
+    // The statements of a restore have passwords.
     ['log_statement', 'none'],
+    ['log_min_error_statement', 'panic'],
+    ['log_min_duration_statement', '-1'],
     ['lc_messages', 'C'],
     // A trial runs next to the real server.
     ['shared_buffers', '128MB'],
@@ -88,7 +92,7 @@ export async function withPrivateServer<Value>(
   await becomesTrue(() => hasEnded || isReady(), { limit: startMax, signal: ALONE.signal });
   if (!isReady()) {
     await shutDown(next);
-    const lines = (await running).errors.split('\n').slice(-6).join('\n');
+    const lines = withoutValues((await running).errors).split('\n').slice(-6).join('\n');
     const remedy = `Install what it lacks for ${next.version}, or correct the present configuration`;
     throw new Error(`PostgreSQL ${next.version} does not start: ${lines}\n${remedy}`);
   }

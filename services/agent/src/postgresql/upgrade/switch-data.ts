@@ -11,18 +11,13 @@ import { createDurably, syncPath } from '../../io/owned-files.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
-import { placesIn } from '../server/server-places.ts';
-import {
-  emptyNext,
-  moveWal,
-  removeFromTablespaces,
-  removeNext,
-  removeOld,
-  syncHost,
-  tablespacesOf,
-} from './next-data.ts';
+import { hasData, placesIn } from '../server/server-places.ts';
+import { shown } from './byte-paths.ts';
+import { emptyNext, moveWal, removeNext, syncHost } from './next-data.ts';
+import { removeFromTablespaces, removeOld } from './old-files.ts';
 import { privateSockets } from './private-server.ts';
 import { ALONE, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { tablespacesOf } from './version-files.ts';
 
 /** koi-runner reads its services every ten seconds. */
 const switchMax: Duration = 30_000;
@@ -47,8 +42,10 @@ async function replace({ run }: UpgradedHost, from: Layout, to: Layout): Promise
 }
 
 /** Without complete new data, the agent copies the next primary. */
-export async function openNext(host: UpgradedHost): Promise<void> {
+export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
+  // An earlier release repeats this step after it has removed the old data, and the directory of their hold.
+  if (host.isOpen && !hasData(old.data)) return;
   if (!host.isOpen && host.has('complete')) {
     await renameControl(old, CONTROL, DISABLED);
     await writeMark(next.data, { state: 'good', role: 'standby' }, ALONE);
@@ -58,7 +55,7 @@ export async function openNext(host: UpgradedHost): Promise<void> {
     // A copy needs empty tablespaces. These data are neither the primary's nor the way back.
     if (tablespacesOf(old).size > 0) {
       await writeMark(old.data, { state: 'broken' }, ALONE);
-      await removeFromTablespaces(old);
+      await removeFromTablespaces(host, end);
     }
     await syncHost(host);
     await writeMark(next.data, { state: 'broken' }, ALONE);
@@ -109,16 +106,17 @@ export async function undoUpgrade(host: UpgradedHost, upgrade: Upgrade): Promise
   const kept =
     `${next.data} keeps the data of PostgreSQL ${next.version}. ` +
     `Remove it and ${next.configuration} before the next attempt`;
-  const spaces = [...tablespacesOf(old).values()].join(' and ');
+  const spaces = [...tablespacesOf(old).values()].map(shown).join(' and ');
   const blocked = `koi copies only into empty tablespaces: when you have saved what you need, empty ${spaces}`;
   return { notes: isOpen ? [kept, ...(spaces === '' ? [] : [blocked])] : [] };
 }
 
-export async function cleanOld(host: UpgradedHost): Promise<void> {
+export async function cleanOld(host: UpgradedHost, { end }: Upgrade): Promise<UpgradeAnswer> {
   const { next, run } = host;
   const hasSwitched = () => placesIn(run.read('places'))?.data === next.data;
   if (!host.isOpen || !(await becomesTrue(hasSwitched, { limit: switchMax, signal: ALONE.signal })))
     throw new Error(`koi does not use ${next.data} yet, so the old data stay`);
-  await removeOld(host);
+  const removal = await removeOld(host, end);
   await rm(run.pathOf('upgrade'), { recursive: true, force: true });
+  return { notes: [], removal };
 }

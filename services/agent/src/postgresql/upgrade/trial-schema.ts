@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
 import { type LocalAddress, openLocal } from '../server/local-session.ts';
 import { textsFrom } from '../server/server-questions.ts';
 import { UNLIMITED } from './private-server.ts';
@@ -32,7 +33,9 @@ async function restorePart(
   const target = ['--host', sockets, '--port', `${port}`, '--username=postgres', '--no-password'];
   const other = database === 'template1' ? 'postgres' : 'template1';
   const quiet = ['-Xq', '--output=/dev/null', '--set=ON_ERROR_STOP=1', `--dbname=${other}`];
-  const restore = spawn(join(bin, 'psql'), [...target, ...quiet], { env });
+  // Otherwise an error quotes its statement, which may have the password of a subscription or a user mapping.
+  const terse = '--set=VERBOSITY=terse';
+  const restore = spawn(join(bin, 'psql'), [...target, ...quiet, terse], { env });
   // After an error psql reads no more.
   dump.stdout.pipe(restore.stdin).on('error', () => {});
   restore.once('exit', () => dump.kill());
@@ -44,7 +47,8 @@ async function restorePart(
   ]);
   if (restoreCode !== 0) {
     // Warnings may precede the error.
-    const why = restoreErrors.slice(Math.max(0, restoreErrors.lastIndexOf('ERROR:'))).trim();
+    const last = restoreErrors.slice(Math.max(0, restoreErrors.lastIndexOf('ERROR:')));
+    const why = withoutValues(last).trim();
     const remedy = `Change or drop that object in the database ${database}, or install what it needs`;
     throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
   }

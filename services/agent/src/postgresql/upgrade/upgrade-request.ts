@@ -12,13 +12,14 @@ import {
 } from '@koi/lib/services/major-upgrade';
 import { settingsIn } from '../server/postgres-settings.ts';
 import { RunFiles } from '../server/run-files.ts';
-import { adoptConverted, checkConverted } from './adopt-converted.ts';
+import { adoptConverted, checkConverted, userDataIn } from './adopt-converted.ts';
 import { checkUpgrade } from './check-upgrade.ts';
 import { convertData } from './convert-data.ts';
 import { applyPatch } from './data-patch.ts';
 import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
 import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
 import { planMove } from './next-layout.ts';
+import { previewRemoval } from './old-files.ts';
 import { cleanOld, keepOld, openNext, undoUpgrade } from './switch-data.ts';
 import { tendUpgraded } from './tend-upgraded.ts';
 import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
@@ -64,13 +65,15 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
     const host = new UpgradedHost(move, settings, run);
     return (await STEPS[step](host, upgrade, name === upgrade.primary)) ?? {};
   }
+  if (request.step === 'preview')
+    return { removal: previewRemoval(new UpgradedHost(request.move, settings, run), request.end) };
   if (request.step === 'adopt')
     return await adoptConverted(new UpgradedHost(request.move, settings, run), request.identity);
   const move = await planMove(settings, request.version, request.programs);
   const host = new UpgradedHost(move, settings, run);
   if (request.step === 'check-converted') {
     if (request.isPrimary) await checkConverted(host);
-    return { move };
+    return { move, found: userDataIn(host) };
   }
   if (move.old === move.next) return { move };
   return { ...(await checkUpgrade(host, request.isPrimary)), move };

@@ -33,6 +33,8 @@ export const ALONE: Task = {
 };
 
 type WorkFile =
+  /** Which data koi has made for the new version. */
+  | 'claim'
   /** pg_upgrade has been started. It writes WAL to the old data. */
   | 'converting'
   /** The new data are complete, and on disk. */
@@ -54,7 +56,7 @@ export class UpgradedHost {
     this.run = run;
   }
 
-  /** While this directory exists, the directories of the new version are koi's own work. */
+  /** It exists from the first check to the end of the upgrade. */
   get work(): string {
     return `${this.old.data}.koi-upgrade`;
   }

@@ -1,0 +1,96 @@
+// Reads the lines of PostgreSQL's configuration files as its own scanner does, and adapts a copy to the directories of
+// a new version. A text has one character for each byte, so every encoding survives.
+import { quoted } from './server-settings.ts';
+import { type Directories, resolvePath } from './upgrade-paths.ts';
+
+export interface Parameter {
+  /** In lower case, since PostgreSQL ignores the case. */
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Only a line feed ends a line. A carriage return is white space, and the equals sign is optional. */
+const LINE = /^([ \t\r]*([\w.\x80-\xff]+)[ \t\r]*=?[ \t\r]*)('(?:[^'\\]|\\.|'')*'|[^ \t\r#']+)/s;
+
+const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
+
+export const INCLUDES = ['include', 'include_if_exists', 'include_dir'];
+
+/** The server resolves these from its data directory. */
+const FROM_THE_DATA = /^(ssl_\w+_(file|dir)|krb_server_keyfile|log_directory)$/;
+
+function unquoted(written: string): string {
+  if (!written.startsWith("'")) return written;
+  return written.slice(1, -1).replace(/''|\\([0-7]{1,3})|\\(.)/gs, (_, octal, letter = "'") => {
+    if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8) % 256);
+    return ESCAPES[letter] ?? letter;
+  });
+}
+
+export function parametersIn(text: string): readonly Parameter[] {
+  return text.split('\n').flatMap((line) => {
+    const [, , name, written = ''] = LINE.exec(line) ?? [];
+    return name === undefined ? [] : { name: name.toLowerCase(), value: unquoted(written) };
+  });
+}
+
+/** The paths that a value may name: itself, and each word of a command or a list. */
+export function pathsIn(value: string, directory: string): readonly string[] {
+  const words = [value, ...value.split(/[\s"'=,;:<>|&()@]+/)].filter((word) => word !== '');
+  return words.map((word) => (word.startsWith('/') ? word : `${directory}/${word}`));
+}
+
+/**
+ * A relative path with `..` may lead elsewhere from the new directories, so it becomes absolute.
+ * `file`: the path of the text. `data`: the old data directory, with links resolved.
+ */
+export function withAbsolutePaths(text: string, file: string, data: string): string {
+  const pinned = ({ name, value }: Parameter) => {
+    const isInclude = INCLUDES.includes(name);
+    if (value.startsWith('/') || !(isInclude || FROM_THE_DATA.test(name))) return undefined;
+    if (!value.split('/').includes('..')) return undefined;
+    return resolvePath(isInclude ? `${file}/..` : data, value);
+  };
+  const lines = text.split('\n').map((line) => {
+    const [path] = parametersIn(line).map(pinned);
+    return path === undefined ? line : line.replace(LINE, (_, start) => `${start}${quoted(path)}`);
+  });
+  return lines.join('\n');
+}
+
+interface Version extends Directories {
+  readonly version: number;
+}
+
+/** `name`: that of Debian's cluster, such as main. */
+export function withNewPaths(text: string, old: Version, next: Version, name: string): string {
+  const directories = new Map([
+    [old.data, next.data],
+    [old.configuration, next.configuration],
+  ]);
+  // Debian's external_pid_file and cluster_name.
+  const names = new Map([
+    [`/${old.version}-${name}.pid`, `/${next.version}-${name}.pid`],
+    [`'${old.version}/${name}'`, `'${next.version}/${name}'`],
+  ]);
+  const anyOf = (pairs: ReadonlyMap<string, string>) =>
+    [...pairs.keys()].map((one) => one.replace(/[.+]/g, '\\$&')).join('|');
+  // A longer path that only contains one of them, as on a backup disk, stays as it is.
+  const part = '[\\w.+\\x80-\\xff-]';
+  const form = `(?:(?<!${part}|/)(?:${anyOf(directories)})|${anyOf(names)})(?!${part})`;
+  return text.replace(
+    new RegExp(form, 'g'),
+    (found) => directories.get(found) ?? names.get(found) ?? found,
+  );
+}
+
+/**
+ * The permissions of a copy, which belongs to postgres. PostgreSQL accepts a key that its group may read only from
+ * root. And the copy has another group, whose members could not read the original.
+ */
+export function modeOfCopy(mode: number, isOwn: boolean): number {
+  const permissions = mode & 0o777;
+  if (isOwn) return permissions;
+  const isPublic = (mode & 0o004) !== 0;
+  return (isPublic ? permissions & 0o755 : permissions & 0o700) | 0o600;
+}

@@ -1,0 +1,56 @@
+// Decides whether the directories of a server can be upgraded. All paths are absolute.
+
+export function isWithin(path: string, directory: string): boolean {
+  return path === directory || path.startsWith(`${directory.replace(/\/$/, '')}/`);
+}
+
+/** Joins as PostgreSQL does for an included file: `..` removes the name before it, even that of a link. */
+export function resolvePath(directory: string, path: string): string {
+  const names: string[] = [];
+  for (const name of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
+    if (name === '..') names.pop();
+    else if (name !== '' && name !== '.') names.push(name);
+  }
+  return `/${names.join('/')}`;
+}
+
+export interface Directories {
+  readonly data: string;
+  readonly configuration: string;
+}
+
+/** With all links resolved. */
+export interface UpgradePaths {
+  readonly old: Directories;
+  readonly next: Directories;
+  readonly tablespaces: readonly string[];
+  /** Undefined unless pg_wal is a link. */
+  readonly wal: string | undefined;
+}
+
+function overlap(one: string, other: string): boolean {
+  return isWithin(one, other) || isWithin(other, one);
+}
+
+/** Each version needs directories of its own. Otherwise the new one would depend on those of the old one. */
+export function whyNotUpgradable({ old, next, tablespaces, wal }: UpgradePaths): string | undefined {
+  for (const { data, configuration } of [old, next]) {
+    if (data === configuration || !overlap(data, configuration)) continue;
+    return (
+      `one of ${configuration} and ${data} lies in the other. Move postgresql.conf and its files ` +
+      'into the data directory itself or into a separate directory, and set configuration: in the service'
+    );
+  }
+  for (const directory of [old.data, old.configuration]) {
+    const inside = (path: string) => `${path} lies in ${directory}, which the upgrade replaces`;
+    const space = tablespaces.find((one) => isWithin(one, directory));
+    if (space !== undefined)
+      return `the tablespace in ${inside(space)}. Move its tables to another tablespace, and drop it`;
+    if (wal !== undefined && isWithin(wal, directory))
+      return `the WAL in ${inside(wal)}. While this host is a stopped standby, move the WAL into pg_wal itself`;
+    const shared = [next.data, next.configuration].find((one) => overlap(one, directory));
+    if (shared !== undefined)
+      return `the new version needs ${shared}, which overlaps ${directory}. Remove the link that causes this`;
+  }
+  return undefined;
+}

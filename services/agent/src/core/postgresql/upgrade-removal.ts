@@ -1,0 +1,153 @@
+// Decides what a major upgrade may remove (A7). It removes a file of the old version only if PostgreSQL is known to
+// make such a file at that place, and the new version does not use it. Everything else stays.
+import { isWithin } from './upgrade-paths.ts';
+import { offsetOf, SEGMENT_NAME, segmentName } from './wal-names.ts';
+
+const HEX = '[0-9A-F]';
+const RELATION = /(t\d+_)?\d+(_fsm|_vm|_init)?(\.\d+)?/.source;
+const OF_A_DATABASE = `(${RELATION}|PG_VERSION|pg_filenode\\.map(\\.tmp)?|pg_internal\\.init(\\.\\d+)?)`;
+const TEMPORARY = 'pgsql_tmp[^/]*(/.+)?';
+const IN_A_TABLESPACE = `(\\d+(/${OF_A_DATABASE})?|${TEMPORARY})`;
+const WAL_FILE = `(${HEX}{24}(\\.partial|\\.${HEX}{8}\\.backup)?|${HEX}{8}\\.history)`;
+const IN_THE_WAL = `(${[
+  WAL_FILE,
+  `archive_status(/${WAL_FILE}\\.(ready|done))?`,
+  `summaries(/(${HEX}+|temp)\\.summary)?`,
+  'xlogtemp\\.\\d+|RECOVERYXLOG|RECOVERYHISTORY',
+  TEMPORARY,
+].join('|')})`;
+
+const IN_THE_DATA = [
+  `base(/${IN_A_TABLESPACE})?`,
+  `global(/(${OF_A_DATABASE}|pg_control(\\.old)?))?`,
+  `pg_wal(/${IN_THE_WAL})?`,
+  `pg_(xact|commit_ts|subtrans|serial|notify|twophase|multixact/(members|offsets))(/${HEX}+)?`,
+  'pg_multixact|pg_tblspc(/\\d+)?|pg_dynshmem(/mmap\\.\\d+)?|pg_snapshots(/[0-9A-F-]+)?',
+  'pg_stat(_tmp)?(/\\w+\\.(stat|tmp))?',
+  'pg_logical(/(replorigin_checkpoint|mappings(/map-[\\w-]+)?|snapshots(/[0-9A-F-]+\\.snap)?))?',
+  'pg_replslot(/\\w+(/(state|xid-[\\w-]+\\.spill))?)?',
+  'PG_VERSION|postmaster\\.(pid|opts)|current_logfiles|(standby|recovery)\\.signal|promote',
+  '(backup_label|tablespace_map)(\\.old)?|backup_manifest',
+  'koi\\.(origin|slots)|koi\\.(new|copy|rest)(/.+)?',
+  TEMPORARY,
+].join('|');
+
+/** The paths below each kind of directory that the server or koi makes. */
+const MADE_IN = {
+  data: new RegExp(`^(${IN_THE_DATA})$`),
+  wal: new RegExp(`^${IN_THE_WAL}$`),
+  /** The directory of one version in a tablespace. */
+  tablespace: new RegExp(`^${IN_A_TABLESPACE}$`),
+  configuration: undefined,
+};
+
+/** The server knows no other links. */
+const OWN_LINK = /^(pg_wal|pg_tblspc\/\d+)$/;
+
+export function isMadeByServer(nameInData: string): boolean {
+  return MADE_IN.data.test(nameInData);
+}
+
+/** A directory of the old version. Its path has no link. */
+export interface Root {
+  readonly kind: keyof typeof MADE_IN;
+  readonly path: string;
+}
+
+/** A root, or something below it. A link counts as itself, and is never followed. */
+export interface Entry {
+  readonly path: string;
+  readonly kind: 'file' | 'directory' | 'link' | 'other';
+  /** The device and the inode. */
+  readonly id: string;
+  readonly isMountPoint: boolean;
+  /** Whether postgres may remove it, or for a directory its entries. */
+  readonly isRemovable: boolean;
+}
+
+export interface RemovalEvidence {
+  /** The configuration files that the old server reads, and the directories that it includes. */
+  readonly configuration: ReadonlySet<string>;
+  /** What the new version uses, with every link on the way there. */
+  readonly used: ReadonlySet<string>;
+  /** The ids of the directories among these: a bind mount gives a directory a second path. */
+  readonly usedIds: ReadonlySet<string>;
+  /** The segments that the archive lacks. */
+  readonly unarchived: ReadonlySet<string>;
+}
+
+export type Reason = 'used' | 'unknown' | 'mounted' | 'unarchived' | 'protected';
+
+/** A spare directory is judged entry by entry, and removed only if it is empty then. */
+export function verdictOn(entry: Entry, root: Root, evidence: RemovalEvidence): 'spare' | Reason {
+  const { path, kind } = entry;
+  const name = path.slice(root.path.length + 1);
+  const contains = (paths: ReadonlySet<string>) => [...paths].some((one) => isWithin(one, path));
+  if (evidence.used.has(path) || (kind === 'directory' && evidence.usedIds.has(entry.id)))
+    return 'used';
+  if (name === '') return entry.isRemovable ? 'spare' : 'protected';
+  if (entry.isMountPoint && name !== 'pg_wal') return 'mounted';
+  const isUsual = kind === 'link' ? OWN_LINK.test(name) : kind !== 'other';
+  const isMade = isUsual && MADE_IN[root.kind]?.test(name);
+  if (!isMade && !contains(evidence.configuration))
+    return contains(evidence.used) ? 'used' : 'unknown';
+  if (evidence.unarchived.has(/([^/]+?)(\.ready)?$/.exec(name)?.[1] ?? '')) return 'unarchived';
+  return entry.isRemovable ? 'spare' : 'protected';
+}
+
+/**
+ * `statuses`: the names in archive_status. `end`: the text that describes the old primary's shutdown. The segments from
+ * there on have only what the servers of pg_upgrade have written.
+ */
+export function lackingInArchive(
+  statuses: readonly string[],
+  end: string | undefined,
+  segmentBytes: bigint,
+): readonly string[] {
+  const offset = offsetOf(end?.split(' ')[0]);
+  const last = offset === undefined ? undefined : segmentName(0, offset / segmentBytes, segmentBytes);
+  return statuses
+    .map((status) => status.replace(/\.ready$/, ''))
+    .filter((name) => SEGMENT_NAME.test(name))
+    .filter((name) => last === undefined || name.slice(8) < last.slice(8));
+}
+
+/** What a data directory says of itself. A field is undefined if its file is missing. */
+export interface FoundData {
+  readonly version: number | undefined;
+  readonly system: string | undefined;
+}
+
+/** Weeks may pass before the old data are removed, and somebody may have used their directory again. */
+export function isAnotherDatabase(found: FoundData, version: number, end: string | undefined): boolean {
+  const system = / of (\d+),/.exec(end ?? '')?.[1] ?? found.system;
+  return (found.version ?? version) !== version || (found.system ?? system) !== system;
+}
+
+/** What koi has noted in its work directory about the new data directory. */
+export interface Claim {
+  readonly data: string;
+  /** The system identifiers of the data that koi has put there. */
+  readonly systems: readonly string[];
+  /** koi has begun to put data there, and has not noted their identifier yet. */
+  readonly isFilling: boolean;
+}
+
+export interface NextEvidence {
+  readonly data: string;
+  /** The agent may have started a server with these data. */
+  readonly isOpen: boolean;
+  readonly isEmpty: boolean;
+  readonly system: string | undefined;
+  /** `unnoted`: the work directory of an earlier release, which has noted nothing. */
+  readonly claim: Claim | 'unnoted' | undefined;
+}
+
+/** Why koi must not empty the directories of the new version. Undefined: all that they have is koi's own work. */
+export function whyNextStays({ data, isOpen, isEmpty, system, claim }: NextEvidence) {
+  if (isOpen) return `${data} may have taken writes, so koi keeps it`;
+  if (isEmpty || claim === 'unnoted') return undefined;
+  const isOwn =
+    claim?.data === data && (claim.isFilling || system === undefined || claim.systems.includes(system));
+  return isOwn ? undefined : `koi has not made the data in ${data}: move them away`;
+}

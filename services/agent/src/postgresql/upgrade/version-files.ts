@@ -1,0 +1,109 @@
+// Finds the files of one version where its server finds them: by the links in its data, and by its configuration. The
+// old server does not run when its files are removed, so it cannot be asked. Paths are as in byte-paths.ts.
+import { basename, dirname, join } from 'node:path';
+import type { Layout } from '@koi/lib/services/major-upgrade';
+import {
+  INCLUDES,
+  type Parameter,
+  parametersIn,
+  pathsIn,
+} from '../../core/postgresql/upgrade-configuration.ts';
+import { resolvePath } from '../../core/postgresql/upgrade-paths.ts';
+import type { FoundData } from '../../core/postgresql/upgrade-removal.ts';
+import { bytesOf, contentOf, pathsBelow, resolved, statusOf, trailOf } from './byte-paths.ts';
+
+/** PostgreSQL refuses deeper includes. */
+const DEPTH_MAX = 10;
+
+/** The directories of the tablespaces, by their object identifiers. */
+export function tablespacesOf({ data }: Layout): ReadonlyMap<string, string> {
+  const links = pathsBelow(join(data, 'pg_tblspc'));
+  return new Map(links.map((link) => [basename(link), resolved(link)]));
+}
+
+/** Each version has directories of its own in a tablespace. */
+export function partsInTablespaces(spaces: Iterable<string>, { version }: Layout): readonly string[] {
+  const form = new RegExp(`/PG_${version}_\\d+$`);
+  return [...spaces].flatMap(pathsBelow).filter((path) => form.test(path));
+}
+
+export function linkedWal({ data }: Layout): string | undefined {
+  const link = join(data, 'pg_wal');
+  return statusOf(link)?.isSymbolicLink() ? resolved(link) : undefined;
+}
+
+/** pg_controldata cannot read the control file under the name that pg_upgrade gives it. */
+export function foundIn({ data }: Layout): FoundData {
+  const control = join(data, 'global/pg_control');
+  const bytes = bytesOf(contentOf(control) || contentOf(`${control}.old`));
+  // It is the first field. A power cut may leave zeros in a new file.
+  const system = bytes.length < 8 ? 0n : bytes.readBigUInt64LE();
+  return {
+    version: Number.parseInt(contentOf(join(data, 'PG_VERSION')), 10) || undefined,
+    system: system === 0n ? undefined : `${system}`,
+  };
+}
+
+export interface Configured {
+  /** The files that the server reads, and the directories that they include. */
+  readonly files: readonly string[];
+  /** All of them, also those that a later line overrides. */
+  readonly parameters: readonly Parameter[];
+}
+
+export function configurationOf({ configuration, data }: Layout): Configured {
+  const files = new Set<string>();
+  const parameters: Parameter[] = [];
+  const read = (file: string, depth: number) => {
+    if (depth > DEPTH_MAX || files.has(file)) return;
+    files.add(file);
+    for (const parameter of parametersIn(contentOf(file))) {
+      parameters.push(parameter);
+      if (!INCLUDES.includes(parameter.name)) continue;
+      const path = resolvePath(dirname(file), parameter.value);
+      const inside = parameter.name === 'include_dir' ? pathsBelow(path) : [];
+      for (const one of [path, ...inside.filter((name) => /\/[^./][^/]*\.conf$/.test(name))])
+        read(one, depth + 1);
+    }
+  };
+  read(join(configuration, 'postgresql.conf'), 0);
+  read(join(data, 'postgresql.auto.conf'), 0);
+  return { files: [...files], parameters };
+}
+
+/** pg_hba.conf and pg_ident.conf, at their usual places and at those that the configuration names. */
+export function ruleFilesOf(layout: Layout, { parameters }: Configured): readonly string[] {
+  const named = parameters.filter(({ name }) => name === 'hba_file' || name === 'ident_file');
+  return [
+    layout.rules,
+    join(layout.configuration, 'pg_ident.conf'),
+    ...named.map(({ value }) => resolvePath(layout.data, value)),
+  ];
+}
+
+function allBelow(directory: string): readonly string[] {
+  return pathsBelow(directory).flatMap((path) => [
+    path,
+    ...(statusOf(path)?.isDirectory() && !/\/(base|global|pg_wal|pg_xact)$/.test(path)
+      ? allBelow(path)
+      : []),
+  ]);
+}
+
+/** Everything that the server of this version may use, with each link on the way there. */
+export function pathsUsedBy(layout: Layout): ReadonlySet<string> {
+  const { data, configuration } = layout;
+  const configured = configurationOf(layout);
+  const rules = ruleFilesOf(layout, configured);
+  // koi overrides data_directory.
+  const values = configured.parameters.filter(({ name }) => name !== 'data_directory');
+  const paths = [
+    ...[data, configuration].flatMap((directory) => [directory, ...allBelow(directory)]),
+    ...partsInTablespaces(tablespacesOf(layout).values(), layout),
+    ...configured.files,
+    ...rules,
+    ...values.flatMap(({ value }) => pathsIn(value, data)),
+    ...rules.flatMap((file) => pathsIn(contentOf(file).replace(/#[^\n]*/g, ''), dirname(file))),
+  ];
+  return new Set([...new Set(paths)].flatMap(trailOf).filter(statusOf));
+}

@@ -1,0 +1,56 @@
+// Says what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
+import type { Removal, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { EARLIER_RELEASE, notesOf } from './upgrade-hosts.ts';
+
+type Answers = ReadonlyMap<string, UpgradeAnswer>;
+
+/** An archive that has failed for days lacks thousands of files. */
+const NAMED_MAX = 20;
+
+function sizeOf(bytes: number): string {
+  if (bytes < 2 ** 20) return `${Math.ceil(bytes / 2 ** 10)} kB`;
+  return bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MB` : `${(bytes / 2 ** 30).toFixed(1)} GB`;
+}
+
+function keptIn({ kept }: Removal): readonly string[] {
+  return [...Map.groupBy(kept, ({ reason }) => reason)].flatMap(([reason, own]) => [
+    ...own.slice(0, NAMED_MAX).map(({ path }) => `keeps ${path}: ${reason}`),
+    ...(own.length > NAMED_MAX ? [`keeps ${own.length - NAMED_MAX} more for the same reason`] : []),
+  ]);
+}
+
+function describeEach(answers: Answers, describe: (removal: Removal) => readonly string[]) {
+  const described = [...answers].map(([name, { removal }]) => {
+    // That release would empty the directories without a look.
+    if (removal === undefined) throw refused(`${name} ${EARLIER_RELEASE}`);
+    return [name, { notes: [...describe(removal)] }] as const;
+  });
+  return notesOf(new Map(described));
+}
+
+/** `start` begins each sentence. Throws if a host has not told what it would remove. */
+export function describeRemoval(answers: Answers, start = ''): readonly string[] {
+  return describeEach(answers, (removal) =>
+    [
+      ...removal.removed.map(({ path, bytes }) => `removes ${sizeOf(bytes)} in ${path}`),
+      ...keptIn(removal),
+    ].map((sentence) => `${start}${sentence}`),
+  );
+}
+
+export function describeKept(answers: Answers): readonly string[] {
+  return describeEach(answers, keptIn);
+}
+
+/** Throws if the copy of the adopted data would replace the databases of another server. */
+export function requireReplaceable(answers: Answers, primary: string, moves: Upgrade['moves']): void {
+  const adopted = answers.get(primary)?.found?.system;
+  for (const [name, { found }] of answers) {
+    if (found === undefined || found.isManaged || found.system === adopted) continue;
+    throw refused(
+      `on ${name}, ${moves[name]?.next.data} has other databases than those of ${primary}`,
+      'move them away: a copy would replace them',
+    );
+  }
+}
