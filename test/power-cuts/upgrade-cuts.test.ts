@@ -1,8 +1,9 @@
 // Tests that each step of a major upgrade is on disk when the host answers, since the next step relies on it.
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { missingProgram } from '@koi/lib/base/needs.fixture';
 import {
   parseUpgradeJson,
   type Upgrade,
@@ -23,9 +24,10 @@ import {
   ThreeDiskHost,
 } from './three-disk-host.ts';
 
-const needs = [OLD_PROGRAMS, NEXT_PROGRAMS].map((bin) =>
-  existsSync(bin) ? undefined : `PostgreSQL in ${bin}`,
-);
+const needs = [
+  ...[OLD_PROGRAMS, NEXT_PROGRAMS].map((bin) => (existsSync(bin) ? undefined : `PostgreSQL in ${bin}`)),
+  missingProgram('openssl'),
+];
 
 const upgradeFile = (file: string) => editorOf(`services/agent/src/postgresql/upgrade/${file}`);
 const setupFiles = editorOf('services/setup/src/pki/pki-directory.ts');
@@ -39,6 +41,18 @@ anyTest.after.always(() => {
 
 function answerIn(output: Buffer): UpgradeAnswer {
   return parseUpgradeJson(UpgradeAnswer, output.toString(), 'the answer');
+}
+
+/** The key belongs to root and the group postgres, as PostgreSQL allows. postgres cannot read the earlier key. */
+function addCertificate(configuration: string): void {
+  const script = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db -keyout key -out crt
+    install -m 600 key earlier-key && chgrp postgres key && chmod 640 key`;
+  execFileSync('sh', ['-ec', script], { cwd: configuration, stdio: 'pipe' });
+  appendFileSync(
+    join(configuration, 'postgresql.conf'),
+    `ssl = on\r\nSSL_Key_File '${configuration}/key'\r\nssl_cert_file = '../../../etc/postgresql/17/main/crt'\r\n`,
+  );
+  execFileSync('sync', ['-f', configuration]);
 }
 
 /** A primary and its standby, and the plan of their upgrade. */
@@ -57,6 +71,7 @@ async function openHosts() {
     const question = { version, programs: NEXT_PROGRAMS, isPrimary: false };
     const { move } = answerIn(host.request(setup, { step: 'check-converted', ...question }));
     if (move === undefined) throw new Error(`${name} has planned no move`);
+    addCertificate(move.old.configuration);
     return [host, move] as const;
   };
   const [a, ofA] = open('a');
@@ -140,6 +155,40 @@ cutStory('a cut late in the conversion leaves the way back open', {
     return a.sql(ROWS);
   },
   survives: 'early late',
+  mutants: {},
+});
+
+// Its standby may be gone, so these data must be good for a promotion.
+cutStory('the old primary takes writes again after its conversion', {
+  needs,
+  async play() {
+    const { setup, a, convertedA, stopped, moves } = await course();
+    convertedA.goBack();
+    a.take(setup, 'release', { ...stopped, stage: 'released' });
+    a.cutAndRestart();
+    a.start();
+    a.sql("insert into deed values ('next')");
+    const { data } = moves.a.old;
+    return [a.sql(ROWS), readFileSync(`${data}.koi`, 'utf8'), existsSync(`${data}.koi-hold`)];
+  },
+  survives: ['early late next', 'good\n', false],
+  mutants: {},
+});
+
+cutStory('the end of an upgrade removes all that a real server has made, and nothing else', {
+  needs,
+  async play() {
+    const { setup, a, openA, opened, moves } = await course();
+    const { old, next } = moves.a;
+    openA.goBack();
+    writeFileSync(join(old.data, 'base/dump.sql'), '');
+    writeFileSync(join(a.record, 'places'), placesText({ ...next, unit: '' }));
+    a.take(setup, 'clean', { ...opened, stage: 'finishing' });
+    a.start();
+    const left = [old.data, old.configuration].flatMap((one) => readdirSync(one, { recursive: true }));
+    return [a.sql(ROWS), ...left.map(String).toSorted()];
+  },
+  survives: ['early late', 'base', 'base/dump.sql', 'crt', 'earlier-key', 'key'],
   mutants: {},
 });
 

@@ -45,6 +45,17 @@ for (const interruption of TRIED) {
   });
 }
 
+here('the hosts end the pause by themselves if the command is killed', async (t) => {
+  t.timeout(900_000);
+  const host = await cluster.untilInSync();
+  const since = performance.now();
+  const command = cluster.command('upgrade');
+  const log = await interrupt(cluster, { host, command }, { step: 'convert' });
+  await cluster.writer.untilWrites(performance.now(), 90_000);
+  await cluster.assertNoLoss(t, guestNames, { since, log });
+  t.regex((await cluster.attempt('upgrade')).err, /the interrupted upgrade has gone back/);
+});
+
 here('a conversion that fails goes back by itself, also without a terminal', async (t) => {
   t.timeout(900_000);
   const primary = await cluster.untilInSync();

@@ -40,9 +40,13 @@ const Move = v.object({
 /** One host's way from the old version to the new one. */
 export type Move = v.InferOutput<typeof Move>;
 
-/** In their order. After `upgraded`, an upgrade takes either the next three or the last two. */
+/**
+ * In their order. After `upgraded`, an upgrade takes either the next three or the last two. Only a host that has given
+ * its old data back to koi during the conversion has the stage `released`.
+ */
 export const STAGES = [
   'begun',
+  'released',
   'open',
   'upgraded',
   'going-back',
@@ -87,6 +91,7 @@ export const UPGRADE_STEPS = [
   'open',
   'keep',
   'tend',
+  'release',
   'undo',
   'clean',
 ] as const;
@@ -117,6 +122,38 @@ export const UpgradeRequest = v.variant('step', [
 ]);
 
 export type UpgradeRequest = v.InferOutput<typeof UpgradeRequest>;
+
+const Watch = v.object({
+  cluster: v.pipe(v.string(), v.regex(/^[\w.-]+$/)),
+  /** That of the upgrade. */
+  number: v.number(),
+  /** The database's group, and its epoch before the pause. */
+  group: v.string(),
+  epoch: v.string(),
+  /** The host that should become the primary. */
+  candidate: v.string(),
+  /** The administrator has given up the writes of the new version. */
+  acceptsLoss: v.boolean(),
+});
+
+/** What a host's watcher needs to end the pause without the command. */
+export type Watch = v.InferOutput<typeof Watch>;
+
+/** What koi-setup accepts. Only root takes the step `watch`. It gives the watcher's own process a token. */
+export const StepRequest = v.variant('step', [
+  ...UpgradeRequest.options,
+  v.object({ step: v.literal('watch'), watch: Watch, token: v.optional(v.string()) }),
+]);
+
+export type StepRequest = v.InferOutput<typeof StepRequest>;
+
+/** The command touches this file while it can reach the host. Its text is the token of the newest watcher. */
+export function pulseFileOf({ cluster }: Watch, host: string): string {
+  return `/run/koi-upgrade.${cluster}.${host}`;
+}
+
+/** A step goes on when its command is killed. With these words before it, the next one waits for it. */
+export const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
 
 const Removal = v.object({
   /** The directories in which the old version has files that are spare, with the size of these. */

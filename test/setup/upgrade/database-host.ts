@@ -1,6 +1,6 @@
 // A host in memory: its files of a major upgrade, its service and its server.
 import type { Duration } from '@koi/lib/base/time';
-import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import type { Upgrade, Watch } from '@koi/lib/services/major-upgrade';
 
 export const OLD = 15;
 export const NEXT = 18;
@@ -36,6 +36,13 @@ export interface Server {
   readonly isPrimary: boolean;
 }
 
+export interface Watcher {
+  readonly watch: Watch;
+  /** When the last pulse has arrived. */
+  heardAt: Duration;
+  taken?: string;
+}
+
 export class DatabaseHost {
   readonly name: string;
   /** A witness only votes. */
@@ -46,6 +53,12 @@ export class DatabaseHost {
   boots = 0;
   /** The answer to a step is lost when this number changes. */
   brokenConnections = 0;
+
+  watcher: Watcher | undefined;
+  /** Whether a pulse of the command would arrive now. */
+  hasPulse = () => false;
+  /** A step holds the lock. */
+  isBusy = false;
 
   stored: Upgrade | undefined;
   /** The version in koi-service.yaml. */
@@ -72,7 +85,7 @@ export class DatabaseHost {
 
   /** Takes the state of a host in another cluster, and shares nothing with it that may change. */
   continueFrom({ old, next, work, ...rest }: DatabaseHost): void {
-    Object.assign(this, rest, { work: work && new Set(work) });
+    Object.assign(this, rest, { work: work && new Set(work), watcher: undefined });
     Object.assign(this.old, old);
     Object.assign(this.next, next);
   }
@@ -120,6 +133,8 @@ export class DatabaseHost {
   cutPower(): void {
     this.isOn = false;
     this.boots += 1;
+    this.watcher = undefined;
+    this.isBusy = false;
     this.read = undefined;
     this.service = undefined;
     this.failedAt = undefined;

@@ -5,6 +5,7 @@ import type { Duration } from '@koi/lib/base/time';
 import {
   type Layout,
   type Move,
+  type StepRequest,
   standingOf,
   type Upgrade,
   type UpgradeAnswer,
@@ -122,6 +123,7 @@ function* convertData(host: DatabaseHost, upgrade: Upgrade): Changes {
   const work = requireEnd(host, upgrade);
   work.add('converting');
   yield 'runs pg_upgrade';
+  host.old.content &&= { ...host.old.content, position: host.old.content.position + 10 };
   host.convert();
   yield 'completes the new data';
   host.next.isForeign = false;
@@ -154,15 +156,18 @@ function* openNext(host: DatabaseHost, now: () => Duration): Changes {
   writeHold(host.old, 'replaced', now());
 }
 
-function* restoreOld(host: DatabaseHost): Changes {
-  if (host.work === undefined) return;
-  if (host.work.has('converting')) {
-    shutDown(host, OLD);
-    host.old.mark = 'astray';
+function hasOpened(host: DatabaseHost): boolean {
+  return host.isOpen && (host.work !== undefined || host.old.hold !== undefined);
+}
+
+function* releaseOld(host: DatabaseHost): Changes {
+  if (host.work !== undefined || hasOpened(host)) {
+    if (host.work?.delete('converting')) shutDown(host, OLD);
+    emptyNext(host);
+    host.old.isDisabled = false;
+    yield 'releases the old data';
   }
-  host.old.isDisabled = false;
-  yield 'removes the new data';
-  removeNext(host);
+  host.old.hold = undefined;
 }
 
 function* abandonNext(host: DatabaseHost, now: Duration): Changes {
@@ -173,11 +178,12 @@ function* abandonNext(host: DatabaseHost, now: Duration): Changes {
   host.work = undefined;
 }
 
-function* undoUpgrade(host: DatabaseHost, upgrade: Upgrade, now: Duration): Changes {
-  const isOpen = host.isOpen && (host.work !== undefined || host.old.hold !== undefined);
-  if (isOpen && upgrade.openedAt === undefined)
-    throw new StepError('the new data may have taken writes, so koi keeps them');
-  yield* isOpen ? abandonNext(host, now) : restoreOld(host);
+function* undoUpgrade(host: DatabaseHost, now: Duration): Changes {
+  if (!hasOpened(host)) {
+    yield* releaseOld(host);
+    return removeNext(host);
+  }
+  yield* abandonNext(host, now);
   yield 'releases the old data';
   host.old.hold = undefined;
 }
@@ -250,8 +256,11 @@ function* runAgent(
     case 'tend':
       requireServer(host, NEXT);
       return {};
+    case 'release':
+      yield* releaseOld(host);
+      return {};
     case 'undo':
-      yield* undoUpgrade(host, request.upgrade, now());
+      yield* undoUpgrade(host, now());
       return {};
     case 'clean':
       yield* cleanOld(host);
@@ -266,9 +275,13 @@ function* runAgent(
 /** Its first change needs no name: the caller has announced the step. */
 export function* takeStep(
   host: DatabaseHost,
-  request: UpgradeRequest,
+  request: StepRequest,
   surroundings: Surroundings,
 ): Changes<Answer> {
+  if (request.step === 'watch') {
+    host.watcher = { watch: request.watch, heardAt: surroundings.now() };
+    return {};
+  }
   if ('upgrade' in request) {
     const before = standingOf(host.stored);
     if (before !== request.expected)

@@ -8,14 +8,18 @@ import {
   givingUp,
   goingBack,
   THREE_HOSTS,
+  unattended,
   upgrading,
   WITH_WITNESS,
 } from './upgrade-uses.ts';
+import type { Layout } from './upgrade-world.ts';
 
 const STORIES = {
   'an upgrade': upgrading,
   'an upgrade that people then give up': givingUp,
+  'an upgrade that nobody attends': (layout: Layout) => unattended(layout, upgrading(layout)),
   '--go-back': goingBack,
+  'a --go-back that nobody attends': async (layout: Layout) => unattended(layout, await goingBack(layout)),
   '--finish': finishing,
   '--adopt': adopting,
 };

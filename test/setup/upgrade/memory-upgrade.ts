@@ -125,6 +125,14 @@ export class MemoryUpgrade implements UpgradeExecutor {
     });
   }
 
+  pulse(host: Host): () => void {
+    const found = host.destination === '' ? this.#own : this.#cluster.host(host.name);
+    found.hasPulse = () => !this.#moments.isKilled && (found.acceptsSsh || found === this.#own);
+    return () => {
+      found.hasPulse = () => false;
+    };
+  }
+
   /** Nobody closes a terminal here. */
   outlastTerminal(): void {}
 
@@ -133,10 +141,13 @@ export class MemoryUpgrade implements UpgradeExecutor {
     const stage = 'upgrade' in request ? ` (${request.upgrade.stage})` : '';
     return this.#run(host, `${request.step}${stage}`, function* (found) {
       try {
+        found.isBusy = true;
         return printed(yield* takeStep(found, request, surroundings));
       } catch (error) {
         if (!(error instanceof StepError)) throw error;
         return failed(EXIT.REFUSED, error.message);
+      } finally {
+        found.isBusy = false;
       }
     });
   }
@@ -177,6 +188,7 @@ export class MemoryUpgrade implements UpgradeExecutor {
     } catch (error) {
       if (this.#moments.isKilled && found !== this.#own && began?.boots === found.boots)
         for (const _ of changes) this.#moments.onChange();
+      found.isBusy = false;
       throw error;
     }
     const said = next.value;

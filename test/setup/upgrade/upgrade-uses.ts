@@ -11,7 +11,7 @@ import {
 import { KILL, Moments, quietSession, type Story } from '../memory/interruptions.ts';
 import { type DatabaseHost, NEXT, OLD } from './database-host.ts';
 import { MemoryUpgrade } from './memory-upgrade.ts';
-import { faultsOf, lossOf } from './upgrade-faults.ts';
+import { faultsOf, lossOf, silencesOf } from './upgrade-faults.ts';
 import { type Layout, UpgradeWorld } from './upgrade-world.ts';
 
 export const THREE_HOSTS: Layout = {
@@ -93,11 +93,16 @@ async function retype(world: UpgradeWorld, use: Use): Promise<void> {
   assert(last === 'the interrupted upgrade has gone back', last);
   requireStage(world, 'gone-back');
   world.requireService(OLD, world.cluster.runners);
+  // The command says that these have to be removed before the next attempt.
+  for (const { next } of world.cluster.runners) next.content = undefined;
   await type(world, options);
 }
 
-function storyOf(layout: Layout, use: Use): Story<UpgradeWorld> {
+type UseStory = Story<UpgradeWorld> & Pick<Use, 'sources'>;
+
+function storyOf(layout: Layout, use: Use): UseStory {
   return {
+    sources: use.sources,
     build: use.build,
     async type(world) {
       await type(world, use.options);
@@ -120,7 +125,7 @@ function hostsWithNewData(world: UpgradeWorld): readonly DatabaseHost[] {
   return world.cluster.runners.filter((host) => !isOpen || host !== wayBack);
 }
 
-export function upgrading(layout: Layout): Story<UpgradeWorld> {
+export function upgrading(layout: Layout): UseStory {
   return storyOf(layout, {
     options: {},
     build: (moments) => new UpgradeWorld(moments, layout),
@@ -170,7 +175,7 @@ async function upgraded(layout: Layout): Promise<(moments: Moments) => UpgradeWo
   return (moments) => new UpgradeWorld(moments, layout).continueFrom(first);
 }
 
-export async function goingBack(layout: Layout): Promise<Story<UpgradeWorld>> {
+export async function goingBack(layout: Layout): Promise<UseStory> {
   const build = await upgraded(layout);
   return storyOf(layout, {
     options: { goBack: true },
@@ -181,6 +186,19 @@ export async function goingBack(layout: Layout): Promise<Story<UpgradeWorld>> {
       world.requireService(OLD, world.cluster.runners);
     },
   });
+}
+
+/** People notice the interruption only after the hosts have had to end the pause by themselves. */
+export function unattended(layout: Layout, story: UseStory): Story<UpgradeWorld> {
+  return {
+    ...story,
+    faults: silencesOf(layout),
+    async retype(world, session) {
+      const isExcused = story.sources(world).every(({ isOn }) => !isOn);
+      if (!isExcused && !world.cluster.awaitsLastMaster) await world.requireEndOfPause();
+      await story.retype?.(world, session);
+    },
+  };
 }
 
 export async function finishing(layout: Layout): Promise<Story<UpgradeWorld>> {

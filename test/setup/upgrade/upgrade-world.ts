@@ -5,6 +5,7 @@ import { majorityOf } from '@koi/lib/config/timing-rules';
 import type { Moments } from '../memory/interruptions.ts';
 import { DatabaseCluster, hasAll } from './database-cluster.ts';
 import { type DatabaseHost, NEXT, OLD, type Rows, type Version } from './database-host.ts';
+import { tickWatcher } from './memory-watcher.ts';
 
 export interface Layout {
   readonly title: string;
@@ -22,6 +23,9 @@ const STARTING_TICKS = 3;
 const SETTLING_TICKS = 8;
 const SETTLING_TICK: Duration = 8_000;
 
+const PAUSE_MAX: Duration = 45_000;
+const PAUSE_TICK: Duration = 2_000;
+
 export class UpgradeWorld {
   readonly moments: Moments;
   readonly cluster: DatabaseCluster;
@@ -30,6 +34,7 @@ export class UpgradeWorld {
   /** The version that has confirmed the last row. */
   #writer: Version = OLD;
   #hasReturned = false;
+  #writtenAt: Duration = 0;
   readonly #confirmed: Record<Version, Rows> = { [OLD]: 0n, [NEXT]: 0n };
   #row: Rows = 1n;
   readonly #desk: string;
@@ -39,6 +44,7 @@ export class UpgradeWorld {
     this.cluster = new DatabaseCluster(databases, witnesses, () => moments.now());
     this.#desk = desk;
     moments.onChange = () => {
+      for (const host of this.cluster.hosts) tickWatcher(this.cluster, host, moments.now());
       this.cluster.tick();
       this.write();
     };
@@ -76,6 +82,15 @@ export class UpgradeWorld {
 
   async settle(): Promise<void> {
     for (let tick = 0; tick < SETTLING_TICKS; tick += 1) await this.moments.sleep(SETTLING_TICK);
+  }
+
+  /** Throws unless the pause ends in time, although nobody types anything. */
+  async requireEndOfPause(): Promise<void> {
+    const deadline = this.#writtenAt + PAUSE_MAX;
+    while (this.write() === undefined) {
+      assert(this.moments.now() < deadline, 'nobody takes writes without a second command');
+      await this.moments.sleep(PAUSE_TICK);
+    }
   }
 
   /** Throws if an invariant is broken. */
@@ -137,6 +152,7 @@ export class UpgradeWorld {
     this.#confirmed[version] |= row;
     if (version === OLD && this.#writer === NEXT) this.#hasReturned = true;
     this.#writer = version;
+    this.#writtenAt = this.moments.now();
     return version;
   }
 }

@@ -14,10 +14,12 @@ import {
   finishSteps,
   openSteps,
   tendSteps,
+  watchStep,
 } from '../upgrade/conversion-steps.ts';
+import { groupWith } from '../upgrade/database-group.ts';
 import { describeRemoval, requireReplaceable } from '../upgrade/removal-plan.ts';
 import { SSH_UPGRADE } from '../upgrade/ssh-upgrade.ts';
-import { commandOf, courseOf, hostsBefore } from '../upgrade/upgrade-course.ts';
+import { type Course, commandOf, courseOf, furthestOf, hostsBefore, type Wish } from '../upgrade/upgrade-course.ts';
 import type { UpgradeExecutor } from '../upgrade/upgrade-executor.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
@@ -71,9 +73,25 @@ export async function upgradePostgresql(
   const hosts = new UpgradeHosts(executor, seen);
   const interpreter = new UpgradeInterpreter(hosts, executor.clock, () => session.terminal.wall());
   const job = { session, options, executor, seen, hosts, interpreter, version };
+  try {
+    return await followCourse(job);
+  } finally {
+    hosts.endPulses();
+  }
+}
+
+async function findCourse({ hosts, version }: Job, wish: Wish): Promise<Course> {
   await hosts.look();
+  const upgrade = furthestOf(hosts.stored);
+  const cluster = upgrade?.stage === 'open' ? await hosts.cluster() : undefined;
+  const group = upgrade && cluster && groupWith(upgrade.service, cluster);
+  return courseOf(wish, version, hosts.stored, group?.isServed ? group.master : undefined);
+}
+
+async function followCourse(job: Job): Promise<undefined> {
+  const { options, hosts, version } = job;
   const wish = options.finish ? 'finish' : options.goBack ? 'go-back' : 'upgrade';
-  const course = courseOf(wish, version, hosts.stored);
+  const course = await findCourse(job, wish);
   if (course.kind === 'refuse') throw refused(course.text, course.remedy);
   if (course.kind === 'nothing') return await take(job, [remark(course.text)]);
   if (course.kind === 'begin')
@@ -87,8 +105,11 @@ export async function upgradePostgresql(
       `type \`${commandOf(upgrade)}\``,
     );
   if (course.kind === 'finish') return await finish(job, upgrade);
-  if (course.kind === 'open')
-    return await take(job, [...openSteps(hosts, upgrade), ...tendSteps(hosts, upgrade)]);
+  if (course.kind === 'open') {
+    const watch = upgrade.stage === 'open' ? [watchStep(upgrade)] : [];
+    await take(job, [...watch, ...openSteps(hosts, upgrade)]);
+    return await tend(job, upgrade);
+  }
   await goBack(job, upgrade);
   if (wish === 'go-back' || options.dryRun) return undefined;
   throw refused('the interrupted upgrade has gone back', `\`${commandOf(upgrade)}\` begins anew`);
@@ -177,7 +198,7 @@ async function begin(job: Job, number: number): Promise<undefined> {
       'type the command again',
     );
 
-  // From here on, the end of this process would leave the database down.
+  // From here on, the end of this process would make the pause longer.
   const { conversion } = job.interpreter;
   job.executor.outlastTerminal();
   session.terminal.onInterrupt(() => {
@@ -190,7 +211,12 @@ async function begin(job: Job, number: number): Promise<undefined> {
   } catch (error) {
     await recover(job, error);
   }
-  return await take(job, tendSteps(hosts, conversion.withFindings(upgrade)));
+  return await tend(job, conversion.withFindings(upgrade));
+}
+
+function tend(job: Job, upgrade: Upgrade): Promise<undefined> {
+  job.hosts.endPulses();
+  return take(job, tendSteps(job.hosts, upgrade));
 }
 
 /** Does at once what the command would do if it were typed again. Throws unless that is to continue. */
@@ -199,8 +225,7 @@ async function recover(job: Job, error: unknown): Promise<void> {
   session.terminal.err(
     describeFailure(error instanceof Failure ? error : refused(messageOf(error)), 'koi-setup'),
   );
-  await hosts.look();
-  const course = courseOf('upgrade', version, hosts.stored);
+  const course = await findCourse(job, 'upgrade');
   if (course.kind === 'open') return await take(job, openSteps(hosts, course.upgrade));
   if (course.kind === 'go-back') await take(job, backSteps(hosts, course.upgrade));
   throw refused(

@@ -10,10 +10,11 @@ import {
   LAYOUT_SETTINGS,
   type LayoutSettings,
   parseUpgradeJson,
+  StepRequest,
   standingOf,
   UPGRADE_FILE,
   type Upgrade,
-  UpgradeRequest,
+  type UpgradeRequest,
 } from '@koi/lib/services/major-upgrade';
 import { variableOf } from '@koi/lib/settings/setting';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
@@ -22,6 +23,7 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { replaceFile, rewriteFile } from '../pki/pki-directory.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
+import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
 /** From this program's directory: in a package, and in a checkout. */
 const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
@@ -82,10 +84,17 @@ export function settingsAfter(request: UpgradeRequest, host: string): LayoutSett
 }
 
 export const run: Run = async (session, [text = '']) => {
-  const request = parseUpgradeJson(UpgradeRequest, text, 'the request');
+  const request = parseUpgradeJson(StepRequest, text, 'the request');
   if ('upgrade' in request) store(request.upgrade, request.expected);
   if (request.step === 'note') return void session.terminal.out('{}\n');
   const config = await readConfig(session);
+  if (request.step === 'watch') {
+    const { watch, token } = request;
+    const { out } = session.terminal;
+    if (token !== undefined) return void (await watchUpgrade(watch, token, config, (line) => out(`${line}\n`)));
+    await startWatcher(watch, config);
+    return void out('{}\n');
+  }
   const service = await serviceWith('postgresql', config);
   if (service === undefined) throw refused('this host has no service with the agent postgresql');
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;

@@ -3,7 +3,7 @@ import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { remark } from '../hosts/setup-steps.ts';
 import { type DatabaseGroup, isStrict } from './database-group.ts';
-import { commandOf, hostsBefore, type Stored } from './upgrade-course.ts';
+import { commandOf, hostsAt, hostsBefore, type Side, type Stored } from './upgrade-course.ts';
 import { type Step, untilReady } from './upgrade-steps.ts';
 
 /** What the command knows of the hosts when it makes a plan. */
@@ -29,6 +29,21 @@ function leftOut({ absent }: KnownHosts, upgrade: Upgrade, option: string): read
     );
 }
 
+export function watchStep(upgrade: Upgrade, needed: readonly string[] = []): Step {
+  const isGoingBack = upgrade.stage === 'going-back';
+  return {
+    kind: 'watch',
+    title: 'starts a watcher on each host, in case this command is interrupted',
+    upgrade,
+    acceptsLoss: isGoingBack && upgrade.openedAt !== undefined,
+    needed,
+  };
+}
+
+function versionStep(upgrade: Upgrade, side: Side): Step {
+  return { kind: 'require-version', title: 'checks the version of the primary', upgrade, side };
+}
+
 /** The steps while clients wait, up to the last moment at which going back loses nothing. */
 export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly Step[] {
   const { primary, inSync, moves, service, version } = upgrade;
@@ -40,6 +55,7 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
       upgrade,
       standbys: Object.keys(moves).filter((name) => name !== primary),
     },
+    watchStep(upgrade, inSync),
     {
       kind: 'demote',
       title: `demotes ${primary}: from now on nobody can write`,
@@ -74,20 +90,22 @@ export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { primary, wayBack, inSync, service, version } = stored;
   const upgrade: Upgrade = { ...stored, stage: 'open' };
   const due = hostsBefore('upgraded', stored, hosts.stored);
-  const ready = due.filter((name) => inSync.includes(name));
+  // These run the old version, and might be promoted. They change only after the new one has been.
+  const released = hostsAt('released', stored, hosts.stored);
+  const ready = due.filter((name) => inSync.includes(name) && (name === wayBack || !released.includes(name)));
   const first = ready.filter((name) => name !== wayBack);
   const open: Step = {
     kind: 'open',
     title: `starts PostgreSQL ${version} on ${first.join(', ')}`,
     upgrade,
-    unaware: hostsBefore('open', stored, hosts.stored).filter((name) => inSync.includes(name)),
+    unaware: hostsBefore('open', stored, hosts.stored).filter((name) => inSync.includes(name) && !released.includes(name)),
     names: first,
   };
   const promote: Step = {
     kind: 'serve',
     title: 'waits for the new primary',
     service,
-    candidates: answering(hosts, [primary, ...first]),
+    candidates: answering(hosts, [primary, ...first]).filter((name) => !released.includes(name)),
     acceptsLoss: false,
   };
   const rest: Step = {
@@ -96,12 +114,12 @@ export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
     upgrade,
     keeper: due.find((name) => name === wayBack),
     ready,
-    later: due.filter((name) => !inSync.includes(name)),
+    later: due.filter((name) => !ready.includes(name)),
   };
   return [
     ...leftOut(hosts, stored, ''),
     ...(first.length === 0 ? [] : [open]),
-    ...(stored.stage === 'open' ? [promote] : []),
+    ...(stored.stage === 'open' ? [promote, versionStep(upgrade, 'next')] : []),
     ...(due.length === 0 ? [] : [rest]),
   ];
 }
@@ -159,10 +177,22 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
     candidates: isLossy ? [wayBack] : [],
     acceptsLoss: isLossy,
   };
+  const release: Step = {
+    kind: 'release',
+    title: 'gives the old data back to koi',
+    upgrade: { ...stored, stage: 'released' },
+    names: hostsBefore('open', stored, hosts.stored),
+  };
+  const undoing = due.length === 0 ? [] : [undo];
+  const watch = watchStep({ ...stored, stage: 'going-back' });
+  // A host that does not answer may start the new version. So no host stores `going-back` before the old one has won.
+  const isUndecided = stored.stage === 'begun' || stored.stage === 'released';
+  const back = isUndecided
+    ? [watch, release, serve, versionStep(stored, 'old'), ...undoing]
+    : [watch, ...undoing, serve];
   return [
     ...leftOut(hosts, stored, '--go-back'),
-    ...(due.length === 0 ? [] : [undo]),
-    ...(stored.stage === 'gone-back' ? [] : [serve]),
+    ...(stored.stage === 'gone-back' ? undoing : back),
     {
       kind: 'note-gone-back',
       title: `notes that the cluster is back at PostgreSQL ${oldVersionOf(stored)}`,

@@ -1,17 +1,20 @@
 // The shell commands of a major upgrade, and the executor that runs them on real hosts.
 import { unreachable } from '@koi/lib/base/assert';
+import type { Duration } from '@koi/lib/base/time';
+import { ONE_AT_A_TIME } from '@koi/lib/services/major-upgrade';
 import { outlastTerminal } from '@koi/lib/terminal/terminal';
 import { REAL_CLOCK } from '../hosts/setup-steps.ts';
 import { ask, on, runLine, words } from '../hosts/shell-host.ts';
 import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import type { HostRequest, Order, UpgradeExecutor } from './upgrade-executor.ts';
 
-/** A step goes on when its command is killed. The next one waits for it. */
-const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
+const PULSE_EVERY: Duration = 3_000;
+
+/** Statistics take long, and must not delay the way back. Several standbys may read the patch at once. */
+const UNLOCKED = ['tend', 'pack', 'watch'];
 
 export function requestLine({ host, request }: HostRequest): string {
-  // Statistics take long, and must not delay the way back. Several standbys may read the patch at once.
-  const lock = request.step === 'tend' || request.step === 'pack' ? [] : ONE_AT_A_TIME;
+  const lock = UNLOCKED.includes(request.step) ? [] : ONE_AT_A_TIME;
   return on(host, words(...lock, 'koi-setup', 'upgrade-step', JSON.stringify(request)));
 }
 
@@ -46,5 +49,11 @@ export const SSH_UPGRADE: UpgradeExecutor = {
   request: (request) => runLine(requestLine(request)),
   pipe: (from, to) => runLine(`${requestLine(from)} | ${requestLine(to)}`),
   order: (host, order) => runLine(on(host, words('koi-admin', ...orderWords(order)))),
+  pulse(host, file) {
+    // A login that fails is no error here: the watcher notices that the pulse is missing.
+    const touch = () => void ask(host, words('touch', '-c', file)).catch(() => {});
+    const timer = setInterval(touch, PULSE_EVERY);
+    return () => clearInterval(timer);
+  },
   outlastTerminal,
 };

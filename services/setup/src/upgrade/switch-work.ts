@@ -4,6 +4,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { describeKept } from './removal-plan.ts';
+import { commandOf, sideOf } from './upgrade-course.ts';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
 import type { SwitchWork } from './upgrade-steps.ts';
 
@@ -52,6 +53,17 @@ async function primaryOf(hosts: UpgradeHosts, service: string, refusal: string):
   return master;
 }
 
+async function requireVersion(hosts: UpgradeHosts, { upgrade, side }: WorkOf<'require-version'>) {
+  const { service, moves } = upgrade;
+  const primary = await primaryOf(hosts, service, `${service} has no primary`);
+  const found = sideOf(primary, upgrade, hosts.stored);
+  if (found === side) return;
+  const again = `type \`${commandOf(upgrade)}\``;
+  if (found === undefined)
+    throw refused(`${primary} takes writes, but koi cannot ask it for its version`, `when ssh reaches ${primary}, ${again}`);
+  throw refused(`${primary} takes writes with PostgreSQL ${moves[primary]?.[found].version}, and nothing is lost`, `${again} again`);
+}
+
 /** Resolves with sentences for people. */
 export async function switchData(
   hosts: UpgradeHosts,
@@ -72,6 +84,12 @@ export async function switchData(
       const primary = await primaryOf(hosts, service, `${service} has no primary`);
       return (await hosts.take(primary, 'tend', upgrade)).notes;
     }
+    case 'release':
+      await hosts.takeOnAll(work.names, 'release', upgrade);
+      return [];
+    case 'require-version':
+      await requireVersion(hosts, work);
+      return [];
     case 'undo':
       return await undo(hosts, work);
     case 'note-gone-back':

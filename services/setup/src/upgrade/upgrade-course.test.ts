@@ -51,6 +51,17 @@ for (const [wish, stages, kind] of ROWS) {
   });
 }
 
+test('if watchers have started both versions, that of the primary decides', (t) => {
+  const stored = new Map([
+    ['a', { ...upgradeAt('open'), openedAt: 'today' }],
+    ['b', upgradeAt('released')],
+  ]);
+  t.is(courseOf('upgrade', 18, stored, 'a').kind, 'open');
+  for (const wish of ['upgrade', 'go-back'] as const)
+    t.like(courseOf(wish, 18, stored, 'b'), { kind: 'go-back', upgrade: { openedAt: undefined } });
+  t.is(courseOf('go-back', 18, stored, 'c').kind, 'refuse');
+});
+
 test('an upgrade to another version waits for the end of the last', (t) => {
   t.like(courseOf('upgrade', 19, new Map([['a', upgradeAt('upgraded')]])), {
     kind: 'refuse',

@@ -32,6 +32,21 @@ export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): rea
   });
 }
 
+export function hostsAt(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
+  return [...stored].flatMap(([host, own]) => (own?.number === upgrade.number && own.stage === stage ? host : []));
+}
+
+export type Side = 'old' | 'next';
+
+/**
+ * The version of a primary, as long as no host has stored that the upgrade goes back. A host stores `open` before it
+ * starts new data, and never starts old ones afterwards. Undefined: that host does not answer.
+ */
+export function sideOf(primary: string, upgrade: Upgrade, stored: Stored): Side | undefined {
+  if (!stored.has(primary)) return undefined;
+  return primary === upgrade.wayBack || hostsBefore('open', upgrade, stored).includes(primary) ? 'old' : 'next';
+}
+
 export function commandOf({ version }: Pick<Upgrade, 'version'>, option = ''): string {
   return `koi-setup upgrade-postgresql ${version} ${option}`.trim();
 }
@@ -49,8 +64,17 @@ function afterTheEnd(wish: Wish, last: Upgrade | undefined): Course {
   return { kind: 'refuse', text, remedy };
 }
 
-export function courseOf(wish: Wish, version: number, stored: Stored): Course {
+/** If the watchers have promoted the old version, the new one has taken no writes, and the upgrade goes back. */
+function decisiveOf(stored: Stored, primary: string | undefined): Upgrade | undefined {
   const upgrade = furthestOf(stored);
+  if (upgrade?.stage !== 'open' || primary === undefined) return upgrade;
+  const isOvertaken = sideOf(primary, upgrade, stored) === 'old';
+  return isOvertaken ? { ...upgrade, stage: 'released', openedAt: undefined } : upgrade;
+}
+
+/** `primary`: the host whose server takes writes now. */
+export function courseOf(wish: Wish, version: number, stored: Stored, primary?: string): Course {
+  const upgrade = decisiveOf(stored, primary);
   const hasEnded = upgrade?.stage === 'finished' || upgrade?.stage === 'gone-back';
   if (
     upgrade === undefined ||
@@ -67,6 +91,7 @@ export function courseOf(wish: Wish, version: number, stored: Stored): Course {
   switch (upgrade.stage) {
     // Nobody has written to new data, and going back is quicker than finding out what is left of them.
     case 'begun':
+    case 'released':
     case 'going-back':
     case 'returning':
     case 'gone-back':
@@ -75,6 +100,8 @@ export function courseOf(wish: Wish, version: number, stored: Stored): Course {
     case 'upgraded':
       if (wish === 'upgrade') return { kind: 'open', upgrade };
       if (wish === 'go-back') {
+        if (upgrade.stage === 'open' && primary !== undefined && !stored.has(primary))
+          return refuse(`may have ended with either version, and the primary ${primary} does not answer`, '--go-back');
         return upgrade.wayBack === ''
           ? { kind: 'refuse', text: 'no host has kept the old data', remedy: 'restore a backup' }
           : { kind: 'go-back', upgrade };

@@ -1,5 +1,5 @@
 // Everything that a major upgrade asks of hosts. ssh-upgrade.ts does it on real ones, and the tests on hosts in memory.
-import type { UpgradeRequest } from '@koi/lib/services/major-upgrade';
+import type { StepRequest } from '@koi/lib/services/major-upgrade';
 import type { Surveyor } from '../hosts/cluster-survey.ts';
 import type { Clock } from '../hosts/setup-steps.ts';
 import type { Host, Said } from '../hosts/shell-host.ts';
@@ -19,7 +19,7 @@ export type Order =
 
 export interface HostRequest {
   readonly host: Host;
-  readonly request: UpgradeRequest;
+  readonly request: StepRequest;
 }
 
 export interface UpgradeExecutor extends Surveyor {
@@ -33,6 +33,8 @@ export interface UpgradeExecutor extends Surveyor {
   /** Takes two steps at once. The second reads the output of the first. */
   pipe(from: HostRequest, to: HostRequest): Promise<Said>;
   order(host: Host, order: Order): Promise<Said>;
+  /** Touches a file on the host every few seconds, each time by a new login. Returns the function that ends that. */
+  pulse(host: Host, file: string): () => void;
   /** From now on the command continues if its terminal is closed. */
   outlastTerminal(): void;
 }

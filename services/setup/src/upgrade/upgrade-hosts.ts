@@ -5,12 +5,15 @@ import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
   parseUpgradeJson,
+  pulseFileOf,
+  type StepRequest,
   standingOf,
   type Upgrade,
   UpgradeAnswer,
   UpgradeFacts,
   type UpgradeRequest,
   type UpgradeStep,
+  type Watch,
 } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Survey } from '../hosts/cluster-survey.ts';
@@ -68,10 +71,14 @@ export class UpgradeHosts {
   readonly #executor: UpgradeExecutor;
   readonly #hosts: ReadonlyMap<string, Host>;
   readonly #voters: readonly string[];
+  readonly #clusterName: string;
+  /** For each host with a watcher: the function that ends its pulse. */
+  readonly #pulses = new Map<string, () => void>();
   #turn = 0;
 
   constructor(executor: UpgradeExecutor, { members, absent, user, via }: Survey) {
     this.#executor = executor;
+    this.#clusterName = via.config.cluster;
     const options = IMPATIENT.flatMap((option) => ['-o', option]);
     this.#hosts = new Map(
       members.map((one) => [
@@ -103,11 +110,38 @@ export class UpgradeHosts {
         this.absent.delete(name);
       } else {
         this.absent.set(name, failureOn(name, said).message);
+        this.endPulses([name]);
       }
     }
   }
 
-  async request(name: string, request: UpgradeRequest): Promise<UpgradeAnswer> {
+  /** Starts a watcher on each host that could end the pause. Resolves with the hosts that have none, and why. */
+  async watch(duty: Omit<Watch, 'cluster'>): Promise<ReadonlyMap<string, string>> {
+    const watch = { ...duty, cluster: this.#clusterName };
+    const failures = new Map<string, string>();
+    const able = [...this.facts].filter(([name, { service }]) => service || this.#voters.includes(name));
+    await onAll(
+      able.map(([name]) => name),
+      async (name) => {
+        this.endPulses([name]);
+        this.#pulses.set(name, this.#executor.pulse(this.#host(name), pulseFileOf(watch, name)));
+        await this.request(name, { step: 'watch', watch }).catch((error) =>
+          failures.set(name, messageOf(error)),
+        );
+      },
+    );
+    return failures;
+  }
+
+  /** The watchers of these hosts then do what is left, and end. */
+  endPulses(names: readonly string[] = [...this.#pulses.keys()]): void {
+    for (const name of names) {
+      this.#pulses.get(name)?.();
+      this.#pulses.delete(name);
+    }
+  }
+
+  async request(name: string, request: StepRequest): Promise<UpgradeAnswer> {
     return this.#answer(name, await this.#executor.request({ host: this.#host(name), request }));
   }
 

@@ -1,6 +1,7 @@
 // Gives the steps of a major upgrade their meaning. It is the same code for real hosts and for hosts in memory.
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { WallTime } from '@koi/lib/base/time';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type Clock, type Interpreter, lacking, type Outcome } from '../hosts/setup-steps.ts';
 import { adoptData } from './adoption-work.ts';
@@ -9,7 +10,7 @@ import { groupWith, whyNotStopped } from './database-group.ts';
 import { switchData } from './switch-work.ts';
 import type { Order } from './upgrade-executor.ts';
 import type { UpgradeHosts } from './upgrade-hosts.ts';
-import type { Serve, UpgradeWork } from './upgrade-steps.ts';
+import type { Serve, UpgradeWork, Watching } from './upgrade-steps.ts';
 
 export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
   readonly clock: Clock;
@@ -48,6 +49,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
         return { kind: 'done' };
       case 'list-tasks':
         return { kind: 'done', notes: [...this.#foundTasks, ...work.tasks] };
+      case 'watch':
+        return await this.#watch(work);
       case 'serve':
         return lacking(await this.#serve(work));
       case 'await-stopped':
@@ -60,6 +63,18 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
       default:
         return { kind: 'done', notes: await switchData(hosts, work) };
     }
+  }
+
+  async #watch({ upgrade, acceptsLoss, needed }: Watching): Promise<Outcome> {
+    const cluster = await this.#hosts.cluster();
+    if (cluster === undefined) return lacking('nobody leads');
+    const { number, service, primary, wayBack } = upgrade;
+    const { group, epoch } = groupWith(service, cluster);
+    const candidate = acceptsLoss ? wayBack : primary;
+    const failures = await this.#hosts.watch({ number, group, epoch: `${epoch}`, candidate, acceptsLoss });
+    const fatal = needed.flatMap((name) => failures.get(name) ?? []);
+    if (fatal.length > 0) throw refused(fatal.join('\n'));
+    return { kind: 'done', notes: [...failures].map(([name, why]) => `${name} has no watcher: ${why}`) };
   }
 
   /**
@@ -78,6 +93,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
       this.#recovered.add(work);
       await this.#hosts.admin({ kind: 'recover', option });
     }
+    // The leader takes a held host for a lost one, but that still has all commits.
+    if (!manual && waiting.includes('--accept-loss')) return 'waits for the hosts in sync that are held or away';
     if (!manual) return waiting || 'nobody is primary yet';
     const name = candidates.find((candidate) =>
       runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),

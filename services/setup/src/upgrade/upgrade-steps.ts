@@ -1,6 +1,7 @@
 // The kinds of steps in the plans of a major upgrade. upgrade-interpreter.ts says what each one does.
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import type { StepOf } from '../hosts/setup-steps.ts';
+import type { Side } from './upgrade-course.ts';
 
 type Names = readonly string[];
 
@@ -35,6 +36,9 @@ export type SwitchWork = { readonly upgrade: Upgrade } & (
       readonly later: Names;
     }
   | { readonly kind: 'tend' }
+  | { readonly kind: 'release'; readonly names: Names }
+  /** Fails unless the primary has this version. The watchers may have promoted the other one. */
+  | { readonly kind: 'require-version'; readonly side: Side }
   /** `demotes`: the new version may be the primary. */
   | { readonly kind: 'undo'; readonly names: Names; readonly demotes: boolean }
   | { readonly kind: 'note-gone-back'; readonly names: Names; readonly result: string }
@@ -62,7 +66,16 @@ export interface Serve {
   readonly acceptsLoss: boolean;
 }
 
+/** Starts the watchers. It fails only if one of `needed` has none. */
+export interface Watching {
+  readonly kind: 'watch';
+  readonly upgrade: Upgrade;
+  readonly acceptsLoss: boolean;
+  readonly needed: Names;
+}
+
 export type UpgradeWork =
+  | Watching
   | ConversionWork
   | SwitchWork
   | AdoptionWork

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { existsSync, linkSync, readdirSync, statSync } from 'node:fs';
 import { rm, rmdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { createDurably, isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
@@ -18,6 +19,9 @@ import type { UpgradedHost } from './upgraded-host.ts';
 import { tablespacesOf } from './version-files.ts';
 
 const LINKS = 'koi.links';
+
+/** A connection may break without an end, and no other step could follow on this host. */
+const silenceMax: Duration = 20_000;
 
 /** A relation's file: its number, its fork and its segment. */
 const RELATION_FILE = /^(\d+)(_fsm|_vm)?(\.\d+)?$/;
@@ -74,8 +78,17 @@ export async function writePatch(host: UpgradedHost): Promise<void> {
 
 /** Unpacks the standard input. */
 async function unpack(data: string): Promise<void> {
-  const tar = spawn('tar', ['--extract', '--touch', '--directory', data], { stdio: 'inherit' });
+  const tar = spawn('tar', ['--extract', '--touch', '--directory', data], {
+    stdio: ['pipe', 'inherit', 'inherit'],
+  });
+  const timer = setTimeout(() => tar.kill(), silenceMax);
+  // The exit code of tar says what a broken pipe means.
+  process.stdin.on('data', () => tar.exitCode ?? timer.refresh()).pipe(tar.stdin).on('error', () => {});
   const [code] = await once(tar, 'exit');
+  clearTimeout(timer);
+  // The sender fails if the rest of its last block is not read.
+  if (code === 0) process.stdin.unpipe().resume();
+  else process.stdin.destroy();
   if (code !== 0 || !existsSync(join(data, LINKS)))
     throw new Error('the new files of the primary have not arrived');
 }

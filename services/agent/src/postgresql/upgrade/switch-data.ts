@@ -7,12 +7,13 @@ import type { Layout, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upg
 import { removeTree } from '../../io/data-directory.ts';
 import { readHold, removeHold, writeHold } from '../../io/hold-file.ts';
 import { writeMark } from '../../io/mark-file.ts';
-import { createDurably, syncPath } from '../../io/owned-files.ts';
+import { createDurably, removeDurably, syncPath } from '../../io/owned-files.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
 import { hasData, placesIn } from '../server/server-places.ts';
 import { shown } from './byte-paths.ts';
+import { requireOwnNext } from './next-claim.ts';
 import { emptyNext, moveWal, removeNext, syncHost } from './next-data.ts';
 import { removeFromTablespaces, removeOld } from './old-files.ts';
 import { privateSockets } from './private-server.ts';
@@ -70,19 +71,30 @@ export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<
   await writeHold(old.data, 'held', text);
 }
 
-/** No server of koi has run with the new data, so the tables are as they were. */
-async function restoreOld(host: UpgradedHost): Promise<void> {
+/** Whether this upgrade has given the new data to the agent. An earlier attempt may have left its mark, too. */
+function hasOpened(host: UpgradedHost): boolean {
+  return host.isOpen && (existsSync(host.work) || readHold(host.old.data) !== undefined);
+}
+
+/**
+ * Gives the old data back to the agent. No server of koi has run with the new data, so the tables are as they were.
+ * pg_upgrade has added WAL to the old primary's. If that host is promoted, its standbys replay these records, and
+ * otherwise the agent rewinds it.
+ */
+export async function releaseOld(host: UpgradedHost): Promise<void> {
   const { old } = host;
-  if (!existsSync(host.work)) return;
-  if (host.has('converting')) {
-    // Only pg_upgrade's servers have run here since, and it may have outlived its command.
-    await killAllIn(privateSockets(host), ['pg_upgrade', 'pg_ctl'], ALONE.signal);
-    await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
-    // They have written WAL after the record with which the standbys end.
-    await writeMark(old.data, { state: 'astray' }, ALONE);
+  if (existsSync(host.work) || hasOpened(host)) {
+    requireOwnNext(host);
+    if (host.has('converting')) {
+      // Only pg_upgrade's servers have run here since, and it may have outlived its command.
+      await killAllIn(privateSockets(host), ['pg_upgrade', 'pg_ctl'], ALONE.signal);
+      await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
+      await removeDurably(host.inWork('converting'));
+    }
+    await emptyNext(host);
+    await renameControl(old, DISABLED, CONTROL);
   }
-  await renameControl(old, DISABLED, CONTROL);
-  await removeNext(host);
+  await removeHold(old.data);
 }
 
 /** The new data stay, since they may have writes that somebody wants to save. */
@@ -95,20 +107,21 @@ async function abandonNext(host: UpgradedHost): Promise<void> {
   await removeTree(host.work);
 }
 
-export async function undoUpgrade(host: UpgradedHost, upgrade: Upgrade): Promise<UpgradeAnswer> {
+export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { old, next } = host;
-  // Without the directory, this host has not begun, or has already gone back.
-  const isOpen = host.isOpen && (existsSync(host.work) || readHold(old.data) !== undefined);
-  if (isOpen && upgrade.openedAt === undefined)
-    throw new Error(`${next.data} may have taken writes, so koi keeps it`);
-  await (isOpen ? abandonNext(host) : restoreOld(host));
+  if (!hasOpened(host)) {
+    await releaseOld(host);
+    await removeNext(host);
+    return { notes: [] };
+  }
+  await abandonNext(host);
   await removeHold(old.data);
   const kept =
     `${next.data} keeps the data of PostgreSQL ${next.version}. ` +
     `Remove it and ${next.configuration} before the next attempt`;
   const spaces = [...tablespacesOf(old).values()].map(shown).join(' and ');
   const blocked = `koi copies only into empty tablespaces: when you have saved what you need, empty ${spaces}`;
-  return { notes: isOpen ? [kept, ...(spaces === '' ? [] : [blocked])] : [] };
+  return { notes: [kept, ...(spaces === '' ? [] : [blocked])] };
 }
 
 export async function cleanOld(host: UpgradedHost, { end }: Upgrade): Promise<UpgradeAnswer> {

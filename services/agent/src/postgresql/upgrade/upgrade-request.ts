@@ -20,7 +20,7 @@ import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
 import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
 import { planMove } from './next-layout.ts';
 import { previewRemoval } from './old-files.ts';
-import { cleanOld, keepOld, openNext, undoUpgrade } from './switch-data.ts';
+import { cleanOld, keepOld, openNext, releaseOld, undoUpgrade } from './switch-data.ts';
 import { tendUpgraded } from './tend-upgraded.ts';
 import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
 
@@ -51,6 +51,7 @@ const STEPS: Readonly<Record<UpgradeStep, Work>> = {
   open: openNext,
   keep: keepOld,
   tend: tendUpgraded,
+  release: releaseOld,
   undo: undoUpgrade,
   clean: cleanOld,
 };
