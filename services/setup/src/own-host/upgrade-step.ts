@@ -2,7 +2,7 @@
 // the service's settings. The agent's program does all work on the data, as postgres.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Config } from '@koi/lib/config/config';
@@ -23,6 +23,7 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { replaceFile, rewriteFile } from '../pki/pki-directory.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
+import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
 /** From this program's directory: in a package, and in a checkout. */
@@ -55,18 +56,14 @@ async function runAgent(config: Config, service: AgentService, request: string):
   return code === 0;
 }
 
-function writeSettings(service: AgentService, wanted: LayoutSettings): void {
+async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
   const changed = LAYOUT_SETTINGS.filter(
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
   );
   if (changed.length === 0) return;
-  // postgres has chosen this path, and root creates a missing data directory for postgres.
-  if (
-    wanted.data !== undefined &&
-    (statSync(wanted.data, { throwIfNoEntry: false })?.uid ?? 0) === 0
-  )
+  if (wanted.data !== undefined && !leavesRoot(wanted.data))
     throw refused(`${wanted.data} is not a directory of postgres`);
-  const file = realpathSync(service.file);
+  const file = await serviceFileAt(service.file);
   // This schema keeps every value as it is written.
   const document = parseDocument(readFileSync(file, 'utf8'), { schema: 'failsafe' });
   for (const name of changed) {
@@ -97,8 +94,10 @@ export const run: Run = async (session, [text = '']) => {
   }
   const service = await serviceWith('postgresql', config);
   if (service === undefined) throw refused('this host has no service with the agent postgresql');
+  // A refusal must not come only while clients wait.
+  if ('version' in request) await serviceFileAt(service.file);
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);
-  if (settings !== undefined) writeSettings(service, settings);
+  if (settings !== undefined) await writeSettings(service, settings);
   return undefined;
 };
