@@ -111,8 +111,8 @@ export const UpgradeRequest = v.variant('step', [
     /** Only for the host whose data were converted: what the cluster calls its database. */
     identity: v.optional(v.pipe(v.string(), v.regex(/^\d+$/))),
   }),
-  // Asks what `clean` would remove.
-  v.object({ step: v.literal('preview'), move: Move, end: v.optional(v.string()) }),
+  // These change nothing. `preview` asks what `clean` would remove.
+  v.object({ step: v.picklist(['preview', 'check-way-back']), move: Move, end: v.optional(v.string()) }),
   v.object({
     step: v.picklist(UPGRADE_STEPS),
     upgrade: Upgrade,

@@ -265,6 +265,9 @@ function* runAgent(
     case 'clean':
       yield* cleanOld(host);
       return { removal: REMOVAL };
+    case 'check-way-back':
+      if (host.old.content === undefined) throw new StepError('the old data are gone');
+      return {};
     case 'preview':
       return { removal: REMOVAL };
     default:

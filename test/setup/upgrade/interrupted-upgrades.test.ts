@@ -63,6 +63,25 @@ test('a second --adopt keeps the rows of a host that becomes the primary during 
   world.requireService(NEXT, world.cluster.runners);
 });
 
+test('--go-back changes nothing if the way back has lost its data', async (t) => {
+  const story = await goingBack(THREE_HOSTS);
+  const world = story.build(new Moments());
+  world.cluster.host('c').old.content = undefined;
+  await t.throwsAsync(story.type(world, quietSession()), { message: /old data are gone/ });
+  t.is(world.write(), NEXT);
+});
+
+test('a --finish of an earlier release ends, although the way back has removed its old data', async (t) => {
+  const story = await finishing(THREE_HOSTS);
+  const world = story.build(new Moments());
+  await story.type(world, quietSession());
+  for (const host of world.cluster.runners)
+    host.stored &&= { ...host.stored, stage: 'finishing', wayBack: 'c' };
+  await story.type(world, quietSession());
+  story.atEnd(world);
+  t.pass();
+});
+
 test('--adopt is refused while the old version takes writes', async (t) => {
   const world = upgrading(THREE_HOSTS).build(new Moments());
   await t.throwsAsync(adopting(THREE_HOSTS).type(world, quietSession()), {

@@ -235,9 +235,10 @@ async function recover(job: Job, error: unknown): Promise<void> {
 }
 
 async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
-  const { stage, wayBack, openedAt } = upgrade;
+  const { stage, wayBack, openedAt, moves, end } = upgrade;
   const steps = backSteps(job.hosts, upgrade);
   if (stage === 'open' || stage === 'upgraded') {
+    await job.hosts.request(wayBack, { step: 'check-way-back', move: moveOf(moves, wayBack), end });
     await confirm(job, 'go-back', `${wayBack} becomes the primary, with the old data`, [
       `risk: all writes since ${openedAt} are lost. Dump what you need first`,
       `risk: ${wayBack} has no standby until the other hosts have copied it`,

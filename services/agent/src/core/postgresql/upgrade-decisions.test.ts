@@ -11,6 +11,7 @@ import {
   type Root,
   verdictOn,
   whyNextStays,
+  whyNoWayBack,
 } from './upgrade-removal.ts';
 
 const PATHS: UpgradePaths = {
@@ -98,6 +99,13 @@ test('the old directory may have another database by the end of an upgrade', (t)
   t.false(isAnotherDatabase({ version: 15, system: '8' }, 15, undefined));
   t.true(isAnotherDatabase({ version: 15, system: '8' }, 15, end));
   t.true(isAnotherDatabase({ version: 18, system: undefined }, 15, end));
+});
+
+test('an upgrade goes back only to old data that are complete', (t) => {
+  const whole = { isAnother: false, isUsable: true, emptied: [] };
+  t.is(whyNoWayBack(whole), undefined);
+  for (const change of [{ isAnother: true }, { isUsable: false }, { emptied: ['/space'] }])
+    t.not(whyNoWayBack({ ...whole, ...change }), undefined);
 });
 
 test('an upgrade empties the new directory only of its own work', (t) => {

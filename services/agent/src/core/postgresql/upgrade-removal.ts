@@ -124,6 +124,21 @@ export function isAnotherDatabase(found: FoundData, version: number, end: string
   return (found.version ?? version) !== version || (found.system ?? system) !== system;
 }
 
+export interface WayBackEvidence {
+  readonly isAnother: boolean;
+  /** A server could start with its control file, and its mark is not `broken`. */
+  readonly isUsable: boolean;
+  /** The directories of its WAL and its tablespaces that have nothing of the old version. */
+  readonly emptied: readonly string[];
+}
+
+/** Going back replaces the old data of all other hosts, and stops the new version for good. */
+export function whyNoWayBack({ isAnother, isUsable, emptied }: WayBackEvidence): string | undefined {
+  if (isAnother) return 'another database is there now';
+  if (!isUsable) return 'they are gone or incomplete';
+  return emptied.length === 0 ? undefined : `their files in ${emptied.join(' and ')} are gone`;
+}
+
 /** What koi has noted in its work directory about the new data directory. */
 export interface Claim {
   readonly data: string;

@@ -4,12 +4,15 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Layout, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { isAnotherDatabase, whyNoWayBack } from '../../core/postgresql/upgrade-removal.ts';
+import { newestTimeline } from '../../core/postgresql/wal-names.ts';
 import { removeTree } from '../../io/data-directory.ts';
 import { readHold, removeHold, writeHold } from '../../io/hold-file.ts';
-import { writeMark } from '../../io/mark-file.ts';
-import { createDurably, removeDurably, syncPath } from '../../io/owned-files.ts';
+import { readMark, writeMark } from '../../io/mark-file.ts';
+import { createDurably, namesIn, removeDurably, syncPath } from '../../io/owned-files.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
+import { readControl } from '../server/control-data.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
 import { hasData, placesIn } from '../server/server-places.ts';
 import { shown } from './byte-paths.ts';
@@ -18,7 +21,7 @@ import { emptyNext, moveWal, removeNext, syncHost } from './next-data.ts';
 import { removeFromTablespaces, removeOld } from './old-files.ts';
 import { privateSockets } from './private-server.ts';
 import { ALONE, shutDown, type UpgradedHost } from './upgraded-host.ts';
-import { tablespacesOf } from './version-files.ts';
+import { foundIn, partsInTablespaces, tablespacesOf } from './version-files.ts';
 
 /** koi-runner reads its services every ten seconds. */
 const switchMax: Duration = 30_000;
@@ -69,6 +72,24 @@ export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<
     `this host keeps the data of PostgreSQL ${old.version} from ${upgrade.openedAt} as the way back, ` +
     `and cannot take over. When all is well: koi-setup upgrade-postgresql ${upgrade.version} --finish`;
   await writeHold(old.data, 'held', text);
+}
+
+/** Rejects unless the old data could become the primary. */
+export async function checkWayBack({ old }: UpgradedHost, end: string | undefined): Promise<void> {
+  const spaces = [...tablespacesOf(old).values()];
+  const wal = join(old.data, 'pg_wal');
+  const refusal = whyNoWayBack({
+    isAnother: isAnotherDatabase(foundIn(old), old.version, end),
+    isUsable: (await readControl(old)) !== undefined && readMark(old.data, false).state !== 'broken',
+    emptied: [
+      ...(newestTimeline(namesIn(wal)) === undefined ? [wal] : []),
+      ...spaces.filter((space) => partsInTablespaces([space], old).length === 0).map(shown),
+    ],
+  });
+  if (refusal === undefined) return;
+  throw new Error(
+    `koi cannot go back to the old data in ${old.data}: ${refusal}. Put them back, or restore a backup`,
+  );
 }
 
 /** Whether this upgrade has given the new data to the agent. An earlier attempt may have left its mark, too. */

@@ -20,7 +20,7 @@ import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
 import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
 import { planMove } from './next-layout.ts';
 import { previewRemoval } from './old-files.ts';
-import { cleanOld, keepOld, openNext, releaseOld, undoUpgrade } from './switch-data.ts';
+import { checkWayBack, cleanOld, keepOld, openNext, releaseOld, undoUpgrade } from './switch-data.ts';
 import { tendUpgraded } from './tend-upgraded.ts';
 import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
 
@@ -66,10 +66,13 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
     const host = new UpgradedHost(move, settings, run);
     return (await STEPS[step](host, upgrade, name === upgrade.primary)) ?? {};
   }
-  if (request.step === 'preview')
-    return { removal: previewRemoval(new UpgradedHost(request.move, settings, run), request.end) };
-  if (request.step === 'adopt')
-    return await adoptConverted(new UpgradedHost(request.move, settings, run), request.identity);
+  if ('move' in request) {
+    const host = new UpgradedHost(request.move, settings, run);
+    if (request.step === 'adopt') return await adoptConverted(host, request.identity);
+    if (request.step === 'preview') return { removal: previewRemoval(host, request.end) };
+    await checkWayBack(host, request.end);
+    return {};
+  }
   const move = await planMove(settings, request.version, request.programs);
   const host = new UpgradedHost(move, settings, run);
   if (request.step === 'check-converted') {
