@@ -1,6 +1,15 @@
 // Tests that each step of a major upgrade is on disk when the host answers, since the next step relies on it.
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingProgram } from '@koi/lib/base/needs.fixture';
@@ -25,7 +34,9 @@ import {
 } from './three-disk-host.ts';
 
 const needs = [
-  ...[OLD_PROGRAMS, NEXT_PROGRAMS].map((bin) => (existsSync(bin) ? undefined : `PostgreSQL in ${bin}`)),
+  ...[OLD_PROGRAMS, NEXT_PROGRAMS].map((bin) =>
+    existsSync(bin) ? undefined : `PostgreSQL in ${bin}`,
+  ),
   missingProgram('openssl'),
 ];
 
@@ -185,8 +196,10 @@ cutStory('the end of an upgrade removes all that a real server has made, and not
     writeFileSync(join(a.record, 'places'), placesText({ ...next, unit: '' }));
     a.take(setup, 'clean', { ...opened, stage: 'finishing' });
     a.start();
-    const left = [old.data, old.configuration].flatMap((one) => readdirSync(one, { recursive: true }));
-    return [a.sql(ROWS), ...left.map(String).toSorted()];
+    const left = [old.data, old.configuration].flatMap((one) =>
+      readdirSync(one, { recursive: true, encoding: 'utf8' }),
+    );
+    return [a.sql(ROWS), ...left.toSorted()];
   },
   survives: ['early late', 'base', 'base/dump.sql', 'crt', 'earlier-key', 'key'],
   mutants: {},

@@ -112,7 +112,11 @@ export const UpgradeRequest = v.variant('step', [
     identity: v.optional(v.pipe(v.string(), v.regex(/^\d+$/))),
   }),
   // These change nothing. `preview` asks what `clean` would remove.
-  v.object({ step: v.picklist(['preview', 'check-way-back']), move: Move, end: v.optional(v.string()) }),
+  v.object({
+    step: v.picklist(['preview', 'check-way-back']),
+    move: Move,
+    end: v.optional(v.string()),
+  }),
   v.object({
     step: v.picklist(UPGRADE_STEPS),
     upgrade: Upgrade,

@@ -19,7 +19,8 @@ const STORIES = {
   'an upgrade that people then give up': givingUp,
   'an upgrade that nobody attends': (layout: Layout) => unattended(layout, upgrading(layout)),
   '--go-back': goingBack,
-  'a --go-back that nobody attends': async (layout: Layout) => unattended(layout, await goingBack(layout)),
+  'a --go-back that nobody attends': async (layout: Layout) =>
+    unattended(layout, await goingBack(layout)),
   '--finish': finishing,
   '--adopt': adopting,
 };

@@ -14,12 +14,22 @@ export function tickWatcher(cluster: DatabaseCluster, host: DatabaseHost, now: D
   if (now - heardAt < SILENCE_MAX) return;
   const { epoch, manual, master, runners, isLed } = cluster;
   const heard = runners.filter(({ isOn }) => isOn).map((one) => one.name);
-  const group = isLed ? { epoch: `${epoch}`, manual, master: master?.name ?? '', heard } : undefined;
-  const duty = dutyOf(watch, { host: name, votes: true, silentFor: now - heardAt, stored, taken, group });
+  const group = isLed
+    ? { epoch: `${epoch}`, manual, master: master?.name ?? '', heard }
+    : undefined;
+  const duty = dutyOf(watch, {
+    host: name,
+    votes: true,
+    silentFor: now - heardAt,
+    stored,
+    taken,
+    group,
+  });
   const { candidate, acceptsLoss } = watch;
   if (duty.kind === 'end') host.watcher = undefined;
   if (duty.kind === 'elect') cluster.obey({ kind: 'elect', option: [] });
-  if (duty.kind === 'promote') cluster.obey({ kind: 'promote', name: candidate, acceptsLoss, option: [] });
+  if (duty.kind === 'promote')
+    cluster.obey({ kind: 'promote', name: candidate, acceptsLoss, option: [] });
   if (duty.kind !== 'step' || host.isBusy) return;
   try {
     Array.from(takeStep(host, duty.request, { now: () => now, hasPatch: () => false }));

@@ -19,7 +19,14 @@ import {
 import { groupWith } from '../upgrade/database-group.ts';
 import { describeRemoval, requireReplaceable } from '../upgrade/removal-plan.ts';
 import { SSH_UPGRADE } from '../upgrade/ssh-upgrade.ts';
-import { type Course, commandOf, courseOf, furthestOf, hostsBefore, type Wish } from '../upgrade/upgrade-course.ts';
+import {
+  type Course,
+  commandOf,
+  courseOf,
+  furthestOf,
+  hostsBefore,
+  type Wish,
+} from '../upgrade/upgrade-course.ts';
 import type { UpgradeExecutor } from '../upgrade/upgrade-executor.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';

@@ -88,7 +88,8 @@ export const run: Run = async (session, [text = '']) => {
   if (request.step === 'watch') {
     const { watch, token } = request;
     const { out } = session.terminal;
-    if (token !== undefined) return void (await watchUpgrade(watch, token, config, (line) => out(`${line}\n`)));
+    if (token !== undefined)
+      return void (await watchUpgrade(watch, token, config, (line) => out(`${line}\n`)));
     await startWatcher(watch, config);
     return void out('{}\n');
   }

@@ -3,7 +3,15 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fromJsonString } from '@bufbuild/protobuf';
 import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
@@ -29,11 +37,15 @@ export async function startWatcher(watch: Watch, { name }: Config): Promise<void
   const request: StepRequest = { step: 'watch', watch, token: randomUUID() };
   writeFileSync(pulseFileOf(watch, name), request.token ?? '');
   const log = openSync(LOG, 'a', 0o600);
-  const watcher = spawn(process.execPath, [process.argv[1] ?? '', 'upgrade-step', JSON.stringify(request)], {
-    detached: true,
-    cwd: '/',
-    stdio: ['ignore', log, log],
-  });
+  const watcher = spawn(
+    process.execPath,
+    [process.argv[1] ?? '', 'upgrade-step', JSON.stringify(request)],
+    {
+      detached: true,
+      cwd: '/',
+      stdio: ['ignore', log, log],
+    },
+  );
   await once(watcher, 'spawn').finally(() => closeSync(log));
   watcher.unref();
 }
@@ -57,7 +69,10 @@ async function askGroup({ group: name }: Watch): Promise<WatchedGroup | undefine
   return { epoch: `${epoch}`, manual, master, heard: heard.map((one) => one.name) };
 }
 
-function orderOf(kind: 'elect' | 'promote', { candidate, acceptsLoss, group }: Watch): readonly string[] {
+function orderOf(
+  kind: 'elect' | 'promote',
+  { candidate, acceptsLoss, group }: Watch,
+): readonly string[] {
   const loss = acceptsLoss ? ['--accept-loss', '--yes'] : [];
   const order = kind === 'elect' ? [kind] : [kind, candidate, '--force', ...loss];
   return ['koi-admin', ...order, ...(group === '' ? [] : ['--group', group])];
@@ -74,7 +89,9 @@ export async function watchUpgrade(
   const isNewest = () => existsSync(file) && readFileSync(file, 'utf8') === token;
   const act = async (what: string, words: readonly string[]) => {
     const { failure } = await runWords(words);
-    say(`${new Date().toISOString()} ${host}: the command is silent. ${what}: ${failure ?? 'done'}`);
+    say(
+      `${new Date().toISOString()} ${host}: the command is silent. ${what}: ${failure ?? 'done'}`,
+    );
     return failure === undefined;
   };
   const votes = electors.some(({ name }) => name === host);
@@ -90,7 +107,8 @@ export async function watchUpgrade(
     if (!isNewest()) return;
     const duty = dutyOf(watch, { host, votes, silentFor, stored: storedUpgrade(), taken, group });
     if (duty.kind === 'end') return rmSync(file);
-    if (duty.kind === 'elect' || duty.kind === 'promote') await act(duty.kind, orderOf(duty.kind, watch));
+    if (duty.kind === 'elect' || duty.kind === 'promote')
+      await act(duty.kind, orderOf(duty.kind, watch));
     if (duty.kind !== 'step') continue;
     const { request } = duty;
     const step = [...ONE_AT_A_TIME, 'koi-setup', 'upgrade-step', JSON.stringify(request)];

@@ -3,14 +3,27 @@ import type { Stage, Upgrade, Watch } from '@koi/lib/services/major-upgrade';
 import test from 'ava';
 import { CANDIDATE_MAX, dutyOf, SILENCE_MAX, WATCH_MAX, type WatcherView } from './watcher-duty.ts';
 
-const WATCH: Watch = { cluster: 'shop', number: 2, group: '', epoch: '7', candidate: 'a', acceptsLoss: false };
+const WATCH: Watch = {
+  cluster: 'shop',
+  number: 2,
+  group: '',
+  epoch: '7',
+  candidate: 'a',
+  acceptsLoss: false,
+};
 const PAUSED = { epoch: '7', manual: true, master: '', heard: ['a', 'b', 'c'] };
 
 type Row = readonly [Stage | undefined, Partial<WatcherView>, string];
 
 function dutyFor(watch: Watch, [stage, change]: Row): string {
   const roles = { primary: 'a', wayBack: 'c', inSync: ['a', 'b', 'c'], moves: {} };
-  const stored: Upgrade | undefined = stage && { number: 2, stage, version: 18, service: 'db', ...roles };
+  const stored: Upgrade | undefined = stage && {
+    number: 2,
+    stage,
+    version: 18,
+    service: 'db',
+    ...roles,
+  };
   const usual = { host: 'b', votes: true, silentFor: SILENCE_MAX, taken: undefined, group: PAUSED };
   const duty = dutyOf(watch, { ...usual, stored, ...change });
   return duty.kind === 'step' ? `${duty.request.step} ${duty.request.upgrade.stage}` : duty.kind;

@@ -58,7 +58,8 @@ function unlessPaused(watch: Watch, { group, votes }: WatcherView): Duty | undef
 function inUpgrade(watch: Watch, view: WatcherView, own: Upgrade | undefined): Duty {
   const { host, silentFor, taken, group } = view;
   if (own !== undefined && standingOf(own) !== taken) {
-    if (own.stage === 'begun' || own.stage === 'released') return stepTo('released', 'release', own);
+    if (own.stage === 'begun' || own.stage === 'released')
+      return stepTo('released', 'release', own);
     if (own.stage === 'open' && own.inSync.includes(host) && host !== own.wayBack)
       return stepTo('open', 'open', own);
   }

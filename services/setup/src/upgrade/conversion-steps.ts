@@ -92,13 +92,17 @@ export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const due = hostsBefore('upgraded', stored, hosts.stored);
   // These run the old version, and might be promoted. They change only after the new one has been.
   const released = hostsAt('released', stored, hosts.stored);
-  const ready = due.filter((name) => inSync.includes(name) && (name === wayBack || !released.includes(name)));
+  const ready = due.filter(
+    (name) => inSync.includes(name) && (name === wayBack || !released.includes(name)),
+  );
   const first = ready.filter((name) => name !== wayBack);
   const open: Step = {
     kind: 'open',
     title: `starts PostgreSQL ${version} on ${first.join(', ')}`,
     upgrade,
-    unaware: hostsBefore('open', stored, hosts.stored).filter((name) => inSync.includes(name) && !released.includes(name)),
+    unaware: hostsBefore('open', stored, hosts.stored).filter(
+      (name) => inSync.includes(name) && !released.includes(name),
+    ),
     names: first,
   };
   const promote: Step = {

@@ -16,10 +16,19 @@ test('the plan of --finish has paths and sizes, and names what stays', (t) => {
 test('an adoption replaces no databases of another server', (t) => {
   const adopting = (found: UpgradeAnswer['found']) => () => {
     const converted = { notes: [], found: { system: '7', isManaged: false } };
-    requireReplaceable(new Map([['a', converted], ['b', { notes: [], found }]]), 'a', {});
+    requireReplaceable(
+      new Map([
+        ['a', converted],
+        ['b', { notes: [], found }],
+      ]),
+      'a',
+      {},
+    );
   };
   t.notThrows(adopting(undefined));
   t.notThrows(adopting({ system: '7', isManaged: false }));
   t.notThrows(adopting({ system: '8', isManaged: true }));
-  t.throws(adopting({ system: '8', isManaged: false }), { message: /^on b, .* has other databases/ });
+  t.throws(adopting({ system: '8', isManaged: false }), {
+    message: /^on b, .* has other databases/,
+  });
 });

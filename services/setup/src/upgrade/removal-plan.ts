@@ -10,7 +10,9 @@ const NAMED_MAX = 20;
 
 function sizeOf(bytes: number): string {
   if (bytes < 2 ** 20) return `${Math.ceil(bytes / 2 ** 10)} kB`;
-  return bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MB` : `${(bytes / 2 ** 30).toFixed(1)} GB`;
+  return bytes < 2 ** 30
+    ? `${Math.ceil(bytes / 2 ** 20)} MB`
+    : `${(bytes / 2 ** 30).toFixed(1)} GB`;
 }
 
 function keptIn({ kept }: Removal): readonly string[] {
@@ -21,10 +23,10 @@ function keptIn({ kept }: Removal): readonly string[] {
 }
 
 function describeEach(answers: Answers, describe: (removal: Removal) => readonly string[]) {
-  const described = [...answers].map(([name, { removal }]) => {
+  const described = [...answers].map(([name, { removal }]): [string, UpgradeAnswer] => {
     // That release would empty the directories without a look.
     if (removal === undefined) throw refused(`${name} ${EARLIER_RELEASE}`);
-    return [name, { notes: [...describe(removal)] }] as const;
+    return [name, { notes: [...describe(removal)] }];
   });
   return notesOf(new Map(described));
 }
@@ -44,7 +46,11 @@ export function describeKept(answers: Answers): readonly string[] {
 }
 
 /** Throws if the copy of the adopted data would replace the databases of another server. */
-export function requireReplaceable(answers: Answers, primary: string, moves: Upgrade['moves']): void {
+export function requireReplaceable(
+  answers: Answers,
+  primary: string,
+  moves: Upgrade['moves'],
+): void {
   const adopted = answers.get(primary)?.found?.system;
   for (const [name, { found }] of answers) {
     if (found === undefined || found.isManaged || found.system === adopted) continue;

@@ -60,8 +60,14 @@ async function requireVersion(hosts: UpgradeHosts, { upgrade, side }: WorkOf<'re
   if (found === side) return;
   const again = `type \`${commandOf(upgrade)}\``;
   if (found === undefined)
-    throw refused(`${primary} takes writes, but koi cannot ask it for its version`, `when ssh reaches ${primary}, ${again}`);
-  throw refused(`${primary} takes writes with PostgreSQL ${moves[primary]?.[found].version}, and nothing is lost`, `${again} again`);
+    throw refused(
+      `${primary} takes writes, but koi cannot ask it for its version`,
+      `when ssh reaches ${primary}, ${again}`,
+    );
+  throw refused(
+    `${primary} takes writes with PostgreSQL ${moves[primary]?.[found].version}, and nothing is lost`,
+    `${again} again`,
+  );
 }
 
 /** Resolves with sentences for people. */

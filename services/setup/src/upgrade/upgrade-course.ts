@@ -33,7 +33,9 @@ export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): rea
 }
 
 export function hostsAt(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
-  return [...stored].flatMap(([host, own]) => (own?.number === upgrade.number && own.stage === stage ? host : []));
+  return [...stored].flatMap(([host, own]) =>
+    own?.number === upgrade.number && own.stage === stage ? host : [],
+  );
 }
 
 export type Side = 'old' | 'next';
@@ -44,7 +46,9 @@ export type Side = 'old' | 'next';
  */
 export function sideOf(primary: string, upgrade: Upgrade, stored: Stored): Side | undefined {
   if (!stored.has(primary)) return undefined;
-  return primary === upgrade.wayBack || hostsBefore('open', upgrade, stored).includes(primary) ? 'old' : 'next';
+  return primary === upgrade.wayBack || hostsBefore('open', upgrade, stored).includes(primary)
+    ? 'old'
+    : 'next';
 }
 
 export function commandOf({ version }: Pick<Upgrade, 'version'>, option = ''): string {
@@ -101,7 +105,10 @@ export function courseOf(wish: Wish, version: number, stored: Stored, primary?: 
       if (wish === 'upgrade') return { kind: 'open', upgrade };
       if (wish === 'go-back') {
         if (upgrade.stage === 'open' && primary !== undefined && !stored.has(primary))
-          return refuse(`may have ended with either version, and the primary ${primary} does not answer`, '--go-back');
+          return refuse(
+            `may have ended with either version, and the primary ${primary} does not answer`,
+            '--go-back',
+          );
         return upgrade.wayBack === ''
           ? { kind: 'refuse', text: 'no host has kept the old data', remedy: 'restore a backup' }
           : { kind: 'go-back', upgrade };

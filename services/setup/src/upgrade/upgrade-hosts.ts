@@ -119,7 +119,9 @@ export class UpgradeHosts {
   async watch(duty: Omit<Watch, 'cluster'>): Promise<ReadonlyMap<string, string>> {
     const watch = { ...duty, cluster: this.#clusterName };
     const failures = new Map<string, string>();
-    const able = [...this.facts].filter(([name, { service }]) => service || this.#voters.includes(name));
+    const able = [...this.facts].filter(
+      ([name, { service }]) => service || this.#voters.includes(name),
+    );
     await onAll(
       able.map(([name]) => name),
       async (name) => {

@@ -71,10 +71,19 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     const { number, service, primary, wayBack } = upgrade;
     const { group, epoch } = groupWith(service, cluster);
     const candidate = acceptsLoss ? wayBack : primary;
-    const failures = await this.#hosts.watch({ number, group, epoch: `${epoch}`, candidate, acceptsLoss });
+    const failures = await this.#hosts.watch({
+      number,
+      group,
+      epoch: `${epoch}`,
+      candidate,
+      acceptsLoss,
+    });
     const fatal = needed.flatMap((name) => failures.get(name) ?? []);
     if (fatal.length > 0) throw refused(fatal.join('\n'));
-    return { kind: 'done', notes: [...failures].map(([name, why]) => `${name} has no watcher: ${why}`) };
+    return {
+      kind: 'done',
+      notes: [...failures].map(([name, why]) => `${name} has no watcher: ${why}`),
+    };
   }
 
   /**
@@ -94,7 +103,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
       await this.#hosts.admin({ kind: 'recover', option });
     }
     // The leader takes a held host for a lost one, but that still has all commits.
-    if (!manual && waiting.includes('--accept-loss')) return 'waits for the hosts in sync that are held or away';
+    if (!manual && waiting.includes('--accept-loss'))
+      return 'waits for the hosts in sync that are held or away';
     if (!manual) return waiting || 'nobody is primary yet';
     const name = candidates.find((candidate) =>
       runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),

@@ -1,6 +1,11 @@
 // Tables for the decisions of a major upgrade: which layouts it accepts, what it removes, and how it reads texts.
 import test from 'ava';
-import { modeOfCopy, parametersIn, withAbsolutePaths, withNewPaths } from './upgrade-configuration.ts';
+import {
+  modeOfCopy,
+  parametersIn,
+  withAbsolutePaths,
+  withNewPaths,
+} from './upgrade-configuration.ts';
 import { withoutValues } from './upgrade-messages.ts';
 import { type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
 import {
@@ -8,6 +13,7 @@ import {
   isAnotherDatabase,
   lackingInArchive,
   type NextEvidence,
+  type Reason,
   type Root,
   verdictOn,
   whyNextStays,
@@ -47,7 +53,7 @@ test('an upgrade removes only what the old server has made, and the new one does
     unarchived: new Set([SEGMENT]),
   };
   const directory = { kind: 'directory' } as const;
-  const rows: readonly (readonly [Root['kind'], string, Partial<Entry>, string])[] = [
+  const rows: readonly (readonly [Root['kind'], string, Partial<Entry>, 'spare' | Reason])[] = [
     ['data', '', directory, 'spare'],
     ['data', '', { ...directory, id: 'new' }, 'used'],
     ['data', '/base/5/16384_fsm.1', {}, 'spare'],
@@ -81,13 +87,23 @@ test('an upgrade removes only what the old server has made, and the new one does
     ['configuration', '/base', directory, 'unknown'],
   ];
   for (const [kind, name, change, expected] of rows) {
-    const usual = { path: `/old${name}`, kind: 'file', id: '', isMountPoint: false, isRemovable: true } as const;
+    const usual = {
+      path: `/old${name}`,
+      kind: 'file',
+      id: '',
+      isMountPoint: false,
+      isRemovable: true,
+    } as const;
     t.is(verdictOn({ ...usual, ...change }, { kind, path: '/old' }, evidence), expected, name);
   }
 });
 
 test("the archive needs the old version's WAL only up to its shutdown", (t) => {
-  const statuses = ['000000020000000000000006.done', `${SEGMENT}.ready`, '000000020000000000000008.ready'];
+  const statuses = [
+    '000000020000000000000006.done',
+    `${SEGMENT}.ready`,
+    '000000020000000000000008.ready',
+  ];
   t.deepEqual(lackingInArchive(statuses, '0/8000028 in timeline 2', 2n ** 24n), [SEGMENT]);
   t.is(lackingInArchive(statuses, undefined, 2n ** 24n).length, 2);
 });
@@ -139,7 +155,10 @@ test("an upgrade reads a line of the configuration as PostgreSQL's scanner does"
 });
 
 test('a copy of the configuration names the new directories, and the same files elsewhere', (t) => {
-  const [old, next] = [{ ...PATHS.old, version: 15 }, { ...PATHS.next, version: 18 }];
+  const [old, next] = [
+    { ...PATHS.old, version: 15 },
+    { ...PATHS.next, version: 18 },
+  ];
   const rows = [
     ["hba_file = '/etc/pg/pg_hba.conf'", "hba_file = '/etc/pg-18/pg_hba.conf'"],
     ["archive_command = 'cp %p /backup/pg/data/%f'"],

@@ -33,7 +33,12 @@ function overlap(one: string, other: string): boolean {
 }
 
 /** Each version needs directories of its own. Otherwise the new one would depend on those of the old one. */
-export function whyNotUpgradable({ old, next, tablespaces, wal }: UpgradePaths): string | undefined {
+export function whyNotUpgradable({
+  old,
+  next,
+  tablespaces,
+  wal,
+}: UpgradePaths): string | undefined {
   for (const { data, configuration } of [old, next]) {
     if (data === configuration || !overlap(data, configuration)) continue;
     return (

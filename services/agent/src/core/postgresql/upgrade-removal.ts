@@ -105,7 +105,8 @@ export function lackingInArchive(
   segmentBytes: bigint,
 ): readonly string[] {
   const offset = offsetOf(end?.split(' ')[0]);
-  const last = offset === undefined ? undefined : segmentName(0, offset / segmentBytes, segmentBytes);
+  const last =
+    offset === undefined ? undefined : segmentName(0, offset / segmentBytes, segmentBytes);
   return statuses
     .map((status) => status.replace(/\.ready$/, ''))
     .filter((name) => SEGMENT_NAME.test(name))
@@ -119,7 +120,11 @@ export interface FoundData {
 }
 
 /** Weeks may pass before the old data are removed, and somebody may have used their directory again. */
-export function isAnotherDatabase(found: FoundData, version: number, end: string | undefined): boolean {
+export function isAnotherDatabase(
+  found: FoundData,
+  version: number,
+  end: string | undefined,
+): boolean {
   const system = / of (\d+),/.exec(end ?? '')?.[1] ?? found.system;
   return (found.version ?? version) !== version || (found.system ?? system) !== system;
 }
@@ -133,7 +138,11 @@ export interface WayBackEvidence {
 }
 
 /** Going back replaces the old data of all other hosts, and stops the new version for good. */
-export function whyNoWayBack({ isAnother, isUsable, emptied }: WayBackEvidence): string | undefined {
+export function whyNoWayBack({
+  isAnother,
+  isUsable,
+  emptied,
+}: WayBackEvidence): string | undefined {
   if (isAnother) return 'another database is there now';
   if (!isUsable) return 'they are gone or incomplete';
   return emptied.length === 0 ? undefined : `their files in ${emptied.join(' and ')} are gone`;
@@ -163,6 +172,7 @@ export function whyNextStays({ data, isOpen, isEmpty, system, claim }: NextEvide
   if (isOpen) return `${data} may have taken writes, so koi keeps it`;
   if (isEmpty || claim === 'unnoted') return undefined;
   const isOwn =
-    claim?.data === data && (claim.isFilling || system === undefined || claim.systems.includes(system));
+    claim?.data === data &&
+    (claim.isFilling || system === undefined || claim.systems.includes(system));
   return isOwn ? undefined : `koi has not made the data in ${data}: move them away`;
 }

@@ -8,7 +8,14 @@ import { hasCode } from '@koi/lib/base/caught-error';
 const LINKS_MAX = 40;
 
 /** For postgres, and so for the server, there is nothing at such a path. */
-const OUT_OF_REACH = ['ENOENT', 'ENOTDIR', 'EACCES', 'ELOOP', 'ENAMETOOLONG', 'ERR_INVALID_ARG_VALUE'];
+const OUT_OF_REACH = [
+  'ENOENT',
+  'ENOTDIR',
+  'EACCES',
+  'ELOOP',
+  'ENAMETOOLONG',
+  'ERR_INVALID_ARG_VALUE',
+];
 
 export function bytesOf(path: string): Buffer {
   return Buffer.from(path, 'latin1');

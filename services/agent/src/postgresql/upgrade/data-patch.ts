@@ -83,7 +83,10 @@ async function unpack(data: string): Promise<void> {
   });
   const timer = setTimeout(() => tar.kill(), silenceMax);
   // The exit code of tar says what a broken pipe means.
-  process.stdin.on('data', () => tar.exitCode ?? timer.refresh()).pipe(tar.stdin).on('error', () => {});
+  process.stdin
+    .on('data', () => tar.exitCode ?? timer.refresh())
+    .pipe(tar.stdin)
+    .on('error', () => {});
   const [code] = await once(tar, 'exit');
   clearTimeout(timer);
   // The sender fails if the rest of its last block is not read.

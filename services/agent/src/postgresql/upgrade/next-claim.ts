@@ -3,7 +3,11 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type Claim, type NextEvidence, whyNextStays } from '../../core/postgresql/upgrade-removal.ts';
+import {
+  type Claim,
+  type NextEvidence,
+  whyNextStays,
+} from '../../core/postgresql/upgrade-removal.ts';
 import { namesIn, replaceDurably, syncPath, textOf } from '../../io/owned-files.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import { foundIn } from './version-files.ts';

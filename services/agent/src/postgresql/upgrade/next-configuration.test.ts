@@ -8,7 +8,14 @@ const LAYOUT = { data: '15/main', configuration: 'etc/15/main' };
 
 test("a host's own files go along, but no temporary one, log or backup", async (t) => {
   const host = new FileHost(t, LAYOUT);
-  const names = ['pgsql_tmp.koi', 'server.key', 'log/one', 'pg_log/one', 'pg_tls/key', 'backup_1/one'];
+  const names = [
+    'pgsql_tmp.koi',
+    'server.key',
+    'log/one',
+    'pg_log/one',
+    'pg_tls/key',
+    'backup_1/one',
+  ];
   host.write({
     ...dataFiles('15/main'),
     ...Object.fromEntries(names.map((name) => [`15/main/${name}`, ''])),
@@ -26,7 +33,8 @@ test("a host's own files go along, but no temporary one, log or backup", async (
 test('includes and links of a copy lead to the same files', async (t) => {
   const host = new FileHost(t, LAYOUT);
   host.write({
-    'etc/15/main/postgresql.conf': "include_if_exists '../all.conf' # f\xfcr alle\r\ninclude own\r\n",
+    'etc/15/main/postgresql.conf':
+      "include_if_exists '../all.conf' # f\xfcr alle\r\ninclude own\r\n",
     'etc/15/main/own': `hba_file = '${host.old.rules}'`,
     'etc/15/main/server.key': '-> ../tls/key',
     'etc/15/tls/key': '',

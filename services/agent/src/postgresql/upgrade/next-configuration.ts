@@ -58,7 +58,9 @@ async function copyEntries(
   const notes: string[] = [];
   const adapt = (file: string) => {
     const own = contentOf(file);
-    const pinned = read.has(resolved(file)) ? withAbsolutePaths(own, file, resolved(old.data)) : own;
+    const pinned = read.has(resolved(file))
+      ? withAbsolutePaths(own, file, resolved(old.data))
+      : own;
     const moved = withNewPaths(pinned, old, next, settings.cluster.split('/')[1] ?? 'main');
     return file.endsWith('.auto.conf') ? withoutSetting(moved, 'primary_conninfo') : moved;
   };
@@ -86,7 +88,9 @@ async function copyEntries(
       else await copyFile(bytesOf(from), bytesOf(to), constants.COPYFILE_EXCL);
       await chmod(bytesOf(to), mode);
       if (!isOwn(status) && (mode & 0o077) === 0)
-        notes.push(shown(`${to} belongs to postgres, unlike its original, and has no rights for the group`));
+        notes.push(
+          shown(`${to} belongs to postgres, unlike its original, and has no rights for the group`),
+        );
     }
   };
   for (const name of names) await copy(join(root, name), join(target, name));

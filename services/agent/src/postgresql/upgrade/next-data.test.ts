@@ -36,7 +36,11 @@ test('the WAL of data that were moved away stays', async (t) => {
 
 test('a tablespace that a link puts into the data directory is refused before any change', async (t) => {
   const host = new FileHost(t, LAYOUT);
-  host.write({ 'data/pg_tblspc/16400': '-> /space', space: '-> /data/inner', 'data/inner/one': '' });
+  host.write({
+    'data/pg_tblspc/16400': '-> /space',
+    space: '-> /data/inner',
+    'data/inner/one': '',
+  });
   const before = host.files();
   await t.throwsAsync(claimNext(host), { message: /^the tablespace in \S+data\/inner lies in/ });
   t.deepEqual(host.files(), before);

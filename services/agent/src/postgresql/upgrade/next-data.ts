@@ -77,7 +77,11 @@ export async function removeIfEmpty(directory: PathLike): Promise<void> {
   });
 }
 
-export async function removeEmptyDirectories({ data, configuration, version }: Layout): Promise<void> {
+export async function removeEmptyDirectories({
+  data,
+  configuration,
+  version,
+}: Layout): Promise<void> {
   for (const directory of [data, configuration]) await removeIfEmpty(directory);
   // Debian and PGDG have a directory for each version.
   for (const parent of [dirname(data), dirname(configuration)])

@@ -17,7 +17,15 @@ import { removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import { removeHold } from '../../io/hold-file.ts';
 import { postmasterOf } from '../server/postmaster.ts';
 import { hasData } from '../server/server-places.ts';
-import { bytesOf, contentOf, pathsBelow, permits, resolved, shown, statusOf } from './byte-paths.ts';
+import {
+  bytesOf,
+  contentOf,
+  pathsBelow,
+  permits,
+  resolved,
+  shown,
+  statusOf,
+} from './byte-paths.ts';
 import { removeEmptyDirectories, removeIfEmpty } from './next-data.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import {
@@ -55,7 +63,11 @@ interface Finding {
 
 /** In the order of their removal: the files that lead to others go last, so an interrupted removal can continue. */
 function rootsOf(old: Layout): readonly Root[] {
-  const [wal, data, configuration] = [linkedWal(old), resolved(old.data), resolved(old.configuration)];
+  const [wal, data, configuration] = [
+    linkedWal(old),
+    resolved(old.data),
+    resolved(old.configuration),
+  ];
   const parts = partsInTablespaces(tablespacesOf(old).values(), old);
   return [
     ...parts.map((path) => ({ kind: 'tablespace', path: resolved(path) }) as const),
@@ -71,7 +83,9 @@ function idOf(path: string): string {
 }
 
 function unarchivedIn({ data }: Layout, end: string | undefined): readonly string[] {
-  const segments = pathsBelow(join(data, 'pg_wal')).filter((one) => SEGMENT_NAME.test(basename(one)));
+  const segments = pathsBelow(join(data, 'pg_wal')).filter((one) =>
+    SEGMENT_NAME.test(basename(one)),
+  );
   const size = segments.map((path) => statusOf(path)?.size).find(Boolean);
   const statuses = pathsBelow(join(data, 'pg_wal/archive_status')).map((path) => basename(path));
   return size === undefined ? [] : lackingInArchive(statuses, end, size);
@@ -102,7 +116,12 @@ function mountPoints(): ReadonlySet<string> {
   return new Set(places.map((place) => place.replace(/\\\d{3}/g, letterOf)));
 }
 
-function examine(root: Root, roots: readonly Root[], evidence: RemovalEvidence, mounts: ReadonlySet<string>): Finding {
+function examine(
+  root: Root,
+  roots: readonly Root[],
+  evidence: RemovalEvidence,
+  mounts: ReadonlySet<string>,
+): Finding {
   const finding: Finding = { root, spare: [], kept: [], bytes: 0 };
   const visit = (path: string) => {
     const status = statusOf(path);
@@ -147,7 +166,9 @@ function findSpare(host: UpgradedHost, end: string | undefined): readonly Findin
 function removalOf({ old, next }: UpgradedHost, findings: readonly Finding[]): Removal {
   const marks = [old, next].map(({ data }) => `${resolved(data)}.koi`);
   const isNews = (path: string) =>
-    !path.endsWith('/lost+found') && path !== linkedWal(next) && !marks.some((one) => path.startsWith(one));
+    !path.endsWith('/lost+found') &&
+    path !== linkedWal(next) &&
+    !marks.some((one) => path.startsWith(one));
   return {
     removed: findings
       .filter(({ spare }) => spare.length > 0)
@@ -169,12 +190,16 @@ async function removeSpare({ root, spare }: Finding): Promise<void> {
   for (const { path, kind } of spare.toSorted((one, other) => isMain(one) - isMain(other)))
     await (kind === 'directory' ? removeIfEmpty(bytesOf(path)) : unlink(bytesOf(path)));
   // An administrator has made any other directory of the WAL.
-  const isOwn = root.kind === 'tablespace' || (root.kind === 'wal' && /\/koi\.\d+$/.test(root.path));
+  const isOwn =
+    root.kind === 'tablespace' || (root.kind === 'wal' && /\/koi\.\d+$/.test(root.path));
   if (isOwn) await removeIfEmpty(bytesOf(root.path));
 }
 
 /** Makes room for a copy, which needs empty tablespaces. */
-export async function removeFromTablespaces(host: UpgradedHost, end: string | undefined): Promise<void> {
+export async function removeFromTablespaces(
+  host: UpgradedHost,
+  end: string | undefined,
+): Promise<void> {
   for (const finding of findSpare(host, end))
     if (finding.root.kind === 'tablespace') await removeSpare(finding);
 }

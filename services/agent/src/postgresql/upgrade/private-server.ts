@@ -92,7 +92,10 @@ export async function withPrivateServer<Value>(
   await becomesTrue(() => hasEnded || isReady(), { limit: startMax, signal: ALONE.signal });
   if (!isReady()) {
     await shutDown(next);
-    const lines = withoutValues((await running).errors).split('\n').slice(-6).join('\n');
+    const lines = withoutValues((await running).errors)
+      .split('\n')
+      .slice(-6)
+      .join('\n');
     const remedy = `Install what it lacks for ${next.version}, or correct the present configuration`;
     throw new Error(`PostgreSQL ${next.version} does not start: ${lines}\n${remedy}`);
   }

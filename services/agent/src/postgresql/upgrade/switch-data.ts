@@ -80,7 +80,8 @@ export async function checkWayBack({ old }: UpgradedHost, end: string | undefine
   const wal = join(old.data, 'pg_wal');
   const refusal = whyNoWayBack({
     isAnother: isAnotherDatabase(foundIn(old), old.version, end),
-    isUsable: (await readControl(old)) !== undefined && readMark(old.data, false).state !== 'broken',
+    isUsable:
+      (await readControl(old)) !== undefined && readMark(old.data, false).state !== 'broken',
     emptied: [
       ...(newestTimeline(namesIn(wal)) === undefined ? [wal] : []),
       ...spaces.filter((space) => partsInTablespaces([space], old).length === 0).map(shown),

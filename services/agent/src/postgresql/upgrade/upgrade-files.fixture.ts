@@ -36,7 +36,14 @@ export function dataFiles(data: string, system = 7n): Files {
 
 export function upgradeOf({ next }: UpgradedHost): Upgrade {
   const roles = { primary: 'a', wayBack: '', inSync: [], moves: {} };
-  return { number: 1, stage: 'finishing', version: next.version, service: 'db', end: END, ...roles };
+  return {
+    number: 1,
+    stage: 'finishing',
+    version: next.version,
+    service: 'db',
+    end: END,
+    ...roles,
+  };
 }
 
 export class FileHost extends UpgradedHost {
@@ -47,8 +54,17 @@ export class FileHost extends UpgradedHost {
     const folder = realpathSync(mkdtempSync(join(tmpdir(), 'koi-upgrade-files-')));
     t.teardown(() => rmSync(folder, { recursive: true }));
     const layoutOf = (version: number, pathOf: (old: string) => string): Layout => {
-      const [data, configuration] = [join(folder, pathOf(old.data)), join(folder, pathOf(old.configuration))];
-      return { data, configuration, rules: `${configuration}/pg_hba.conf`, bin: '/nowhere', version };
+      const [data, configuration] = [
+        join(folder, pathOf(old.data)),
+        join(folder, pathOf(old.configuration)),
+      ];
+      return {
+        data,
+        configuration,
+        rules: `${configuration}/pg_hba.conf`,
+        bin: '/nowhere',
+        version,
+      };
     };
     const move = {
       old: layoutOf(15, (path) => path),

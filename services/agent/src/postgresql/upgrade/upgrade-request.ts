@@ -20,7 +20,14 @@ import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
 import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
 import { planMove } from './next-layout.ts';
 import { previewRemoval } from './old-files.ts';
-import { checkWayBack, cleanOld, keepOld, openNext, releaseOld, undoUpgrade } from './switch-data.ts';
+import {
+  checkWayBack,
+  cleanOld,
+  keepOld,
+  openNext,
+  releaseOld,
+  undoUpgrade,
+} from './switch-data.ts';
 import { tendUpgraded } from './tend-upgraded.ts';
 import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
 

@@ -22,7 +22,10 @@ export function tablespacesOf({ data }: Layout): ReadonlyMap<string, string> {
 }
 
 /** Each version has directories of its own in a tablespace. */
-export function partsInTablespaces(spaces: Iterable<string>, { version }: Layout): readonly string[] {
+export function partsInTablespaces(
+  spaces: Iterable<string>,
+  { version }: Layout,
+): readonly string[] {
   const form = new RegExp(`/PG_${version}_\\d+$`);
   return [...spaces].flatMap(pathsBelow).filter((path) => form.test(path));
 }
