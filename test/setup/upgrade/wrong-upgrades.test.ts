@@ -117,7 +117,7 @@ const WRONG: readonly (readonly [string, Use, Mistake, RegExp])[] = [
   [
     'starts the new version before the hosts store that',
     'upgrade',
-    (steps) => keepsOldStage(tellsNoStandby(steps)),
+    (steps) => without('require-version')(keepsOldStage(tellsNoStandby(steps))),
     /^the command is killed .* nobody takes writes/,
   ],
   [

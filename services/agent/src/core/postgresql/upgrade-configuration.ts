@@ -1,6 +1,6 @@
-// Reads the lines of PostgreSQL's configuration files as its own scanner does, and adapts a copy to the directories of
-// a new version. A text has one character for each byte, so every encoding survives.
-import { quoted } from './server-settings.ts';
+// Finds the paths in PostgreSQL's configuration files, and adapts a copy to the directories of a new version. A text
+// has one character for each byte, so every encoding survives.
+import { quoted, settingIn } from './server-settings.ts';
 import { type Directories, resolvePath } from './upgrade-paths.ts';
 
 export interface Parameter {
@@ -9,28 +9,15 @@ export interface Parameter {
   readonly value: string;
 }
 
-/** Only a line feed ends a line. A carriage return is white space, and the equals sign is optional. */
-const LINE = /^([ \t\r]*([\w.\x80-\xff]+)[ \t\r]*=?[ \t\r]*)('(?:[^'\\]|\\.|'')*'|[^ \t\r#']+)/s;
-
-const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
-
 export const INCLUDES = ['include', 'include_if_exists', 'include_dir'];
 
 /** The server resolves these from its data directory. */
 const FROM_THE_DATA = /^(ssl_\w+_(file|dir)|krb_server_keyfile|log_directory)$/;
 
-function unquoted(written: string): string {
-  if (!written.startsWith("'")) return written;
-  return written.slice(1, -1).replace(/''|\\([0-7]{1,3})|\\(.)/gs, (_, octal, letter = "'") => {
-    if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8) % 256);
-    return ESCAPES[letter] ?? letter;
-  });
-}
-
 export function parametersIn(text: string): readonly Parameter[] {
   return text.split('\n').flatMap((line) => {
-    const [, , name, written = ''] = LINE.exec(line) ?? [];
-    return name === undefined ? [] : { name: name.toLowerCase(), value: unquoted(written) };
+    const name = /^[ \t\r]*([\w.\x80-\xff]+)/.exec(line)?.[1]?.toLowerCase();
+    return name === undefined ? [] : { name, value: settingIn(line, name) ?? '' };
   });
 }
 
@@ -49,12 +36,9 @@ export function withAbsolutePaths(text: string, file: string, data: string): str
     const isInclude = INCLUDES.includes(name);
     if (value.startsWith('/') || !(isInclude || FROM_THE_DATA.test(name))) return undefined;
     if (!value.split('/').includes('..')) return undefined;
-    return resolvePath(isInclude ? `${file}/..` : data, value);
+    return `${name} = ${quoted(resolvePath(isInclude ? `${file}/..` : data, value))}`;
   };
-  const lines = text.split('\n').map((line) => {
-    const [path] = parametersIn(line).map(pinned);
-    return path === undefined ? line : line.replace(LINE, (_, start) => `${start}${quoted(path)}`);
-  });
+  const lines = text.split('\n').map((line) => parametersIn(line).map(pinned)[0] ?? line);
   return lines.join('\n');
 }
 

@@ -6,7 +6,7 @@ import {
   withAbsolutePaths,
   withNewPaths,
 } from './upgrade-configuration.ts';
-import { withoutValues } from './upgrade-messages.ts';
+import { restoreErrorsIn } from './upgrade-messages.ts';
 import { type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
 import {
   type Entry,
@@ -106,6 +106,7 @@ test("the archive needs the old version's WAL only up to its shutdown", (t) => {
   ];
   t.deepEqual(lackingInArchive(statuses, '0/8000028 in timeline 2', 2n ** 24n), [SEGMENT]);
   t.is(lackingInArchive(statuses, undefined, 2n ** 24n).length, 2);
+  t.is(lackingInArchive(['00000009.history.ready'], '0/8000028', 2n ** 24n).length, 1);
 });
 
 test('the old directory may have another database by the end of an upgrade', (t) => {
@@ -164,9 +165,9 @@ test('a copy of the configuration names the new directories, and the same files 
     ["archive_command = 'cp %p /backup/pg/data/%f'"],
     ["log_directory = '/pg/data2'"],
     ["ssl_key_file = 'server.key'"],
-    ["SSL_CERT_FILE '../tls/crt'\r", "SSL_CERT_FILE '/pg/tls/crt'\r"],
-    ["include '../all.conf' # all", "include '/etc/all.conf' # all"],
-    ["include '../pg/own.conf'", "include '/etc/pg-18/own.conf'"],
+    ["SSL_CERT_FILE '../tls/crt'\r", "ssl_cert_file = '/pg/tls/crt'"],
+    ["include '../all.conf' # all", "include = '/etc/all.conf'"],
+    ["include '../pg/own.conf'", "include = '/etc/pg-18/own.conf'"],
     ["external_pid_file = '/run/15-main.pid'", "external_pid_file = '/run/18-main.pid'"],
   ];
   for (const [line = '', expected = line] of rows) {
@@ -185,7 +186,6 @@ test("the copy of root's key is only for postgres", (t) => {
 
 test('a message of an upgrade quotes no value and no statement', (t) => {
   const lines = [
-    'LOG:  syntax error in file "/etc/pg/own.conf" line 3, near token "hunter2"',
     'FATAL:  invalid value for parameter "own.key": "hunter2"',
     'FATAL:  command "echo hunter2" failed',
     'ERROR:  invalid connection string syntax: missing "=" after "hunter2" in connection info string',
@@ -194,8 +194,8 @@ test('a message of an upgrade quotes no value and no statement', (t) => {
     "LINE 1: CREATE USER MAPPING FOR app SERVER other OPTIONS (password 'hunter2')",
     "Command was: CREATE SUBSCRIPTION one CONNECTION 'password=hunter2'",
   ];
-  t.notRegex(withoutValues(lines.join('\n')), /hunter2/);
-  t.regex(withoutValues(lines.join('\n')), /own\.conf" line 3.*own\.key/s);
-  const harmless = 'FATAL:  could not access file "pg_cron": No such file or directory';
-  t.is(withoutValues(harmless), harmless);
+  t.notRegex(restoreErrorsIn(lines.join('\n')).join(), /hunter2/);
+  t.deepEqual(restoreErrorsIn('psql:<stdin>:9: ERROR:  column "op_bytes" does not exist'), [
+    'column op_bytes does not exist',
+  ]);
 });

@@ -1,14 +1,17 @@
-// Removes from the messages of PostgreSQL's programs the parts that may quote a password: statements, values and
-// commands. The names of settings, files and objects stay, since the administrator needs them.
+// What an upgrade passes on of the errors of a restore. Its statements have the passwords of roles, user mappings and
+// subscriptions. The administrator needs the name of the object that fails.
+import { harmlessPart } from './harmless-text.ts';
+
+const OBJECT =
+  /\b(column|relation|type|function|extension|collation|role|schema|database|language|method|locale|name:) "([\w .-]+)"/g;
 
 /** These lines repeat a statement, or a part of one. */
-const STATEMENT = /\b(STATEMENT|QUERY|CONTEXT|LINE \d+|Command was):/;
+const STATEMENT = /^\s|\b(STATEMENT|QUERY|CONTEXT|DETAIL|LINE \d+|Command was):/;
 
-/** A value follows each of these. */
-const BEFORE_A_VALUE =
-  /(near token|at or near|\bcommand(?= ")|connection string syntax:|option "[^"]*":|:(?= ")) .*/s;
-
-export function withoutValues(text: string): string {
-  const lines = text.split('\n').filter((line) => !STATEMENT.test(line));
-  return lines.map((line) => line.replace(BEFORE_A_VALUE, '$1 ...')).join('\n');
+export function restoreErrorsIn(log: string): readonly string[] {
+  return log.split('\n').flatMap((line) => {
+    const [, start = '', message] = /^(.*?)\b(?:ERROR|FATAL): {2}(.*)$/.exec(line) ?? [];
+    if (message === undefined || STATEMENT.test(start)) return [];
+    return harmlessPart(message.replace(OBJECT, '$1 $2'));
+  });
 }

@@ -1,8 +1,5 @@
 // Decides whether the directories of a server can be upgraded. All paths are absolute.
-
-export function isWithin(path: string, directory: string): boolean {
-  return path === directory || path.startsWith(`${directory.replace(/\/$/, '')}/`);
-}
+import { isWithin } from './spare-files.ts';
 
 /** Joins as PostgreSQL does for an included file: `..` removes the name before it, even that of a link. */
 export function resolvePath(directory: string, path: string): string {

@@ -1,6 +1,6 @@
 // Decides what a major upgrade may remove (A7). It removes a file of the old version only if PostgreSQL is known to
 // make such a file at that place, and the new version does not use it. Everything else stays.
-import { isWithin } from './upgrade-paths.ts';
+import { isWithin } from './spare-files.ts';
 import { offsetOf, SEGMENT_NAME, segmentName } from './wal-names.ts';
 
 const HEX = '[0-9A-F]';
@@ -72,7 +72,7 @@ export interface RemovalEvidence {
   readonly used: ReadonlySet<string>;
   /** The ids of the directories among these: a bind mount gives a directory a second path. */
   readonly usedIds: ReadonlySet<string>;
-  /** The segments that the archive lacks. */
+  /** The files of the WAL that the archive lacks. */
   readonly unarchived: ReadonlySet<string>;
 }
 
@@ -107,10 +107,9 @@ export function lackingInArchive(
   const offset = offsetOf(end?.split(' ')[0]);
   const last =
     offset === undefined ? undefined : segmentName(0, offset / segmentBytes, segmentBytes);
-  return statuses
-    .map((status) => status.replace(/\.ready$/, ''))
-    .filter((name) => SEGMENT_NAME.test(name))
-    .filter((name) => last === undefined || name.slice(8) < last.slice(8));
+  const isNeeded = (name: string) =>
+    last === undefined || !SEGMENT_NAME.test(name) || name.slice(8) < last.slice(8);
+  return statuses.flatMap((status) => /^(.+)\.ready$/.exec(status)?.[1] ?? []).filter(isNeeded);
 }
 
 /** What a data directory says of itself. A field is undefined if its file is missing. */

@@ -9,12 +9,14 @@ import { outputOf } from '../../io/programs.ts';
 import { now } from '../../io/waiting.ts';
 import { type LocalAddress, openLocal } from '../server/local-session.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
+import { shown } from './byte-paths.ts';
 import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
 import { previewRemoval } from './old-files.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
 import { withPrivateServer } from './private-server.ts';
 import { restoreSchema } from './trial-schema.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
+import { tablespacesOf } from './version-files.ts';
 
 const answerMax: Duration = 30_000;
 const MEGABYTE = 2 ** 20;
@@ -140,8 +142,14 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
     const removal = previewRemoval(host, undefined);
     await emptyNext(host);
     requireRoom(host, ROOM_LEAST + 2 * bytes);
+    const spaces = [...tablespacesOf(old).values()].map(shown).join(' and ');
+    const early = `unless it is the way back, it removes the old version's files in ${spaces} when the new one starts`;
     const losses = isPrimary ? await lossesOf(host) : [];
-    return { notes: [...notes, ...risks, ...losses], rehearsal, removal };
+    return {
+      notes: [...notes, ...risks, ...losses, ...(spaces === '' ? [] : [early])],
+      rehearsal,
+      removal,
+    };
   } finally {
     await removeNext(host);
   }

@@ -34,7 +34,7 @@ test('includes and links of a copy lead to the same files', async (t) => {
   const host = new FileHost(t, LAYOUT);
   host.write({
     'etc/15/main/postgresql.conf':
-      "include_if_exists '../all.conf' # f\xfcr alle\r\ninclude own\r\n",
+      "include_if_exists '../all.conf'\r\ninclude own # f\xfcr alle\r\n",
     'etc/15/main/own': `hba_file = '${host.old.rules}'`,
     'etc/15/main/server.key': '-> ../tls/key',
     'etc/15/tls/key': '',
@@ -44,7 +44,7 @@ test('includes and links of a copy lead to the same files', async (t) => {
   const copied = (name: string) => host.at(`etc/18/main/${name}`);
   t.is(
     readFileSync(copied('postgresql.conf'), 'latin1'),
-    `include_if_exists '${host.at('etc/15/all.conf')}' # f\xfcr alle\r\ninclude own\r\n`,
+    `include_if_exists = '${host.at('etc/15/all.conf')}'\ninclude own # f\xfcr alle\r\n`,
   );
   t.is(readFileSync(copied('own'), 'utf8'), `hba_file = '${host.next.rules}'`);
   t.is(realpathSync(copied('server.key')), host.at('etc/15/tls/key'));

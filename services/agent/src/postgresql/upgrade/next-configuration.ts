@@ -3,14 +3,13 @@ import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { withoutSetting } from '../../core/postgresql/server-settings.ts';
+import { isWithin } from '../../core/postgresql/spare-files.ts';
 import {
   modeOfCopy,
   pathsIn,
   withAbsolutePaths,
   withNewPaths,
 } from '../../core/postgresql/upgrade-configuration.ts';
-import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
-import { isWithin } from '../../core/postgresql/upgrade-paths.ts';
 import { isMadeByServer } from '../../core/postgresql/upgrade-removal.ts';
 import { realPathOf } from '../../io/data-directory.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
@@ -142,8 +141,7 @@ export async function dropUnknownSettings({ next }: UpgradedHost): Promise<reado
     });
     if (found.length === 0) {
       const remedy = 'Correct the present configuration, so that both versions accept it';
-      const why = withoutValues(errors);
-      throw new Error(`PostgreSQL ${next.version} refuses the configuration: ${why}\n${remedy}`);
+      throw new Error(`PostgreSQL ${next.version} refuses the configuration: ${errors}\n${remedy}`);
     }
     for (const [, name, file = '', number] of found) {
       const lines = (textOf(file, 'latin1') ?? '').split('\n');

@@ -1,10 +1,12 @@
 // Tests on real files what the end of an upgrade removes, also in layouts that only earlier releases have accepted.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { bytesOf } from './byte-paths.ts';
 import { previewRemoval, removeOld } from './old-files.ts';
 import { openNext } from './switch-data.ts';
 import { dataFiles, END, FileHost, upgradeOf } from './upgrade-files.fixture.ts';
+
+const USED = 'the new version uses it, or its configuration names it';
 
 test('all files of the old version go, with their parts on other disks', async (t) => {
   const host = new FileHost(t, { data: '15/main', configuration: 'etc/15/main' });
@@ -45,7 +47,7 @@ test('a tablespace in the old data directory keeps the tables of the new version
     'data-18/pg_tblspc/16400': '-> /data/space',
   });
   const { kept } = await removeOld(host, END);
-  t.deepEqual(kept, [{ path: host.at('data/space'), reason: 'the new version uses it' }]);
+  t.deepEqual(kept, [{ path: host.at('data/space'), reason: USED }]);
   t.deepEqual(host.files(), ['data-18/pg_tblspc/16400', 'data/space/PG_18_202506291/5/16401']);
 });
 
@@ -54,7 +56,7 @@ test('the new data stay if they lie in the old configuration', async (t) => {
   const next = { ...dataFiles('main/data-18'), 'main/data-18.koi': 'good' };
   host.write({ ...dataFiles('main/data'), 'main/postgresql.conf': '', ...next });
   const { kept } = await removeOld(host, END);
-  t.deepEqual(kept, [{ path: host.at('main/data-18'), reason: 'the new version uses it' }]);
+  t.deepEqual(kept, [{ path: host.at('main/data-18'), reason: USED }]);
   t.deepEqual(host.files(), Object.keys(next).toSorted());
 });
 
@@ -111,4 +113,33 @@ test('the switch to the new data can be repeated after the old ones are gone', a
   const host = new FileHost(t, { data: '15/main', configuration: '15/main' });
   host.write({ ...dataFiles('18/main'), '18/main.koi': 'good' });
   await t.notThrowsAsync(openNext(host, upgradeOf(host)));
+});
+
+test('a host that copies the new primary keeps its own files, and empties its tablespaces', async (t) => {
+  const host = new FileHost(t, { data: '15/main', configuration: '15/main' });
+  host.write({
+    ...dataFiles('15/main'),
+    '15/main/server.key': 'own',
+    '15/main/pg_tblspc/16400': '-> /space',
+    'space/PG_15_202209061/5/16401': '',
+    'bin/postgres': '#!/bin/sh',
+  });
+  chmodSync(host.at('bin/postgres'), 0o755);
+  await openNext(host, upgradeOf(host));
+  t.is(readFileSync(host.at('18/main/server.key'), 'utf8'), 'own');
+  t.deepEqual(host.files('space'), []);
+});
+
+test('linked data leave nothing of the old version in a tablespace, where it would prevent a rewind', async (t) => {
+  const host = new FileHost(t, { data: '15/main', configuration: '15/main' });
+  host.write({
+    ...dataFiles('15/main'),
+    ...dataFiles('18/main'),
+    '15/main.koi-upgrade/complete': '',
+    '15/main/pg_tblspc/16400': '-> /space',
+    'space/PG_15_202209061/5/16401': '',
+    'space/PG_18_202506291/5/16401': '',
+  });
+  await openNext(host, upgradeOf(host));
+  t.deepEqual(host.files('space'), ['space/PG_18_202506291/5/16401']);
 });

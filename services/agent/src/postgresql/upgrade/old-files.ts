@@ -39,7 +39,7 @@ import {
 } from './version-files.ts';
 
 const REASONS: Readonly<Record<Reason | 'foreign', string>> = {
-  used: 'the new version uses it',
+  used: 'the new version uses it, or its configuration names it',
   unknown: 'koi does not know it',
   mounted: 'it is a mount point',
   unarchived: 'the archive lacks it',
@@ -195,7 +195,6 @@ async function removeSpare({ root, spare }: Finding): Promise<void> {
   if (isOwn) await removeIfEmpty(bytesOf(root.path));
 }
 
-/** Makes room for a copy, which needs empty tablespaces. */
 export async function removeFromTablespaces(
   host: UpgradedHost,
   end: string | undefined,

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Layout } from '@koi/lib/services/major-upgrade';
-import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
+import { restoreErrorsIn } from '../../core/postgresql/upgrade-messages.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { PRIVATE_PORT, privateSettings, privateSockets, UNLIMITED } from './private-server.ts';
@@ -12,7 +12,7 @@ import type { UpgradedHost } from './upgraded-host.ts';
 const LINES_MAX = 12;
 
 /** pg_upgrade learns that the old server runs by starting another one, which fails on its lock file. */
-const IS_FINDING = /(ERROR|FATAL): {2}(?!.*"postmaster\.pid" already exists)/;
+const EXPECTED = /"postmaster\.pid" already exists/;
 
 async function optionsOf(host: UpgradedHost, layout: Layout): Promise<string> {
   const settings = await privateSettings(host, layout);
@@ -25,8 +25,10 @@ function findingsIn(data: string): readonly string[] {
   if (namesIn(directory).length === 0) return [];
   return readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     if (!/\.(txt|log)$/.test(name)) return [];
-    const lines = (textOf(join(directory, name)) ?? '').split('\n').filter(Boolean);
-    const told = name.endsWith('.txt') ? lines : lines.filter((one) => IS_FINDING.test(one));
+    const text = textOf(join(directory, name)) ?? '';
+    const told = name.endsWith('.txt')
+      ? text.split('\n').filter(Boolean)
+      : restoreErrorsIn(text).filter((one) => !EXPECTED.test(one));
     return told.slice(0, LINES_MAX);
   });
 }
@@ -52,6 +54,6 @@ export async function runPgUpgrade(host: UpgradedHost, mode: 'check' | 'convert'
   if (succeeded) return;
   const said = `${out}\n${errors}`.split('\n').filter((line) => !/^(|-+|.*\sok\s*)$/.test(line));
   const lines = [...said.slice(-LINES_MAX), ...findingsIn(next.data)];
-  const why = withoutValues(lines.map((one) => one.trim()).join('\n'));
+  const why = lines.map((one) => one.trim()).join('\n');
   throw new Error(`pg_upgrade has failed:\n${why}`);
 }

@@ -4,8 +4,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Layout } from '@koi/lib/services/major-upgrade';
+import { fatalMessagesIn } from '../../core/postgresql/harmless-text.ts';
 import { FIXED, type ServerSettings } from '../../core/postgresql/server-settings.ts';
-import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
 import { replaceText } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
@@ -53,7 +53,11 @@ export async function privateSettings(host: UpgradedHost, layout: Layout): Promi
           ['archive_library', ''],
           ['wal_keep_size', '1TB'],
         ] as const)
-      : ([['archive_mode', 'off']] as const)),
+      : ([
+          ['archive_mode', 'off'],
+          // An extension's worker could write to the tables that the old data share.
+          ['max_worker_processes', '0'],
+        ] as const)),
     ['synchronous_standby_names', ''],
     ['logging_collector', 'off'],
     ['log_destination', 'stderr'],
@@ -92,10 +96,7 @@ export async function withPrivateServer<Value>(
   await becomesTrue(() => hasEnded || isReady(), { limit: startMax, signal: ALONE.signal });
   if (!isReady()) {
     await shutDown(next);
-    const lines = withoutValues((await running).errors)
-      .split('\n')
-      .slice(-6)
-      .join('\n');
+    const lines = fatalMessagesIn((await running).errors).join('; ');
     const remedy = `Install what it lacks for ${next.version}, or correct the present configuration`;
     throw new Error(`PostgreSQL ${next.version} does not start: ${lines}\n${remedy}`);
   }

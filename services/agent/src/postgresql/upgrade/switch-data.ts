@@ -17,6 +17,7 @@ import { PROCESS_NAMES } from '../server/postmaster.ts';
 import { hasData, placesIn } from '../server/server-places.ts';
 import { shown } from './byte-paths.ts';
 import { requireOwnNext } from './next-claim.ts';
+import { copyHostFiles, dropUnknownSettings } from './next-configuration.ts';
 import { emptyNext, moveWal, removeNext, syncHost } from './next-data.ts';
 import { removeFromTablespaces, removeOld } from './old-files.ts';
 import { privateSockets } from './private-server.ts';
@@ -55,14 +56,18 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
     await writeMark(next.data, { state: 'good', role: 'standby' }, ALONE);
   } else if (!host.isOpen) {
     await emptyNext(host);
+    // The copy keeps these.
+    await copyHostFiles(host);
+    await dropUnknownSettings(host);
     await moveWal(host);
-    // A copy needs empty tablespaces. These data are neither the primary's nor the way back.
-    if (tablespacesOf(old).size > 0) {
-      await writeMark(old.data, { state: 'broken' }, ALONE);
-      await removeFromTablespaces(host, end);
-    }
     await syncHost(host);
     await writeMark(next.data, { state: 'broken' }, ALONE);
+  }
+  // A copy needs empty tablespaces, and a rewind those of one version. These old data are not the way back.
+  if (tablespacesOf(old).size > 0) {
+    await writeMark(old.data, { state: 'broken' }, ALONE);
+    await removeFromTablespaces(host, end);
+    await syncHost(host);
   }
   await replace(host, old, next);
 }

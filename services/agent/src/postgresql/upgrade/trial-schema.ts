@@ -4,7 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { withoutValues } from '../../core/postgresql/upgrade-messages.ts';
+import { harmlessPart } from '../../core/postgresql/harmless-text.ts';
+import { restoreErrorsIn } from '../../core/postgresql/upgrade-messages.ts';
 import { type LocalAddress, openLocal } from '../server/local-session.ts';
 import { textsFrom } from '../server/server-questions.ts';
 import { UNLIMITED } from './private-server.ts';
@@ -46,9 +47,7 @@ async function restorePart(
     once(restore, 'exit'),
   ]);
   if (restoreCode !== 0) {
-    // Warnings may precede the error.
-    const last = restoreErrors.slice(Math.max(0, restoreErrors.lastIndexOf('ERROR:')));
-    const why = withoutValues(last).trim();
+    const why = restoreErrorsIn(restoreErrors).at(-1) ?? harmlessPart(restoreErrors.trim());
     const remedy = `Change or drop that object in the database ${database}, or install what it needs`;
     throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
   }

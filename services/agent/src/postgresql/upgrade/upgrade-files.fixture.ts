@@ -62,7 +62,7 @@ export class FileHost extends UpgradedHost {
         data,
         configuration,
         rules: `${configuration}/pg_hba.conf`,
-        bin: '/nowhere',
+        bin: join(folder, 'bin'),
         version,
       };
     };
