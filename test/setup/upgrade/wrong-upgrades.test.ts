@@ -118,7 +118,7 @@ const WRONG: readonly (readonly [string, Use, Mistake, RegExp])[] = [
     'starts the new version before the hosts store that',
     'upgrade',
     (steps) => without('require-version')(keepsOldStage(tellsNoStandby(steps))),
-    /^the command is killed .* nobody takes writes/,
+    /^the command is killed .* may have taken writes/,
   ],
   [
     'goes back without a demotion',
