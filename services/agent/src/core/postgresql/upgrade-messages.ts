@@ -2,8 +2,8 @@
 // subscriptions. The administrator needs the name of the object that fails.
 import { harmlessPart } from './harmless-text.ts';
 
-const OBJECT =
-  /\b(column|relation|type|function|extension|collation|role|schema|database|language|method|locale|name:) "([\w .-]+)"/g;
+const NOUNS = 'column|relation|type|function|extension|collation|role|schema|database|locale|name:';
+const OBJECT = new RegExp(`\\b(${NOUNS}) "([\\w .-]+)"`, 'g');
 
 /** These lines repeat a statement, or a part of one. */
 const STATEMENT = /^\s|\b(STATEMENT|QUERY|CONTEXT|DETAIL|LINE \d+|Command was):/;

@@ -39,12 +39,12 @@ export function whyNotUpgradable({
   for (const { data, configuration } of [old, next]) {
     if (data === configuration || !overlap(data, configuration)) continue;
     return (
-      `one of ${configuration} and ${data} lies in the other. Move postgresql.conf and its files ` +
+      `one of ${configuration} and ${data} is inside the other. Move postgresql.conf and its files ` +
       'into the data directory itself or into a separate directory, and set configuration: in the service'
     );
   }
   for (const directory of [old.data, old.configuration]) {
-    const inside = (path: string) => `${path} lies in ${directory}, which the upgrade replaces`;
+    const inside = (path: string) => `${path} is inside ${directory}, which the upgrade replaces`;
     const space = tablespaces.find((one) => isWithin(one, directory));
     if (space !== undefined)
       return `the tablespace in ${inside(space)}. Move its tables to another tablespace, and drop it`;

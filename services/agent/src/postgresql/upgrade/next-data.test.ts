@@ -42,6 +42,6 @@ test('a tablespace that a link puts into the data directory is refused before an
     'data/inner/one': '',
   });
   const before = host.files();
-  await t.throwsAsync(claimNext(host), { message: /^the tablespace in \S+data\/inner lies in/ });
+  await t.throwsAsync(claimNext(host), { message: /^the tablespace in \S+data\/inner is inside/ });
   t.deepEqual(host.files(), before);
 });
