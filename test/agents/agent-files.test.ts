@@ -56,6 +56,19 @@ for (const name of names) {
     t.is(agent, join(folder, name));
   });
 
+  for (const setting of settings.filter(({ type }) => type === 'number')) {
+    test(`${name}: ${setting.name} has a range`, async (t) => {
+      const read = (value: unknown) =>
+        parseServiceFile(`${setting.name}: ${value}\n${example}`, 'service.yaml', folder);
+      const beyond = setting.name === 'port' ? ['0', '65536', '543210'] : [];
+      for (const value of ['54.32', '-5432', ...beyond]) {
+        const message = new RegExp(`^service.yaml:1:\\d+: ${setting.name}: must be a whole number`);
+        await t.throwsAsync(read(value), { message });
+      }
+      await t.notThrowsAsync(read(setting.default ?? setting.example));
+    });
+  }
+
   test(`${name}: its scripts are executable`, (t) => {
     for (const [file, text] of texts) {
       const runnable = (statSync(join(folder, name, file)).mode & 0o111) !== 0;

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ConfigError, describeProblem } from '../config/config-error.ts';
 import { AGENT_FILE } from '../settings/agent-file.ts';
 import { TRAITS_FILE } from '../settings/agent-traits.ts';
+import { RANGES_FILE } from '../settings/number-ranges.ts';
 import { readServiceFile, SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
 import { ABSENT, printOf } from './script-fingerprint.ts';
 import type { FolderEntry } from './service-place.ts';
@@ -68,7 +69,7 @@ export class KnownSettings {
 }
 
 async function printsWith(print: string, { agent }: ServiceSettings): Promise<string> {
-  const files = agent === '' ? [] : [AGENT_FILE, TRAITS_FILE];
+  const files = agent === '' ? [] : [AGENT_FILE, TRAITS_FILE, RANGES_FILE];
   return [print, ...(await Promise.all(files.map((file) => printOf(join(agent, file)))))].join(' ');
 }
 

@@ -62,6 +62,30 @@ test('an agent says which settings need a restart, and when its standby is idle'
   t.true((await read(t, 'agent: proxy\nunit: a\nmode: tcp\n', agents)).isIdleStandby);
 });
 
+test('an agent says which numbers are whole, and their limits', async (t) => {
+  const agents = makeAgents(t);
+  const limit = (text: string) => writeFileSync(join(agents, 'proxy/ranges.yaml'), text);
+  const service = (workers: string) => `agent: proxy\nunit: a\nworkers: ${workers}\n`;
+  limit('workers: { from: 1, to: 64 }\n');
+  for (const workers of ['1', '64', '"8"', '08', '8.0']) {
+    await t.notThrowsAsync(read(t, service(workers), agents));
+  }
+  for (const workers of ['0', '65', '-8', '2.5', '6.000']) {
+    t.deepEqual(await refused(t, service(workers), agents), [
+      `3:10: workers: must be a whole number from 1 to 64, like 4, not ${workers}`,
+    ]);
+  }
+  limit('workers: { from: 1 }\n');
+  t.deepEqual(await refused(t, service('0'), agents), [
+    '3:10: workers: must be a whole number of at least 1, like 4, not 0',
+  ]);
+  limit('unit: { from: 1 }\nworkers: { from: 2, to: 1 }\n');
+  t.deepEqual(await refused(t, service('1'), agents), [
+    `${agents}/proxy/ranges.yaml:1:1: unit: is not a number in agent.yaml`,
+    `${agents}/proxy/ranges.yaml:2:10: workers: must not end before it starts: swap from and to`,
+  ]);
+});
+
 test('what a database cannot do is refused with cause and remedy', async (t) => {
   const agents = findAgentsFolder();
   const redis = 'agent: redis\npassword-file: /password\nread-replicas: [d]\n';

@@ -11,6 +11,7 @@ import { ConfigSource } from '../config/config-source.ts';
 import { duration, integer, optionalSection, section } from '../config/config-value.ts';
 import { type Agent, agentNames, readAgent } from './agent-file.ts';
 import { type AgentTraits, readTraits } from './agent-traits.ts';
+import { readRanges } from './number-ranges.ts';
 import { readChoice, valueSchema, variableOf } from './setting.ts';
 
 /** The name of this file in a service's directory. */
@@ -84,8 +85,9 @@ export async function parseServiceFile(written: string, file: string, agents: st
   const folder = dirname(file);
   const traits = agent && (await readTraits(agent.folder, settings));
   checkRefusals(source, settings, traits?.refuses);
+  const ranges = agent && (await readRanges(agent.folder, settings));
   const own = settings.map((setting) => {
-    const schema = valueSchema(setting, folder);
+    const schema = valueSchema({ ...setting, range: ranges?.get(setting.name) }, folder);
     return [setting.name, setting.required ? v.optional(schema, '') : v.optional(schema)] as const;
   });
   const schema = section({ ...Object.fromEntries(own), ...COMMON });

@@ -42,7 +42,15 @@ export const settingSchema = section({
   example: v.optional(v.unknown()),
 });
 
-type ValueRule = Readonly<v.InferOutput<typeof settingSchema>>;
+/** Whole numbers, with both limits included. */
+export interface NumberRange {
+  readonly from: number;
+  readonly to?: number | undefined;
+}
+
+interface ValueRule extends Readonly<v.InferOutput<typeof settingSchema>> {
+  readonly range?: NumberRange | undefined;
+}
 
 export interface Setting extends ValueRule {
   readonly name: string;
@@ -82,11 +90,9 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
         /[^\P{Cc}\n\t]/u.test(text) ? undefined : text,
       );
     case 'number':
-      return textBy(`a number${like || ', like 10'}`, (text) => {
-        const number = text.trim() === '' ? Number.NaN : Number(text);
-        const isExact = Math.abs(number) <= Number.MAX_SAFE_INTEGER;
-        return isExact && /^-?\d+(\.\d+)?$/.test(String(number)) ? String(number) : undefined;
-      });
+      return rule.range === undefined
+        ? textBy(`a number${like || ', like 10'}`, (text) => numberIn(text)?.toString())
+        : wholeNumber(rule.range, likeOf({ example: rule.example ?? rule.default }));
     case 'duration':
       return mapped(duration(0), (time) => String(Math.round(time)));
     case 'boolean':
@@ -105,6 +111,22 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
       return textBy(`${what}${like || `, like ${usual}`}`, (text) => ipAddress(text, rule.prefix));
     }
   }
+}
+
+function numberIn(text: string): number | undefined {
+  const number = text.trim() === '' ? Number.NaN : Number(text);
+  const isExact = Math.abs(number) <= Number.MAX_SAFE_INTEGER;
+  return isExact && /^-?\d+(\.\d+)?$/.test(String(number)) ? number : undefined;
+}
+
+function wholeNumber({ from, to }: NumberRange, like: string) {
+  const limits = to === undefined ? `of at least ${from}` : `from ${from} to ${to}`;
+  return textBy(`a whole number ${limits}${like}`, (text) => {
+    const number = numberIn(text) ?? Number.NaN;
+    // In many countries 6.000 is six thousand.
+    const isWhole = Number.isInteger(number) && !/\.\d{3}/.test(text);
+    return isWhole && number >= from && number <= (to ?? number) ? String(number) : undefined;
+  });
 }
 
 /** A schema for a text; `read` returns undefined if it is not `what`. */
