@@ -1,6 +1,6 @@
 // Tests that the agent `redis` never ignores data on disk when it starts a server, even after changes of the
 // configuration, and that no empty server replaces data.
-import { existsSync, readFileSync, renameSync, truncateSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
@@ -47,6 +47,18 @@ test('no write is lost if appendonly changes in the configuration and the power 
   trial.cut('a');
   trial.begin();
   t.is(get(), '3', 'the log is older');
+});
+
+test('koi reads the configuration and the password as Redis and people do', (t) => {
+  const trial = new RedisTrial(t);
+  const { folder } = trial.files;
+  writeFileSync(join(folder, 'password'), `\ufeff${process.env['REDISCLI_AUTH']}\r\n`);
+  trial.files.configure('a', 'appendonly no\r\nINCLUDE "l?cal\\x20.conf"\r');
+  const lines = "# caf\xe9\r\nAppendOnly 'YES'\r\nbind \"-::1\" \"127.0.0.1\"\r\n";
+  writeFileSync(join(folder, 'a', 'local .conf'), lines, 'latin1');
+  trial.begin();
+  t.is(infoOf(network, 'a', 'aof_enabled'), '1');
+  t.is(ask(network, 'a', 'config', 'get', 'bind'), 'bind\n-::1 127.0.0.1');
 });
 
 test('without the commands CONFIG and ECHO the log is written before the server is used', (t) => {

@@ -63,13 +63,9 @@ function strayIn(directory: string): string | undefined {
   return files.find((file) => !basename(file).startsWith('temp-') && hasData(file));
 }
 
-export function directoryIn(configuration: Configuration): string {
-  return resolve(configuration.get('dir') ?? '.');
-}
-
 /** `usual`: the package's directory, in which the data may be, too. */
 export function diskDataOf(configuration: Configuration, usual: string | undefined): DiskData {
-  const directory = directoryIn(configuration);
+  const { directory } = configuration;
   const dump = join(directory, configuration.get('dbfilename') ?? 'dump.rdb');
   // Redis 6.2 has a single log file, which later versions move to a directory with several.
   const log = join(directory, configuration.get('appendfilename') ?? 'appendonly.aof');
@@ -86,7 +82,7 @@ export function diskDataOf(configuration: Configuration, usual: string | undefin
 
 /** None if the server writes to koi's log anyway. */
 export function lastWarnings(configuration: Configuration): readonly string[] {
-  const file = resolve(directoryIn(configuration), configuration.get('logfile') ?? '');
+  const file = resolve(configuration.directory, configuration.get('logfile') ?? '');
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
   const lines = partOf(file, -LOG_END, LOG_END).toString().split('\n');
   return lines.filter((line) => line.includes(' # ')).slice(-WARNINGS);

@@ -4,7 +4,7 @@ import type { DiskData } from '../core/redis/disk-data.ts';
 import type { Task } from '../io/database.ts';
 import { mayAccess } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
-import { directoryIn, diskDataOf } from './data-files.ts';
+import { diskDataOf } from './data-files.ts';
 import { configurationIn } from './redis-configuration.ts';
 import { RedisConnection, unansweredBy } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
@@ -16,6 +16,16 @@ export function inspectHost({ settings }: RedisInstance, task: Task): void {
   if (password === '') throw new Error(`${passwordFile} has no password in its first line`);
   if (!mayAccess(file, 'read')) throw new Error(`${userInfo().username} cannot read ${file}`);
   const configuration = configurationIn(file);
+  // Without a look at the files, koi might start an empty server, which would overwrite them.
+  if (!mayAccess(configuration.directory, 'read')) {
+    throw new Error(
+      `${userInfo().username} cannot read the directory ${configuration.directory}: ` +
+        `check its owner and mode, and dir in ${file}, which must be in UTF-8`,
+    );
+  }
+  if (password.includes('\ufffd')) {
+    task.say(`clients cannot log in with the password of ${passwordFile}: save that file as UTF-8`);
+  }
   if ((configuration.get('requirepass') ?? password) !== password) {
     task.say(`requirepass in ${file} has no effect: clients need the password of ${passwordFile}`);
   }
@@ -43,7 +53,7 @@ export async function inspectDisk(instance: RedisInstance, task: Task): Promise<
   if (
     !(await task.asRoot(
       'has-no-rival',
-      directoryIn(configuration),
+      configuration.directory,
       configuration.get('port') ?? '6379',
     ))
   ) {

@@ -1,33 +1,51 @@
 // Reads the host's own configuration of Redis, and makes the one with which koi starts the server.
-import { globSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync } from 'node:fs';
+import {
+  type ConfigurationFiles,
+  type ConfigurationLine,
+  configurationLinesIn,
+} from '../core/redis/configuration-lines.ts';
 import { loginSettings, roleSettings } from '../core/redis/decided-settings.ts';
 import { NOBODY, type RedisSettings } from '../core/redis/redis-snapshot.ts';
-import { mayAccess, textOf } from '../io/owned-files.ts';
-
-/** Files that include each other would have no end. */
-const DEPTH_MAX = 8;
 
 /** The addresses in `bind` at which koi reaches the server over loopback. */
 const LOOPBACK = /^-?(\*|0\.0\.0\.0|127\.0\.0\.1|localhost)$/;
 
-export type Configuration = ReadonlyMap<string, string>;
-
-/** The last value of each setting in a file and in those that it includes. */
-export function configurationIn(file: string): Configuration {
-  return new Map(linesIn(file, 0));
+export interface Configuration {
+  /** With one character for each byte. */
+  readonly lines: readonly ConfigurationLine[];
+  /** The directory with the server's files, with links resolved. */
+  readonly directory: string;
+  /** The last value of a setting. */
+  get(name: string): string | undefined;
 }
 
-function linesIn(file: string, depth: number): readonly (readonly [string, string])[] {
-  // The running server does not need it, and Redis itself complains at its next start.
-  if (!mayAccess(file, 'read')) return [];
-  const lines = (textOf(file) ?? '').matchAll(/^[ \t]*([a-z][\w-]*)[ \t]+(.*\S)/gim);
-  return [...lines].flatMap(([, word = '', rest = '']) => {
-    const [name, value] = [word.toLowerCase(), rest.replace(/^(["'])([^"']*)\1$/, '$2')];
-    if (name !== 'include' || depth === DEPTH_MAX) return [[name, value] as const];
-    return globSync(value)
-      .toSorted()
-      .flatMap((included) => linesIn(included, depth + 1));
-  });
+/** The running server does not need a file that cannot be read, and Redis itself complains at its next start. */
+function orElse<Value>(fallback: Value, path: string, read: (path: Buffer) => Value): Value {
+  try {
+    return read(Buffer.from(path, 'latin1'));
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) return fallback;
+    throw error;
+  }
+}
+
+const FILES: ConfigurationFiles = {
+  textOf: (path) => orElse(undefined, path, (bytes) => readFileSync(bytes, 'latin1')),
+  namesIn: (path) => orElse([], path, (bytes) => readdirSync(bytes, 'latin1')),
+  realPathOf: (path) => orElse(path, path, (bytes) => realpathSync.native(bytes, 'latin1')),
+};
+
+/** The text of which each character is a byte in UTF-8. */
+export function decoded(bytes: string): string {
+  return Buffer.from(bytes, 'latin1').toString();
+}
+
+/** A file with those that it includes. */
+export function configurationIn(file: string): Configuration {
+  const { lines, directory } = configurationLinesIn(Buffer.from(file).toString('latin1'), FILES);
+  const values = new Map(lines.map((line) => [line.name, decoded(line.values.join(' '))]));
+  return { lines, directory: decoded(directory), get: (name) => values.get(name) };
 }
 
 export function wantsLog(configuration: Configuration): boolean {
@@ -42,7 +60,8 @@ function quoted(text: string): string {
 /** koi's settings follow the host's own. They are in no file, since they have the password. */
 export function configurationText(settings: RedisSettings, writesLog: boolean): string {
   const bind = configurationIn(settings.configuration).get('bind') ?? '* -::*';
-  const hasLoopback = bind.split(/[\s"']+/).some((address) => LOOPBACK.test(address));
+  const addresses = bind.split(' ').filter((address) => address !== '');
+  if (!addresses.some((address) => LOOPBACK.test(address))) addresses.push('127.0.0.1');
   const decided = [
     ['requirepass', settings.password] as const,
     ...loginSettings(settings),
@@ -53,7 +72,7 @@ export function configurationText(settings: RedisSettings, writesLog: boolean): 
     'daemonize no',
     'supervised no',
     `port ${settings.port}`,
-    `bind ${bind}${hasLoopback ? '' : ' 127.0.0.1'}`,
+    `bind ${addresses.map(quoted).join(' ')}`,
     `replicaof ${NOBODY.address} ${NOBODY.port}`,
     `appendonly ${writesLog ? 'yes' : 'no'}`,
     ...decided.map(([name, value]) => `${name} ${quoted(value)}`),
