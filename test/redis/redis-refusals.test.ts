@@ -30,6 +30,26 @@ test('wrong settings are refused at the start', (t) => {
   t.regex(second.said, /^port 6379 is taken: /);
 });
 
+test('a line that Redis refuses is named, and no password in it is repeated', async (t) => {
+  const trial = new RedisTrial(t);
+  const { folder } = trial.files;
+  const file = join(folder, 'wrong.conf');
+  for (const [lines, sentence] of [
+    ['requirepass hunter hunter', /wrong\.conf:2: Redis refuses this line: wrong number of /],
+    ['user app on hunter', /wrong\.conf:2: Redis refuses this line\. Correct it/],
+    ['user app on >pass +hunter', /koi leaves out a line about ACLs/],
+    ['user app on >pass +hunter\nlogfile ""', /koi leaves out a line about ACLs/],
+  ] as const) {
+    writeFileSync(file, `include ${folder}/a.conf\n${lines}\n`);
+    const before = trial.logOf('a').length;
+    t.is(trial.run('a', 'start', { configuration: file }).code, 1);
+    await trial.until(`${sentence}`, () => sentence.test(trial.logOf('a').slice(before)));
+  }
+  t.notRegex(trial.logOf('a'), /hunter/);
+  t.is(trial.run('a', 'stop').code, 0);
+  await trial.until('no process is left', () => trial.processesOf('a').length === 0);
+});
+
 test('a server that runs with the same configuration on another port is refused', async (t) => {
   const trial = new RedisTrial(t);
   trial.files.configure('a', 'port 6380');

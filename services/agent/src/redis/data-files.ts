@@ -1,9 +1,10 @@
-// Finds the files with a server's data, and the last warnings in its log.
+// Finds the files with a server's data, and its last warnings and errors.
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import type { DataFile, DiskData } from '../core/redis/disk-data.ts';
+import { publicErrors, publicLogLine } from '../core/redis/public-texts.ts';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
-import type { Configuration } from './redis-configuration.ts';
+import { type Configuration, decoded } from './redis-configuration.ts';
 
 /** A file without keys is shorter. */
 const EMPTY_MAX = 4_096;
@@ -80,10 +81,17 @@ export function diskDataOf(configuration: Configuration, usual: string | undefin
   };
 }
 
-/** None if the server writes to koi's log anyway. */
-export function lastWarnings(configuration: Configuration): readonly string[] {
-  const file = resolve(configuration.directory, configuration.get('logfile') ?? '');
-  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return [];
-  const lines = partOf(file, -LOG_END, LOG_END).toString().split('\n');
-  return lines.filter((line) => line.includes(' # ')).slice(-WARNINGS);
+function endOf(file: string): string {
+  const isFile = statSync(file, { throwIfNoEntry: false })?.isFile();
+  return isFile ? partOf(file, -LOG_END, LOG_END).toString('latin1') : '';
+}
+
+/** `errors` has the server's error output. Its log adds nothing if it goes to koi's log anyway. */
+export function lastWarnings(configuration: Configuration, errors: string): readonly string[] {
+  const log = endOf(resolve(configuration.directory, configuration.get('logfile') ?? ''));
+  const warnings = log.split('\n').filter((line) => line.includes(' # '));
+  return [
+    ...warnings.slice(-WARNINGS).map(publicLogLine),
+    ...publicErrors(endOf(errors), configuration.lines).slice(-WARNINGS),
+  ].map(decoded);
 }

@@ -2,6 +2,7 @@
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { ErrorReply, RedisClient } from '@redis/client';
+import { publicReply } from '../core/redis/public-texts.ts';
 import { infoIn } from '../core/redis/redis-info.ts';
 import type { Answer, Endpoint, Silence, Unanswered } from '../core/redis/redis-snapshot.ts';
 
@@ -13,8 +14,7 @@ export class ServerError extends Error {
   readonly code: string;
 
   constructor(reply: string) {
-    // Redis repeats the arguments of a command that it does not know, and one of them may be the password.
-    super(reply.replace(/, with args beginning with.*/s, ''));
+    super(reply);
     this.code = reply.split(' ', 1)[0] ?? '';
   }
 }
@@ -78,7 +78,7 @@ export class RedisConnection implements Disposable {
     try {
       return await this.#client.sendCommand(words);
     } catch (error) {
-      throw error instanceof ErrorReply ? new ServerError(error.message) : error;
+      throw error instanceof ErrorReply ? new ServerError(publicReply(words, error.message)) : error;
     }
   }
 

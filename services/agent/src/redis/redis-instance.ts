@@ -17,8 +17,9 @@ import type { Login } from './redis-connection.ts';
  * - old-password: exists while it accepts an earlier one, too.
  * - source: the address that it was last told to follow.
  * - foreign: exists while it has the data of a server that is not koi's.
+ * - errors: its error output, in which it quotes a line of its configuration that it refuses.
  */
-type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign';
+type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign' | 'errors';
 
 export interface ServerProcess {
   readonly id: number;

@@ -2,16 +2,29 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import type { Duration } from '@koi/lib/base/time';
+import { LEFT_OUT, QUOTING_LINE } from '../core/redis/public-texts.ts';
 import type { Task } from '../io/database.ts';
 import { signalQuietly } from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
-import { configurationText } from './redis-configuration.ts';
+import { lastWarnings } from './data-files.ts';
+import { configurationIn, configurationText } from './redis-configuration.ts';
 import { hasEnded, type RedisInstance, statOf } from './redis-instance.ts';
 
 /** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
 const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
+
+/** Without `logfile`, the server writes to koi's log. This filter outlives the agent, and ends with the server. */
+async function startLogFilter() {
+  const filter = spawn('sed', ['-uE', `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`], {
+    detached: true,
+    stdio: ['pipe', 'inherit', 'inherit'],
+  });
+  await once(filter, 'spawn');
+  return filter.stdin;
+}
 
 /** A server that still runs is killed first. */
 export async function startServer(
@@ -22,24 +35,28 @@ export async function startServer(
   const { run, settings, agent } = instance;
   await stopServer(instance, 0, task);
   const text = configurationText(settings, writesLog);
+  await using errors = await open(run.pathOf('errors'), 'w');
   task.signal.throwIfAborted();
+  const hasOwnLog = Boolean(configurationIn(settings.configuration).get('logfile'));
+  const filter = hasOwnLog ? undefined : await startLogFilter();
   const server = spawn('/bin/sh', ['-c', LAUNCH, settings.program], {
     detached: true,
-    stdio: ['pipe', 'inherit', 'inherit'],
+    stdio: ['pipe', filter ?? 'inherit', errors.fd],
   });
+  filter?.destroy();
   await once(server, 'spawn');
   server.once('exit', () => agent.wake());
   // The next look finds a server that has ended before it has read everything.
-  server.stdin.on('error', () => {});
+  server.stdin?.on('error', () => {});
   try {
     const id = server.pid ?? 0;
     run.write('password', settings.password);
     run.write('loaded', `${Math.round(uptime() * 1_000)} ${writesLog ? 'yes' : 'no'}\n`);
     // From here on, a shell can find and kill it.
     run.write('server', `${id} ${statOf(id)?.start} ${id}\n`);
-    server.stdin.write(`\n${text}`);
+    server.stdin?.write(`\n${text}`);
   } finally {
-    server.stdin.end();
+    server.stdin?.end();
   }
 }
 
@@ -68,5 +85,10 @@ export async function stopServer(
       throw new Error(`process ${server.id} outlives SIGKILL`);
     }
   }
-  run.remove('server', 'loaded', 'password', 'old-password');
+  run.remove('server', 'loaded', 'password', 'old-password', 'errors');
+}
+
+export function tellErrors({ settings, run }: RedisInstance, task: Task): void {
+  const configuration = configurationIn(settings.configuration);
+  for (const line of lastWarnings(configuration, run.pathOf('errors'))) task.say(line);
 }

@@ -5,7 +5,6 @@ import type { RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import type { RedisFindings, RedisStep } from '../core/redis/redis-step.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import type { Environment } from '../io/stub-link.ts';
-import { lastWarnings } from './data-files.ts';
 import { inspectDisk, inspectHost } from './inspect-redis-host.ts';
 import {
   demote,
@@ -15,11 +14,10 @@ import {
   promote,
   writeLog,
 } from './redis-commands.ts';
-import { configurationIn } from './redis-configuration.ts';
 import { RedisInstance } from './redis-instance.ts';
 import { RedisObserver } from './redis-observer.ts';
 import { askPeer, waitForReplicas } from './redis-peers.ts';
-import { startServer, stopServer } from './redis-process.ts';
+import { startServer, stopServer, tellErrors } from './redis-process.ts';
 
 type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'ask-peer' | 'wait-for-replicas' }>;
 
@@ -59,7 +57,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
 
   async #change(step: Change, task: Task): Promise<unknown> {
     const instance = this.#instance;
-    const { connection, run, settings } = instance;
+    const { connection, run } = instance;
     switch (step.kind) {
       case 'inspect-host':
         return inspectHost(instance, task);
@@ -92,8 +90,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'drop-replicas':
         return await dropReplicas(instance, step.addresses);
       case 'tell-errors':
-        for (const line of lastWarnings(configurationIn(settings.configuration))) task.say(line);
-        return;
+        return tellErrors(instance, task);
     }
   }
 }
