@@ -1,6 +1,7 @@
 // Tests that the agent `redis` never ignores data on disk when it starts a server, even after changes of the
 // configuration, and that no empty server replaces data.
-import { existsSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
@@ -195,4 +196,70 @@ test('a replica counts as one even if its master dies before a status has seen i
   trial.seek();
   trial.run('b', 'status');
   t.regex(trial.dataOf('b'), /^\d+\.0$/, 'data from a disk have three numbers');
+});
+
+/** b has a write that a's copied files lack, and falls behind. Resolves with a function that restarts a with them. */
+async function leaveBehind(trial: RedisTrial, appendonly: string): Promise<() => void> {
+  const [data, copy] = [join(trial.files.folder, 'a'), join(trial.files.folder, 'copy')];
+  for (const host of hosts) trial.files.configure(host, `appendonly ${appendonly}`);
+  await trial.beginBoth();
+  ask(network, 'a', 'set', 'deed', '1');
+  ask(network, 'a', 'save');
+  cpSync(data, copy, { recursive: true });
+  // A dump has its time to the second.
+  await sleep(1_100);
+  ask(network, 'a', 'set', 'deed', '2');
+  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
+  ask(network, 'b', 'replicaof', '127.0.0.1', '0');
+  await trial.until('a is alone', () => trial.run('a', 'status').code === 90 && /-:/.test(trial.value));
+  await trial.until('a has saved', () => infoOf(network, 'a', 'rdb_bgsave_in_progress') === '0');
+  return () => {
+    trial.cut('a');
+    trial.files.wipe('a');
+    spawnSync('sh', ['-c', 'cp -r "$0"/. "$1" && chown -R redis: "$1"', copy, data]);
+    trial.seek();
+    trial.run('a', 'start');
+  };
+}
+
+for (const appendonly of ['no', 'yes']) {
+  test(`appendonly ${appendonly}: old files do not replace a replica that has fallen behind`, async (t) => {
+    const trial = new RedisTrial(t);
+    const setBack = await leaveBehind(trial, appendonly);
+    trial.cut('a');
+    t.is(trial.run('a', 'start').code, 0);
+    t.deepEqual(trial.promote('a'), { code: 0, said: '' });
+    t.is(get(), '2', 'its own files have all that b has');
+    trial.run('a', 'status');
+    setBack();
+    t.regex(await trial.untilCheck('a', 'newest-data', 'failed'), /older data than b has/);
+    t.regex(trial.promote('a').said, /--accept-loss$/);
+    t.is(trial.run('a', 'promote', {}, { KOI_EPOCH: '3' }).code, 94);
+    t.is(ask(network, 'b', 'get', 'deed'), '2');
+    trial.cut('b');
+    t.is(trial.run('a', 'stop').code, 0);
+    t.is(trial.run('a', 'start').code, 0);
+    t.regex(await trial.untilCheck('a', 'newest-data', 'failed'), /Bring b back/);
+  });
+}
+
+test('a host that returns with more than the master has continued with keeps its data', async (t) => {
+  const trial = new RedisTrial(t);
+  for (const host of hosts) trial.files.configure(host, 'appendonly no');
+  await trial.beginBoth();
+  ask(network, 'a', 'set', 'deed', '1');
+  ask(network, 'a', 'save');
+  ask(network, 'a', 'set', 'deed', '2');
+  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
+  trial.cut('a');
+  t.is(trial.run('b', 'stop').code, 0);
+  trial.leader.lose('b');
+  t.is(trial.run('a', 'start').code, 0);
+  trial.age('a');
+  t.deepEqual(trial.promote('a'), { code: 0, said: '' });
+  t.is(trial.run('b', 'start').code, 0);
+  t.regex(await trial.untilCheck('b', 'follows', 'warning'), /has data of its own.*accept-loss: 2$/);
+  t.is(ask(network, 'b', 'get', 'deed'), '2');
+  trial.run('b', 'status', { 'accept-loss': '2' });
+  await trial.until('b has the data of a', () => ask(network, 'b', 'get', 'deed') === '1');
 });

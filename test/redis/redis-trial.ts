@@ -167,6 +167,17 @@ export class RedisTrial {
     this.leader.seek(isReleased);
   }
 
+  /** The minute has passed for which a restarted server waits for other hosts. */
+  age(host: Host): void {
+    const cluster = basename(this.#services[host].folder);
+    const file = `/run/koi-${cluster}-${host}-trial.redis/loaded`;
+    const text = readFileSync(file, 'utf8');
+    writeFileSync(
+      file,
+      text.replace(/^\d+/, (since) => `${Number(since) - 61_000}`),
+    );
+  }
+
   /** Ends a host's server as a power cut would. */
   cut(host: Host): void {
     this.run(host, 'stop', {}, { KOI_REASON: 'lost-lease' });

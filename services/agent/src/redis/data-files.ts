@@ -1,7 +1,7 @@
 // Finds the files with a server's data, and its last warnings and errors.
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import type { DataFile, DiskData } from '../core/redis/disk-data.ts';
+import type { DataFile, DiskData, DiskPoint } from '../core/redis/disk-data.ts';
 import { publicErrors, publicLogLine } from '../core/redis/public-texts.ts';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
 import { type Configuration, decoded } from './redis-configuration.ts';
@@ -12,6 +12,9 @@ const EMPTY_MAX = 4_096;
 /** The last warnings are looked for in so many bytes at the end of the log. */
 const LOG_END = 262_144;
 const WARNINGS = 5;
+
+/** In milliseconds. */
+const CLOCK_TICK = 20;
 
 /** A negative start counts from the end. */
 function partOf(file: string, start: number, length: number): Buffer {
@@ -41,11 +44,11 @@ function dataFileOf(path: string, files: readonly string[]): DataFile {
   };
 }
 
-/** The field `ctime` at its beginning: a byte for the type, and four for the seconds. */
+/** The field `ctime` at its beginning: a byte for the type, and four for the seconds. Commands have none. */
 function startOf(dump: string): number | undefined {
   if (!mayAccess(dump, 'read')) return undefined;
   const bytes = partOf(dump, 0, EMPTY_MAX);
-  const place = bytes.indexOf('ctime');
+  const place = bytes.toString('latin1', 0, 1) === '*' ? -1 : bytes.indexOf('ctime');
   return place < 0 || bytes.length < place + 10 ? undefined : bytes.readUInt32LE(place + 6) * 1_000;
 }
 
@@ -64,19 +67,43 @@ function strayIn(directory: string): string | undefined {
   return files.find((file) => !basename(file).startsWith('temp-') && hasData(file));
 }
 
+type Names = Pick<Configuration, 'directory' | 'get'>;
+
+/** Redis 6.2 has a single log file, which later versions move to a directory with several. */
+function logFilesOf({ directory, get }: Names) {
+  const single = join(directory, get('appendfilename') ?? 'appendonly.aof');
+  const paths = pathsIn(join(directory, get('appenddirname') ?? 'appendonlydir'));
+  return { single, parts: paths.filter((part) => basename(part).startsWith(`${basename(single)}.`)) };
+}
+
+/** Each rewrite starts a part with a higher number. A single file then starts with a dump, which has its time. */
+function logPositionOf(names: Names): string | undefined {
+  const { single, parts } = logFilesOf(names);
+  const [last = { file: single, number: (startOf(single) ?? 0) / 1_000 }] = parts
+    .map((file) => ({ file, number: Number(/\.(\d+)\.incr\.aof$/.exec(file)?.[1]) }))
+    .filter(({ number }) => number > 0)
+    .toSorted((one, other) => other.number - one.number);
+  const size = statSync(last.file, { throwIfNoEntry: false })?.size;
+  // Without that dump, nothing tells a shorter file from an older one.
+  const isUnordered = last.number === 0 && names.get('aof-use-rdb-preamble')?.toLowerCase() === 'no';
+  return size === undefined ? undefined : `${last.number}.${isUnordered ? 0 : size}`;
+}
+
+/** How far the data of a running server are. */
+export function pointOf(names: Names, writesLog: boolean): DiskPoint {
+  // Redis reads a coarser clock, and its next dump must not seem older.
+  const time = Math.floor((Date.now() - CLOCK_TICK) / 1_000);
+  return { time, logPosition: writesLog ? logPositionOf(names) : undefined };
+}
+
 /** `usual`: the package's directory, in which the data may be, too. */
 export function diskDataOf(configuration: Configuration, usual: string | undefined): DiskData {
   const { directory } = configuration;
   const dump = join(directory, configuration.get('dbfilename') ?? 'dump.rdb');
-  // Redis 6.2 has a single log file, which later versions move to a directory with several.
-  const log = join(directory, configuration.get('appendfilename') ?? 'appendonly.aof');
-  const parts = pathsIn(join(directory, configuration.get('appenddirname') ?? 'appendonlydir'));
+  const { single, parts } = logFilesOf(configuration);
   return {
     dump: { ...dataFileOf(dump, [dump]), startedAt: startOf(dump) },
-    log: dataFileOf(log, [
-      log,
-      ...parts.filter((part) => basename(part).startsWith(`${basename(log)}.`)),
-    ]),
+    log: { ...dataFileOf(single, [single, ...parts]), position: logPositionOf(configuration) },
     stray: strayIn(directory) ?? (usual === undefined ? undefined : strayIn(usual)),
   };
 }

@@ -1,11 +1,11 @@
 // What has to hold on a host before koi starts a server there.
 import { userInfo } from 'node:os';
-import type { DiskData } from '../core/redis/disk-data.ts';
+import { type DiskData, pointText, startPointOf } from '../core/redis/disk-data.ts';
 import type { Task } from '../io/database.ts';
 import { mayAccess } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { diskDataOf } from './data-files.ts';
-import { configurationIn } from './redis-configuration.ts';
+import { configurationIn, wantsLog } from './redis-configuration.ts';
 import { RedisConnection, unansweredBy } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
 
@@ -59,8 +59,8 @@ export async function inspectDisk(instance: RedisInstance, task: Task): Promise<
   ) {
     throw new Error('two servers must not have the same files');
   }
-  return diskDataOf(
-    configuration,
-    isConfigurationNamed ? undefined : `/var/lib/${userInfo().username}`,
-  );
+  const usual = isConfigurationNamed ? undefined : `/var/lib/${userInfo().username}`;
+  const disk = diskDataOf(configuration, usual);
+  instance.run.write('start-point', pointText(startPointOf(disk, wantsLog(configuration))));
+  return disk;
 }

@@ -3,8 +3,10 @@ import { stat, statfs } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
+import { type DiskPoint, pointIn } from '../core/redis/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { pointOf } from './data-files.ts';
 import { configurationIn, wantsLog } from './redis-configuration.ts';
 import { type RedisConnection, unansweredBy, unlessRefused } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
@@ -65,7 +67,7 @@ export class RedisObserver {
       demand,
       server,
       loaded: run.has('loaded')
-        ? { age: uptime() * 1_000 - Number(since), isFromLog: fromLog === 'yes' }
+        ? { age: uptime() * 1_000 - Number(since), isFromLog: fromLog === 'yes', point: pointIn(run.read('start-point')) }
         : undefined,
       lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
@@ -73,6 +75,15 @@ export class RedisObserver {
       password: login.password === settings.password ? given : 'new',
       probes: this.#probes.results,
     };
+  }
+
+  /** The server says where its files are, unless it lacks the command CONFIG. */
+  async point(): Promise<DiskPoint> {
+    const { connection, settings } = this.#instance;
+    const { writesLog } = await connection.use(answerMax, (own) => own.ask());
+    const config = this.#config;
+    const names = config && { directory: config.get('dir') ?? '', get: config.get.bind(config) };
+    return pointOf(names ?? configurationIn(settings.configuration), writesLog);
   }
 
   async #look(patience: Duration): Promise<RedisServer> {

@@ -1,16 +1,17 @@
 // Asks servers over new connections: the peers', and for a probe this host's own.
 import type { Duration } from '@koi/lib/base/time';
 import type { Endpoint } from '../core/redis/redis-snapshot.ts';
-import type { RedisFindings, RedisStep } from '../core/redis/redis-step.ts';
+import type { Peer, RedisFindings, RedisStep } from '../core/redis/redis-step.ts';
 import type { Task } from '../io/database.ts';
 import { becomesTrue, now, pause, unlessAborted, within } from '../io/waiting.ts';
 import { type Login, RedisConnection, unansweredBy } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
 
-type Peer = NonNullable<RedisFindings['peer']>;
-
 const answerMax: Duration = 2_000;
 const askEvery: Duration = 10;
+
+/** An election waits for this. */
+const comparisonMax: Duration = 1_000;
 
 /** A pause outlasts the wait for the replicas by so much. The demotion ends it. */
 const pauseMargin: Duration = 10_000;
@@ -49,6 +50,24 @@ export async function askPeer(
     visit({ address, port: settings.port }, settings, ask).catch(unansweredBy),
     signal,
   );
+}
+
+export async function askPeers(
+  { settings }: RedisInstance,
+  { members }: Extract<RedisStep, { kind: 'ask-peers' }>,
+  { signal }: Task,
+): Promise<ReadonlyMap<string, Peer>> {
+  const ask = async (connection: RedisConnection): Promise<Peer> => ({
+    kind: 'answering',
+    ...(await connection.ask()),
+  });
+  const answers = members
+    .filter(({ address }) => address !== '')
+    .map(async ({ name, address }) => {
+      const answer = visit({ address, port: settings.port }, settings, ask, comparisonMax);
+      return [name, await answer.catch(unansweredBy)] as const;
+    });
+  return new Map(await unlessAborted(Promise.all(answers), signal));
 }
 
 export async function waitForReplicas(

@@ -16,10 +16,10 @@ import {
 } from './redis-commands.ts';
 import { RedisInstance } from './redis-instance.ts';
 import { RedisObserver } from './redis-observer.ts';
-import { askPeer, waitForReplicas } from './redis-peers.ts';
+import { askPeer, askPeers, waitForReplicas } from './redis-peers.ts';
 import { startServer, stopServer, tellErrors } from './redis-process.ts';
 
-type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'ask-peer' | 'wait-for-replicas' }>;
+type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'find-point' | 'ask-peer' | 'ask-peers' | 'wait-for-replicas' }>;
 
 export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
   readonly #instance: RedisInstance;
@@ -50,6 +50,8 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     const instance = this.#instance;
     if (step.kind === 'inspect-disk') return { disk: await inspectDisk(instance, task) };
     if (step.kind === 'ask-peer') return { peer: await askPeer(instance, step, task) };
+    if (step.kind === 'ask-peers') return { peers: await askPeers(instance, step, task) };
+    if (step.kind === 'find-point') return { point: await this.#observer.point() };
     if (step.kind === 'wait-for-replicas') return await waitForReplicas(instance, step, task);
     await this.#change(step, task);
     return undefined;

@@ -68,10 +68,13 @@ export function configurationLinesIn(file: string, files: ConfigurationFiles): C
 function linesOf(paths: readonly string[], files: ConfigurationFiles) {
   const joined: { readonly place: string; text: string }[] = [];
   for (const path of paths) {
-    for (const [index, text] of (files.textOf(path) ?? '').split('\n').entries()) {
-      const last = joined.at(-1);
-      if (index === 0 && last?.text) last.text += text;
-      else joined.push({ place: `${path}:${index + 1}`, text });
+    const texts = (files.textOf(path) ?? '').split('\n');
+    for (const [index, text] of texts.entries()) {
+      const last = index === 0 ? joined.at(-1) : undefined;
+      // The agent reads the file each second, and most of its lines are comments.
+      const isNeeded = (text !== '' && text[0] !== '#') || index === texts.length - 1;
+      if (last?.text) last.text += text;
+      else if (isNeeded) joined.push({ place: `${path}:${index + 1}`, text });
     }
   }
   return joined.flatMap(({ place, text: written }): ConfigurationLine[] => {

@@ -5,6 +5,8 @@ import { loginResult, resultOf } from '../rules/readiness.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
 import { lastingMaster, type RedisSituation } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
+import { whyKeepsData } from './replica-rules.ts';
+import { whyOutdated } from './rival-data.ts';
 
 interface RedisCheck {
   readonly name: string;
@@ -57,6 +59,7 @@ const CHECKS: readonly RedisCheck[] = [
       return { failure: hasForeignData ? text : undefined };
     },
   },
+  { name: 'newest-data', result: (situation) => ({ failure: whyOutdated(situation) }) },
   {
     name: 'takes-new-password',
     isWarning: true,
@@ -85,11 +88,9 @@ const CHECKS: readonly RedisCheck[] = [
     result: (situation) => {
       const master = lastingMaster(situation);
       if (master === undefined) return undefined;
-      return {
-        failure: situation.server.isLinked
-          ? undefined
-          : `the server does not follow ${master.name} yet`,
-      };
+      if (situation.server.isLinked) return { failure: undefined };
+      const why = whyKeepsData(situation, master) ?? `does not follow ${master.name} yet`;
+      return { failure: `the server ${why}` };
     },
   },
 ];

@@ -3,7 +3,7 @@ import test from 'ava';
 import type { Assignment } from '../facts/agent-assignment.ts';
 import { withOutcome } from '../facts/agent-memory.ts';
 import type { Ending, Reports } from '../facts/move.ts';
-import { type DiskData, loadsLog } from './disk-data.ts';
+import { type DiskData, hasReached, loadsLog, startPointOf } from './disk-data.ts';
 import { decideRedis, REDIS_DECISIONS } from './redis-decisions.ts';
 import { infoIn } from './redis-info.ts';
 import {
@@ -13,12 +13,12 @@ import {
   type Silence,
   type Unanswered,
 } from './redis-snapshot.ts';
-import type { RedisOutcome, RedisStep } from './redis-step.ts';
+import type { Peer, RedisOutcome, RedisStep } from './redis-step.ts';
 
 const B = { name: 'b', address: '192.0.2.2' };
 const AT_B = { address: B.address, port: 6379 };
 const PASSED = { triedAt: 0 };
-const RESTARTED = { age: 0, isFromLog: false };
+const RESTARTED = { age: 0, isFromLog: false, point: undefined };
 
 const ASSIGNMENT: Assignment = {
   action: 'status',
@@ -50,6 +50,7 @@ const REPLICA: Answering = {
   source: AT_B,
   isLinked: true,
   wasLinked: false,
+  unheardFor: 0,
   offset: 500n,
   history: 'one',
   formerHistory: '',
@@ -99,7 +100,7 @@ const SNAPSHOT: RedisSnapshot = {
 const NO_FILE = { path: '/file', hasData: false, writtenAt: undefined };
 const EMPTY_DISK: DiskData = {
   dump: { ...NO_FILE, startedAt: undefined },
-  log: NO_FILE,
+  log: { ...NO_FILE, position: undefined },
   stray: undefined,
 };
 
@@ -153,7 +154,174 @@ const LEFT_BEHIND = {
 const ONLY_B = { commits: 'off', members: ['b'], next: [] } as const;
 const READ_REPLICA = { readReplicas: ['a'], inSync: ONLY_B };
 
+const ONLY_A = { commits: 'off', members: ['a'], next: [] } as const;
+const POINT = { time: 100, logPosition: undefined };
+const LONE_MASTER = { ...MASTER, inSync: ONLY_A, value: '7 + a -b' };
+const LONE_SERVER = { ...WRITABLE, replicas: [] };
+
+/** a was alone from second 100 on, and has restarted with a dump from before, or from after. */
+const WAS_ALONE = { ...SEALING, inSync: ONLY_A, value: '7 + a -b -:100' };
+const OLD = { server: ALONE, loaded: { ...RESTARTED, point: { ...POINT, time: 99 } } };
+const NEW = { server: ALONE, loaded: { ...RESTARTED, point: POINT } };
+const OLD_LOG = {
+  server: { ...ALONE, history: 'two', offset: 1n },
+  loaded: { ...OLD.loaded, isFromLog: true },
+};
+const EMPTY = { ...OLD, server: { ...ALONE, history: 'two', offset: 0n, hasKeys: false } };
+const AHEAD = { ...ALONE, offset: 501n };
+
+/** b gives this answer, and a seals with this position. */
+function sealing(seen: Partial<RedisSnapshot>, peer: Peer, position: string, value?: string): Row {
+  return {
+    given: { ...WAS_ALONE, ...(value && { value }) },
+    seen,
+    effects: { 'ask-peers': { peers: new Map([['b', peer]]) } },
+    steps: ['ask-peers'],
+    ending: 'standby',
+    reports: { position },
+  };
+}
+
+function elected(peer: Peer, given: Partial<Assignment> = {}): Omit<Row, 'ending'> {
+  return {
+    given: { ...ELECTED, inSync: ONLY_A, ...given },
+    seen: OLD,
+    effects: {
+      'ask-peers': { peers: new Map([['b', peer]]) },
+      promote: { seen: { server: LONE_SERVER, loaded: undefined } },
+    },
+  };
+}
+
+const RESTART_ROWS: Readonly<Record<string, Row>> = {
+  'a master that is left alone stores the point, and saves': {
+    given: LONE_MASTER,
+    seen: { server: LONE_SERVER },
+    effects: { 'find-point': { point: POINT } },
+    steps: ['find-point', 'save'],
+    ending: 'promoted',
+    reports: { keep: '7 + a -b -:100' },
+  },
+  'with a log it needs no dump': {
+    given: LONE_MASTER,
+    seen: { server: LONE_SERVER },
+    effects: { 'find-point': { point: { ...POINT, logPosition: '2.90' } } },
+    steps: ['find-point'],
+    ending: 'promoted',
+    reports: { keep: '7 + a -b -:100/2.90' },
+  },
+  'it does that once': {
+    given: { ...LONE_MASTER, value: WAS_ALONE.value },
+    seen: { server: LONE_SERVER },
+    ending: 'promoted',
+  },
+  'it waits for a dump that is under way': {
+    given: LONE_MASTER,
+    seen: { server: { ...LONE_SERVER, isSaving: true } },
+    ending: 'promoted',
+  },
+  'a standby that is back ends the notes about it': {
+    given: { ...LONE_MASTER, value: '7 + a -b -b:5 -:100' },
+    seen: { server: WRITABLE },
+    ending: 'promoted',
+    reports: { keep: '7 + a b' },
+  },
+  'an old dump does not count if a host that fell behind has more': {
+    ...sealing(OLD, AHEAD, '0'),
+    say: /older data than b has: koi-admin promote --accept-loss /,
+  },
+  'the offsets show that without a point, too': sealing(OLD, AHEAD, '0', '7 + a -b'),
+  'and after a failover': sealing(OLD, { ...AHEAD, history: 'two' }, '0', '7 + a -b'),
+  'an old dump counts if that host has no more': sealing(OLD, ALONE, '0.500.1'),
+  'or if it is empty': sealing(OLD, { ...AHEAD, hasKeys: false }, '0.500.1'),
+  'an old dump waits for a host that does not answer': {
+    ...sealing({ ...OLD, loaded: { ...OLD.loaded, age: 61_000 } }, silent('mute'), '0'),
+    say: /from before b fell behind\. Bring b back/,
+  },
+  'a new dump does not': sealing(NEW, silent('mute'), '0.500.1'),
+  'a new dump needs no offset': sealing({ ...NEW, server: OLD_LOG.server }, AHEAD, '0.1.1'),
+  'an old log does not count': sealing(OLD_LOG, ALONE, '0'),
+  'nor does a server that saves nothing': sealing(EMPTY, ALONE, '0', '7 . a -b -:100'),
+  'that one waits for a host that may be cut off': sealing(EMPTY, silent('mute'), '0', '7 . a -b -:100'),
+  'but only for a minute': sealing(
+    { ...EMPTY, loaded: { ...OLD.loaded, age: 61_000 } },
+    silent('mute'),
+    '7.0',
+    '7 . a -b -:100',
+  ),
+  'and not for a server that has ended': sealing(EMPTY, silent('closed'), '0.0.1', '7 . a -b -:100'),
+  'old data get no new dump at a stop': {
+    given: { ...WAS_ALONE, action: 'stop' },
+    seen: OLD,
+    steps: ['kill'],
+    ending: 'ok',
+  },
+  'nor a new log': sealing(
+    { ...OLD, wantsLog: true, server: { ...ALONE, config: new Map([['appendonly', 'no']]) } },
+    AHEAD,
+    '0',
+  ),
+  'a restarted server declines if any host has more': {
+    ...elected(AHEAD),
+    steps: ['ask-peers'],
+    ending: 'declined',
+    say: /older data than b has/,
+  },
+  'unless the loss is accepted': {
+    ...elected(AHEAD),
+    seen: { ...OLD, demand: { position: '0', host: 'a' } },
+    steps: ['promote'],
+    ending: 'ok',
+    reports: { keep: '8 + a -b' },
+  },
+  'it stores which host it could not ask': {
+    ...elected(silent('mute')),
+    steps: ['ask-peers', 'promote'],
+    ending: 'ok',
+    reports: { keep: '8 + a -b -b:500' },
+  },
+  'that host keeps its data if it has more': {
+    given: { inSync: ONLY_B, value: '7 + b -a -a:499' },
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: WRITABLE } },
+    steps: ['ask-peer'],
+    ending: 'live',
+    say: /^has data of its own.* promote a --accept-loss.* accept-loss: 7$/,
+  },
+  'and follows if it has not': {
+    given: { inSync: ONLY_B, value: '7 + b -a -a:500' },
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: WRITABLE }, follow: { seen: { server: REPLICA } } },
+    steps: ['ask-peer', 'follow'],
+    ending: 'standby',
+  },
+  "a host that is not in sync waits for the new master's value": {
+    given: { inSync: ONLY_B, value: '6 + a b' },
+    seen: { server: ALONE },
+    effects: { 'ask-peer': { peer: WRITABLE } },
+    steps: ['ask-peer'],
+    ending: 'live',
+  },
+  'a replica leaves a master that it has lost': {
+    seen: { server: { ...REPLICA, isLinked: false, unheardFor: 10 } },
+    effects: { 'ask-peer': { peer: silent('mute') }, follow: { seen: { server: ALONE } } },
+    steps: ['ask-peer', 'follow'],
+    ending: 'live',
+  },
+  'but not one that prepares its copy': {
+    seen: { server: { ...REPLICA, isLinked: false, unheardFor: 10 } },
+    effects: { 'ask-peer': { peer: WRITABLE } },
+    steps: ['ask-peer'],
+    ending: 'standby',
+  },
+  'nor one that runs a long command': {
+    seen: { server: { ...REPLICA, unheardFor: 39 } },
+    ending: 'standby',
+  },
+};
+
 const ROWS: Readonly<Record<string, Row>> = {
+  ...RESTART_ROWS,
   'D10: a read replica serves readers, and is no standby': {
     given: READ_REPLICA,
     ending: 'live',
@@ -281,7 +449,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   'after that minute it seals with its offset': {
     given: SEALING,
-    seen: { server: ALONE, loaded: { age: 61_000, isFromLog: true } },
+    seen: { server: ALONE, loaded: { ...RESTARTED, age: 61_000, isFromLog: true } },
     ending: 'standby',
     reports: { data: `0.${2n ** 60n}.0`, position: '7.500' },
   },
@@ -477,7 +645,7 @@ test('the log is loaded if it may have more than the dump', (t) => {
   const dump = { path: '', hasData: true, startedAt: 10_000, writtenAt: 20_000 };
   const logAt = (writtenAt: number) => ({
     dump,
-    log: { path: '', hasData: true, writtenAt },
+    log: { path: '', hasData: true, writtenAt, position: '1.0' },
     stray: undefined,
   });
   const disks = [EMPTY_DISK, { ...EMPTY_DISK, dump }, logAt(9_000), logAt(15_000), logAt(21_000)];
@@ -489,6 +657,25 @@ test('the log is loaded if it may have more than the dump', (t) => {
     disks.map((disk) => loadsLog(disk, false)),
     [false, false, false, false, true],
   );
+});
+
+test('files have reached a point by the time in the dump, or by the position of the log', (t) => {
+  const point = { time: 100, logPosition: '2.90' };
+  // Each dump was copied here a moment ago.
+  const reaches = (startedAt: number, writtenAt: number, position: string) => {
+    const disk = {
+      dump: { path: '', hasData: true, startedAt, writtenAt: 900_000 },
+      log: { path: '', hasData: true, writtenAt, position },
+      stray: undefined,
+    };
+    return hasReached(startPointOf(disk, true), loadsLog(disk, true), point);
+  };
+  t.true(reaches(10_000, 50_000, '2.90'), 'a log without writes since');
+  t.true(reaches(10_000, 200_000, '3.0'), 'a rewritten log');
+  t.false(reaches(10_000, 901_000, '2.89'), 'a copy of an old log');
+  t.true(reaches(60_000, 50_000, '2.90'), 'a dump of the whole log');
+  t.false(reaches(60_000, 50_000, '1.99'), 'a dump of an old log');
+  t.true(reaches(100_000, 50_000, '1.99'), 'a new dump');
 });
 
 test('INFO is read from Redis and Valkey, and other text is none', (t) => {

@@ -20,6 +20,7 @@ export function infoIn(text: string): Info | undefined {
     source: role === 'slave' ? source : undefined,
     isLinked: fields.get('master_link_status') === 'up',
     wasLinked: downFor !== undefined && downFor <= (wholeIn(fields, 'uptime_in_seconds') ?? 0n),
+    unheardFor: Number(wholeIn(fields, 'master_last_io_seconds_ago') ?? downFor ?? 0),
     offset: wholeIn(fields, `${role}_repl_offset`) ?? 0n,
     history: fields.get('master_replid') ?? '',
     formerHistory: fields.get('master_replid2') ?? '',

@@ -12,6 +12,7 @@ import {
   type RedisSituation,
 } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
+import { askRivals, passedOverBy, whyOutdated } from './rival-data.ts';
 
 const answerMax: Duration = 2_000;
 const promotionMax: Duration = 5_000;
@@ -91,6 +92,11 @@ const OBJECTIONS: readonly RedisRule<Answering>[] = [
       'the leading koi-elector has an earlier release, which does not know who has the most data: upgrade it'
     );
   }),
+  {
+    name: 'ask-who-has-more',
+    move: (situation) => (needsData(situation) ? askRivals(situation) : undefined),
+  },
+  objection('outdated', (situation) => whyOutdated(situation) ?? false),
 ];
 
 export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
@@ -99,12 +105,12 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
     move: (situation) => {
       const { server } = situation;
       const outcome = lastOutcome(situation, 'promote');
-      if (outcome === undefined) return undefined;
+      if (outcome?.step.kind !== 'promote') return undefined;
       if (outcome.isHarmless) return end('declined', outcome.failure);
       if (outcome.failure !== undefined)
         return end('failed', `the server cannot be promoted: ${outcome.failure}`);
       if (server.kind === 'answering' && server.source === undefined) {
-        return end('ok', undefined, masterReports({ ...situation, server }));
+        return end('ok', undefined, masterReports({ ...situation, server }, outcome.step.passedOver));
       }
       const wait = server.kind === 'silent' ? waitUpTo(situation, promotionMax) : undefined;
       return wait ?? end('failed', 'the server takes no writes after its promotion');
@@ -112,7 +118,13 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
   },
   ...ofRedis('answering', [
     ...OBJECTIONS,
-    { name: 'promote', move: (situation) => once(situation, { kind: 'promote' }) },
+    {
+      name: 'promote',
+      move: (situation) => {
+        const passedOver = needsData(situation) ? passedOverBy(situation) : [];
+        return once(situation, { kind: 'promote', passedOver });
+      },
+    },
   ]),
   {
     name: 'no-answer',

@@ -1,6 +1,6 @@
 // What a server's host tells koi about its data and its replicas.
-import type { Duration } from '@koi/lib/base/time';
 import type { Reports } from '../facts/move.ts';
+import { aloneAtOf } from './lone-master.ts';
 import {
   followersOf,
   hasLostData,
@@ -9,10 +9,8 @@ import {
   savesDumps,
 } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
-import { knows, redisValueText } from './redis-value.ts';
-
-/** After an outage other hosts may have much more, and have so long to start. */
-const othersStartWithin: Duration = 60_000;
+import { knows, type PassedOver, redisValueText } from './redis-value.ts';
+import { othersStartWithin, whyOutdated } from './rival-data.ts';
 
 /** A log does not tell its offset. It is newer than any dump. */
 const OFFSET_OF_LOG = 1n << 60n;
@@ -27,7 +25,8 @@ export function holdingsOf(situation: RedisSituation<Answering>): {
   if (kept === undefined) return { data: server.hasKeys ? '1.0' : '0.0', position: '0' };
   // If hosts are equal, the last master has the most.
   const mine = kept.master === assignment.host ? 1 : 0;
-  if (hasLostData(situation)) return { data: `0.0.${mine}`, position: '0' };
+  if (hasLostData(situation) || whyOutdated(situation) !== undefined)
+    return { data: `0.0.${mine}`, position: '0' };
   const position = `${kept.epoch}.${server.offset}`;
   if (loaded === undefined) return { data: `${server.offset}.${mine}`, position };
   // A server that has had a master since its start comes before those that have not.
@@ -37,7 +36,10 @@ export function holdingsOf(situation: RedisSituation<Answering>): {
 }
 
 /** Which hosts keep up with the master, and the value for the next one. */
-export function masterReports(situation: RedisSituation<Answering>): Reports {
+export function masterReports(
+  situation: RedisSituation<Answering>,
+  passedOver: readonly PassedOver[] = [],
+): Reports {
   const { assignment, server, kept, inSync } = situation;
   const close = followersOf(situation).map(({ name }) => name);
   const others = assignment.members.filter(
@@ -47,6 +49,9 @@ export function masterReports(situation: RedisSituation<Answering>): Reports {
   const behind = others.filter(
     (member) => knows(kept, member.name) || replicaOf(situation, member) !== undefined,
   );
+  // A host that is connected has given its data up.
+  const isAway = ({ host }: PassedOver) =>
+    behind.some((member) => member.name === host && replicaOf(situation, member) === undefined);
   const value = redisValueText(
     {
       epoch: assignment.epoch,
@@ -54,6 +59,8 @@ export function masterReports(situation: RedisSituation<Answering>): Reports {
       master: assignment.host,
       close,
       behind: behind.map(({ name }) => name),
+      passedOver: [...(kept?.passedOver ?? []), ...passedOver].filter(isAway),
+      aloneAt: aloneAtOf(situation),
     },
     assignment.members.map(({ name }) => name),
   );

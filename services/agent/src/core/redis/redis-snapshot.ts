@@ -1,6 +1,7 @@
 // What the agent has just seen of its Redis server.
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../facts/snapshot.ts';
+import type { DiskPoint } from './disk-data.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -30,6 +31,8 @@ export interface Info {
   readonly isLinked: boolean;
   /** It has followed a master since its start, and has lost it. */
   readonly wasLinked: boolean;
+  /** The seconds since its master has last sent anything, or without a link since that has ended. */
+  readonly unheardFor: number;
   readonly offset: bigint;
   /** The names of its history, and of the one that this continues. */
   readonly history: string;
@@ -98,13 +101,20 @@ export interface RedisSettings {
   readonly isConfigurationNamed: boolean;
 }
 
+export interface Loaded {
+  readonly age: Duration;
+  readonly isFromLog: boolean;
+  /** Undefined if an earlier release has started the server. */
+  readonly point: DiskPoint | undefined;
+}
+
 export interface RedisSnapshot {
   readonly settings: RedisSettings;
   /** As koi has it in KOI_DATA_NEEDED and KOI_DATA_HOST, since Redis' positions have forms of their own. */
   readonly demand: { readonly position: string; readonly host: string };
   readonly server: RedisServer;
   /** While the server has only the data that it has loaded from its disk. */
-  readonly loaded: { readonly age: Duration; readonly isFromLog: boolean } | undefined;
+  readonly loaded: Loaded | undefined;
   /** The address that koi has last told it to follow; empty if that is not known. */
   readonly lastSource: string;
   /** It has copied a server that is not koi's, and none of koi's since. */

@@ -33,7 +33,8 @@ function launch(situation: RedisSituation): RedisMove | undefined {
   const { dump, log, stray } = disk;
   // An empty server would count as complete.
   const mayBeNeeded = (kept?.isOnDisk ?? true) && lastingMaster(situation) === undefined;
-  if (mayBeNeeded && !dump.hasData && !log.hasData && stray !== undefined) {
+  const isStray = !dump.hasData && !log.hasData && stray !== undefined;
+  if (mayBeNeeded && isStray) {
     return end(
       'failed',
       `${stray} has data, and ${settings.configuration} names other files: ${dump.path} and ${log.path}. ` +
@@ -41,11 +42,11 @@ function launch(situation: RedisSituation): RedisMove | undefined {
     );
   }
   const writesLog = loadsLog(disk, wantsLog);
-  const say =
-    writesLog && !wantsLog
-      ? `the server loads its log, which is newer than ${dump.path}`
-      : undefined;
-  return once(situation, { kind: 'start-server', writesLog }, say);
+  const step = { kind: 'start-server', writesLog } as const;
+  if (isStray)
+    return once(situation, step, `${stray} stays unused: ${settings.configuration} names other files`);
+  const say = `the server loads its log, which is newer than ${dump.path}`;
+  return once(situation, step, writesLog && !wantsLog ? say : undefined);
 }
 
 const SILENT_RULES: readonly RedisRule<Unanswered>[] = [

@@ -2,6 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { isMaster, lastOutcome, outcomeOf } from '../facts/agent-situation.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
+import { NOTE_BEING_ALONE } from './lone-master.ts';
 import { masterReports } from './redis-reports.ts';
 import { followersOf, ofRedis, type RedisRule, refusesKoi } from './redis-situation.ts';
 import type { Answering, Unanswered } from './redis-snapshot.ts';
@@ -72,6 +73,7 @@ const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
       return undefined;
     },
   },
+  NOTE_BEING_ALONE,
   {
     // If somebody else has promoted it, koi demotes it after this.
     name: 'takes-writes',

@@ -2,8 +2,9 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Member } from '../facts/agent-assignment.ts';
 import type { Taken } from '../facts/move.ts';
-import type { DiskData } from './disk-data.ts';
+import type { DiskData, DiskPoint } from './disk-data.ts';
 import type { Answer, Endpoint, Unanswered } from './redis-snapshot.ts';
+import type { PassedOver } from './redis-value.ts';
 
 export type RedisStep =
   /** Fails if the host's settings allow no server. */
@@ -23,11 +24,15 @@ export type RedisStep =
   | { readonly kind: 'end-script' }
   /** Asks another host's server. If that takes no writes, it is asked again for as long as `patience`. */
   | { readonly kind: 'ask-peer'; readonly address: string; readonly patience: Duration }
+  /** Asks these hosts' servers, all at once. */
+  | { readonly kind: 'ask-peers'; readonly members: readonly Member[] }
+  /** Finds how far the running server's data are. */
+  | { readonly kind: 'find-point' }
   | { readonly kind: 'follow'; readonly source: Endpoint }
   /** Notes where the server's data are from. */
   | { readonly kind: 'note-origin'; readonly origin: 'cluster' | 'foreign' }
-  /** Checks the lease immediately before. */
-  | { readonly kind: 'promote' }
+  /** Checks the lease immediately before. The hosts are for the value in the cluster. */
+  | { readonly kind: 'promote'; readonly passedOver: readonly PassedOver[] }
   /** Waits until these replicas have everything that is written here by now. */
   | {
       readonly kind: 'wait-for-replicas';
@@ -42,9 +47,14 @@ export type RedisStep =
   /** Copies the server's last warnings to koi's log. */
   | { readonly kind: 'tell-errors' };
 
+export type Peer = (Answer & { readonly kind: 'answering' }) | Unanswered;
+
 export interface RedisFindings {
   readonly disk?: DiskData;
-  readonly peer?: (Answer & { readonly kind: 'answering' }) | Unanswered;
+  readonly point?: DiskPoint;
+  readonly peer?: Peer;
+  /** By the names of their hosts. A host whose address is not known is missing. */
+  readonly peers?: ReadonlyMap<string, Peer>;
   /** The offset for which the replicas were awaited, and those that have not reached it. */
   readonly awaited?: { readonly offset: bigint; readonly behind: readonly string[] };
 }

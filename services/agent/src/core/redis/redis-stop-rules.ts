@@ -15,6 +15,7 @@ import {
 } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
 import type { RedisStep } from './redis-step.ts';
+import { isSetBack } from './rival-data.ts';
 
 const answerMax: Duration = 2_000;
 
@@ -60,6 +61,7 @@ function stopping({ assignment }: RedisSituation, saves: boolean): RedisStep {
 /** A server saves its data before it ends, unless other hosts have them, or it is empty and would replace a dump. */
 export function stopStepOf(situation: RedisSituation): RedisStep {
   const { server, loaded, assignment } = situation;
+  if (isSetBack(situation)) return stopping(situation, false);
   if (server.kind === 'answering') {
     const isEmpty = loaded !== undefined && !server.hasKeys;
     return stopping(situation, !isEmpty && !(server.refusal !== undefined && hasCopy(situation)));

@@ -1,6 +1,14 @@
 // The text that a master stores in the cluster, such as "7 + a b -c": its epoch; + if it has data and saves them to its
 // disk; its name; the hosts that keep up with it, and, each after a -, the known hosts that do not. koi itself knows
-// which hosts are in sync, but the release ef68232 needs them here.
+// which hosts are in sync, but the release ef68232 needs them here. "-c:500" and "-:1700000000" may follow, for
+// `passedOver` and `aloneAt`. Earlier releases take these words for hosts that do not exist.
+import { type DiskPoint, pointIn, pointText } from './disk-data.ts';
+
+/** A host that did not answer when a master continued with the data from its disk, at this offset; -1 without data. */
+export interface PassedOver {
+  readonly host: string;
+  readonly offset: bigint;
+}
 
 export interface RedisValue {
   readonly epoch: number;
@@ -8,18 +16,27 @@ export interface RedisValue {
   readonly master: string;
   readonly close: readonly string[];
   readonly behind: readonly string[];
+  readonly passedOver: readonly PassedOver[];
+  /** How far the master's data were when its last standby had fallen behind; undefined while it has one. */
+  readonly aloneAt: DiskPoint | undefined;
 }
 
 /** Undefined if there has been no master yet. */
 export function redisValueIn(text: string): RedisValue | undefined {
   if (text === '') return undefined;
-  const [epoch = '', disk, master = '', ...hosts] = text.trim().split(/\s+/);
+  const [epoch = '', disk, master = '', ...words] = text.trim().split(/\s+/);
+  const hosts = words.filter((word) => !word.includes(':'));
   return {
     epoch: /^\d{1,15}$/.test(epoch) ? Number(epoch) : 0,
     isOnDisk: disk === '+',
     master,
     close: hosts.filter((host) => !host.startsWith('-')),
     behind: hosts.filter((host) => host.startsWith('-')).map((host) => host.slice(1)),
+    passedOver: words.flatMap((word) => {
+      const [, host, offset = ''] = /^-([^:]+):(-1|\d{1,19})$/.exec(word) ?? [];
+      return host === undefined ? [] : [{ host, offset: BigInt(offset) }];
+    }),
+    aloneAt: pointIn(words.find((word) => word.startsWith('-:'))?.slice(2) ?? ''),
   };
 }
 
@@ -29,7 +46,9 @@ export function redisValueText(value: RedisValue, members: readonly string[]): s
     if (value.close.includes(host)) return [host];
     return value.behind.includes(host) ? [`-${host}`] : [];
   });
-  return [value.epoch, value.isOnDisk ? '+' : '.', value.master, ...hosts].join(' ');
+  const notes = value.passedOver.map(({ host, offset }) => `-${host}:${offset}`);
+  if (value.aloneAt !== undefined) notes.push(`-:${pointText(value.aloneAt)}`);
+  return [value.epoch, value.isOnDisk ? '+' : '.', value.master, ...hosts, ...notes].join(' ');
 }
 
 /** Whether the host has had the cluster's data. */

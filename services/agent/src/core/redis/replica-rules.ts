@@ -14,14 +14,18 @@ import {
   type RedisRule,
   type RedisSituation,
 } from './redis-situation.ts';
-import type { Answering, Info, Unanswered } from './redis-snapshot.ts';
+import { type Answering, type Info, NOBODY, type Unanswered } from './redis-snapshot.ts';
 import type { RedisStep } from './redis-step.ts';
 import { knows } from './redis-value.ts';
+import { askRivals, whyOutdated } from './rival-data.ts';
 
 /** Before its promotion a master refuses replicas, which would try again only after a second. So koi waits for it. */
 const promotionWait: Duration = 200;
 
-function askStep({ address }: Master): RedisStep {
+/** After so many seconds a master counts as lost. With a link, it may only be running a long command. */
+const UNHEARD_MAX = { linked: 40, unlinked: 10 };
+
+function askStep({ address }: Pick<Master, 'address'>): RedisStep {
   return { kind: 'ask-peer', address, patience: promotionWait };
 }
 
@@ -40,12 +44,34 @@ function cannotFollow(
   return end('live', lines.join('\n'));
 }
 
-/** The cluster's own data may be replaced, but not by an empty master with another history. */
+/**
+ * The cluster's own data may be replaced. Not by an empty master with another history, nor by one that has continued
+ * with less while this host was away.
+ */
 function mayReplace(situation: RedisSituation<Answering>, master: Info): boolean {
   const { server, kept, assignment, hasForeignData } = situation;
   if (!server.hasKeys || hasForeignData || acceptsLoss(situation)) return true;
+  const passedOver = kept?.passedOver.find(({ host }) => host === assignment.host);
+  if (passedOver !== undefined && server.offset > passedOver.offset) return false;
   const isSameHistory = [master.history, master.formerHistory].includes(server.history);
   return knows(kept, assignment.host) && (master.hasKeys || isSameHistory);
+}
+
+/** Why the server does not follow a master that has answered in this call. */
+export function whyKeepsData(
+  situation: RedisSituation<Answering>,
+  master: Master,
+): string | undefined {
+  const { server, kept, assignment } = situation;
+  const peer = outcomeOf(situation, askStep(master))?.peer;
+  if (kept === undefined || server.source?.address === master.address) return undefined;
+  if (peer?.kind !== 'answering' || mayReplace(situation, peer)) return undefined;
+  const { host } = assignment;
+  return (
+    `has data of its own, which the data of ${master.name} would replace. To continue with them instead: ` +
+    `koi-admin demote, then koi-admin promote ${host} --accept-loss. ` +
+    `To lose them, write into the service's file on ${host}: accept-loss: ${kept.epoch}`
+  );
 }
 
 /** Makes the server follow the master, whose data then replace its own. Undefined once it does. */
@@ -53,25 +79,40 @@ function follow(
   situation: RedisSituation<Answering>,
   master: Master | undefined,
 ): RedisMove | undefined {
-  const { server, settings, kept } = situation;
+  const { server, settings, kept, inSync, assignment } = situation;
   if (master === undefined || kept === undefined) return undefined;
   if (server.source?.address === master.address && server.source.port === settings.port)
     return undefined;
   const peer = outcomeOf(situation, askStep(master))?.peer;
   if (peer === undefined) return once(situation, askStep(master)) ?? end('live');
   if (peer.kind === 'silent') return cannotFollow(situation, master, peer);
-  if (peer.source !== undefined) return end('live', undefined, { asksStatus: true });
-  if (!mayReplace(situation, peer)) {
-    const remedy = `To lose them: accept-loss: ${kept.epoch}`;
-    return end(
-      'live',
-      `has data of its own, which the data of ${master.name} would replace. ${remedy}`,
-    );
-  }
+  // Only the value of this master says whether it has passed this host over.
+  const isEarly = kept.epoch < master.epoch && !inSync.members.includes(assignment.host);
+  if (peer.source !== undefined || (isEarly && server.hasKeys))
+    return end('live', undefined, { asksStatus: true });
+  if (!mayReplace(situation, peer)) return end('live', whyKeepsData(situation, master));
   return (
     once(situation, { kind: 'follow', source: { address: master.address, port: settings.port } }) ??
     end('live')
   );
+}
+
+/** Redis would connect again by itself, and copy whatever the server there has by then. So `follow` has to decide. */
+function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | undefined {
+  const { server, assignment, inSync } = situation;
+  const { source, isLinked, unheardFor, copying } = server;
+  if (source === undefined || source.port === NOBODY.port || copying !== undefined)
+    return undefined;
+  // The election must not wait for the question below.
+  if (assignment.isSealing && inSync.members.includes(assignment.host)) return undefined;
+  if (unheardFor < UNHEARD_MAX[isLinked ? 'linked' : 'unlinked']) return undefined;
+  const peer = outcomeOf(situation, askStep(source))?.peer;
+  if (peer === undefined) return once(situation, askStep(source));
+  const isLost =
+    peer.kind === 'silent'
+      ? peer.silence === 'mute' || peer.silence === 'closed'
+      : peer.source !== undefined;
+  return isLost ? once(situation, { kind: 'follow', source: NOBODY }) : undefined;
 }
 
 /** Until there is a new master, the server may follow the old one: nothing is guaranteed, and its last writes help. */
@@ -83,7 +124,8 @@ function standBy(situation: RedisSituation<Answering>): End {
   if (!assignment.isSealing || kept === undefined) return end(ending, undefined, reports);
   const { position } = holdingsOf(situation);
   const listed = { commits: 'off', hosts: [kept.master, ...kept.close] } as const;
-  return end(ending, position === '0' ? 'has no data, and the last master had some' : undefined, {
+  const why = whyOutdated(situation) ?? 'has no data, and the last master had some';
+  return end(ending, position === '0' ? why : undefined, {
     ...reports,
     position,
     ...(assignment.inSync === undefined && { replicas: listed }),
@@ -93,6 +135,7 @@ function standBy(situation: RedisSituation<Answering>): End {
 export const REPLICA_RULES: readonly RedisRule<Answering>[] = [
   { name: 'loading', move: ({ server }) => server.loading && end('live') },
   { name: 'follow-the-master', move: (situation) => follow(situation, lastingMaster(situation)) },
+  { name: 'leave-a-lost-master', move: leaveLostMaster },
   {
     name: 'not-following-yet',
     move: (situation) => {
@@ -119,6 +162,7 @@ export const REPLICA_RULES: readonly RedisRule<Answering>[] = [
     move: ({ loaded, server }) =>
       loaded !== undefined && server.isRewritingLog ? end('live') : undefined,
   },
+  { name: 'ask-who-has-more', move: askRivals },
   { name: 'standby', move: standBy },
 ];
 

@@ -9,6 +9,7 @@ import {
   savesDumps,
 } from './redis-situation.ts';
 import { type Answering, NOBODY } from './redis-snapshot.ts';
+import { isSetBack } from './rival-data.ts';
 
 /** Each attempt forks the server. */
 const saveEvery: Duration = 5_000;
@@ -68,7 +69,7 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     name: 'turn-the-log-on',
     move: (situation) => {
       const { server, wantsLog, settings } = situation;
-      if (!wantsLog || server.loading !== undefined) return undefined;
+      if (!wantsLog || server.loading !== undefined || isSetBack(situation)) return undefined;
       const why = `${settings.configuration} has appendonly yes now, so koi turns the log on`;
       return correct(situation, [['appendonly', 'yes']], () => why);
     },
@@ -106,7 +107,8 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
         savesDumps(server) && server.hasKeys && !server.isSaving && server.loading === undefined;
       const isDue = memory.savedAt === undefined || now - memory.savedAt >= saveEvery;
       const seemsWrong = server.hasRoom === server.hasSaveFailed;
-      return maySave && isDue && seemsWrong ? once(situation, { kind: 'save' }) : undefined;
+      const isWanted = maySave && isDue && seemsWrong && !isSetBack(situation);
+      return isWanted ? once(situation, { kind: 'save' }) : undefined;
     },
   },
 ];

@@ -1,0 +1,111 @@
+// Whether another host has more data than a server that has just loaded its own from its disk. The leader compares only
+// the hosts in sync, but a host that fell behind an hour ago has more than a dump from two hours ago.
+import type { Duration } from '@koi/lib/base/time';
+import type { Member } from '../facts/agent-assignment.ts';
+import { lastOutcome } from '../facts/agent-situation.ts';
+import { once } from '../rules/agent-rule.ts';
+import { hasReached } from './disk-data.ts';
+import type { RedisMove, RedisSituation } from './redis-situation.ts';
+import type { Answering, Info } from './redis-snapshot.ts';
+import { knows, type PassedOver } from './redis-value.ts';
+
+/** After an outage other hosts may have much more, and have so long to start. */
+export const othersStartWithin: Duration = 60_000;
+
+/**
+ * - spare: it has nothing that this server lacks, as far as anything can show that.
+ * - more: it has answered, and has more.
+ * - awaited: it has not answered, and this server has less than it had when that host fell behind.
+ * - unasked: it has not answered. This server may continue, and that host keeps its data if it has more.
+ */
+type Standing = 'spare' | 'more' | 'awaited' | 'unasked';
+
+/** Whether the last master's files have all that it had when its last standby fell behind; undefined if unknown. */
+function hasCaughtUp({ loaded, kept, assignment }: RedisSituation): boolean | undefined {
+  if (loaded?.point === undefined || kept?.aloneAt === undefined) return undefined;
+  if (kept.master !== assignment.host) return undefined;
+  return hasReached(loaded.point, loaded.isFromLog, kept.aloneAt);
+}
+
+/** Such a server must not write its old data into new files, which would look up to date at the next start. */
+export function isSetBack(situation: RedisSituation): boolean {
+  return hasCaughtUp(situation) === false;
+}
+
+/** A log has no offset, nor has the dump of a master that has had no replica for an hour. */
+function offsetOf({ offset }: Info): bigint | undefined {
+  return offset > 1n ? offset : undefined;
+}
+
+/** An empty server has less than any offset. */
+function ownOffsetOf({ server, loaded }: RedisSituation<Answering>): bigint | undefined {
+  if (!server.hasKeys) return -1n;
+  return loaded?.isFromLog ? undefined : offsetOf(server);
+}
+
+function standingOf(situation: RedisSituation<Answering>, host: string): Standing {
+  const { server, assignment, kept, loaded } = situation;
+  const peer = lastOutcome(situation, 'ask-peers')?.peers?.get(host);
+  // A read replica may have followed the master while that was alone.
+  const isReadReplica = assignment.readReplicas.includes(host);
+  const isCovered = hasCaughtUp(situation) === true && !isReadReplica;
+  const own = ownOffsetOf(situation);
+  if (peer?.kind === 'answering' && peer.loading === undefined) {
+    if (!peer.hasKeys) return 'spare';
+    if (peer.history === server.history) return peer.offset > server.offset ? 'more' : 'spare';
+    if (isCovered) return 'spare';
+    // Offsets continue through failovers.
+    const other = server.hasKeys ? offsetOf(peer) : peer.offset;
+    const isMore = own === undefined || other === undefined ? isSetBack(situation) : other > own;
+    return isMore ? 'more' : 'spare';
+  }
+  if (isCovered) return 'spare';
+  // Data that are only in memory end with their server.
+  const mayRun = peer?.kind !== 'silent' || peer.silence !== 'closed';
+  const mayReturn = kept?.isOnDisk || (mayRun && (loaded?.age ?? 0) <= othersStartWithin);
+  if (isSetBack(situation) && mayReturn && !isReadReplica) return 'awaited';
+  return own === undefined ? 'spare' : 'unasked';
+}
+
+/** The hosts that have had the cluster's data. Until the promotion, the leader compares those in sync. */
+function rivalsOf({ assignment, kept, loaded, inSync }: RedisSituation): readonly Member[] {
+  const isPromotion = assignment.action === 'promote';
+  if (loaded === undefined || !(isPromotion || assignment.isSealing)) return [];
+  return assignment.members.filter(
+    ({ name }) =>
+      name !== assignment.host &&
+      knows(kept, name) &&
+      !kept?.passedOver.some(({ host }) => host === name) &&
+      (isPromotion || !inSync.members.includes(name)),
+  );
+}
+
+function rivalsThatAre(situation: RedisSituation<Answering>, standing: Standing) {
+  const names = rivalsOf(situation).map(({ name }) => name);
+  return names.filter((name) => standingOf(situation, name) === standing);
+}
+
+export function askRivals(situation: RedisSituation<Answering>): RedisMove | undefined {
+  const members = rivalsOf(situation);
+  return members.length === 0 ? undefined : once(situation, { kind: 'ask-peers', members });
+}
+
+/** Why this server must not be promoted unless an administrator accepts a loss. It comes after `askRivals`. */
+export function whyOutdated(situation: RedisSituation<Answering>): string | undefined {
+  if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
+  const remedy = 'koi-admin promote --accept-loss continues with the most data that koi can reach';
+  const [fuller] = rivalsThatAre(situation, 'more');
+  if (fuller !== undefined)
+    return `its server has restarted with older data than ${fuller} has: ${remedy}`;
+  const [awaited] = rivalsThatAre(situation, 'awaited');
+  return (
+    awaited &&
+    `its server has restarted with data from before ${awaited} fell behind. Bring ${awaited} back: ${remedy}`
+  );
+}
+
+/** The hosts that may return with more than this server continues with. */
+export function passedOverBy(situation: RedisSituation<Answering>): readonly PassedOver[] {
+  const offset = ownOffsetOf(situation) ?? -1n;
+  return rivalsThatAre(situation, 'unasked').map((host) => ({ host, offset }));
+}
