@@ -12,6 +12,7 @@ test('settings that koi decides are put back, and the agent asks for that status
   await trial.beginBoth();
   const changes = [
     ['replica-read-only', 'no'],
+    ['replica-ignore-maxmemory', 'no'],
     ['masterauth', 'wrong'],
     ['replica-announce-ip', '192.0.2.9'],
     ['replica-announce-port', '1'],
@@ -33,6 +34,41 @@ test('settings that koi decides are put back, and the agent asks for that status
     t.regex(trial.logOf('b'), new RegExp(`somebody has changed ${name}, `));
   }
   t.false(trial.logOf('b').includes(password()));
+});
+
+test('writes that only one server has end READY, or are dropped', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('b', 'rename-command FLUSHDB ""');
+  await trial.beginBoth();
+  const untilB = (key: string, value: string) =>
+    trial.until(`b has ${key} ${value}`, () => {
+      trial.run('b', 'status');
+      return ask(network, 'b', 'get', key) === value;
+    });
+  ask(network, 'a', 'set', 'deed', '1');
+  await untilB('deed', '1');
+  ask(network, 'b', 'config', 'set', 'replica-read-only', 'no');
+  t.is(ask(network, 'b', 'set', 'deed', '2'), 'OK');
+  await untilB('deed', '1');
+  await trial.untilCheck('b', 'own-history', 'passed');
+
+  ask(network, 'a', 'eval', "redis.set_repl(redis.REPL_NONE) redis.call('set', 'own', 1)", '0');
+  t.regex(await trial.untilCheck('b', 'has-all-writes', 'failed'), /^db0 has 1 keys here, and 2 /);
+  ask(network, 'b', 'replicaof', 'no', 'one');
+  t.is(trial.run('b', 'demote').code, 0);
+  await untilB('own', '1');
+  await trial.untilCheck('b', 'has-all-writes', 'passed');
+
+  ask(network, 'a', '-n', '1', 'flushdb');
+  t.regex(await trial.untilCheck('b', 'has-all-writes', 'failed'), /^1 of the master's writes /);
+});
+
+test('a replica that is made writable through a renamed CONFIG fails a check', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'rename-command CONFIG OWN');
+  t.is(trial.run('a', 'start').code, 0);
+  ask(network, 'a', 'own', 'set', 'replica-read-only', 'no');
+  t.regex(await trial.untilCheck('a', 'refuses-writes', 'failed'), /^clients can write /);
 });
 
 test('a demoted server takes no writes, whatever replica-read-only was', (t) => {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Duration } from '@koi/lib/base/time';
 import { NOBODY } from '../core/redis/redis-snapshot.ts';
+import type { RedisStep } from '../core/redis/redis-step.ts';
 import { Declined, type Task } from '../io/database.ts';
 import { becomesTrue, unlessAborted } from '../io/waiting.ts';
 import { type RedisConnection, unlessRefused } from './redis-connection.ts';
@@ -17,7 +18,7 @@ export async function promote({ connection, run }: RedisInstance, task: Task): P
     task.signal.throwIfAborted();
     return own.send('REPLICAOF', 'NO', 'ONE');
   });
-  run.remove('loaded', 'foreign');
+  run.remove('loaded', 'foreign', 'writable');
 }
 
 export async function demote(
@@ -36,6 +37,29 @@ export async function demote(
     ]);
   };
   await unlessAborted(connection.use(patience, work), signal);
+}
+
+export function noteOrigin(
+  { run }: RedisInstance,
+  { origin }: Extract<RedisStep, { kind: 'note-origin' }>,
+): void {
+  if (origin === 'cluster') run.remove('loaded', 'foreign');
+  else run.write(origin === 'foreign' ? 'foreign' : 'writable');
+}
+
+/** A master starts a new history. In a transaction, no client can write to it meanwhile. */
+export async function dropHistory({ connection, run }: RedisInstance): Promise<void> {
+  const commands = [
+    ['REPLICAOF', 'NO', 'ONE'],
+    ['REPLICAOF', NOBODY.address, `${NOBODY.port}`],
+  ];
+  await connection.use(answerMax, async (own) => {
+    await own.send('MULTI');
+    const queued = commands.map((words) => own.send(...words));
+    await Promise.all([...queued, own.send('EXEC')]);
+  });
+  run.write('foreign');
+  run.remove('writable');
 }
 
 export async function dropReplicas(

@@ -17,10 +17,11 @@ import type { Login } from './redis-connection.ts';
  * - old-password: exists while it accepts an earlier one, too.
  * - source: the address that it was last told to follow.
  * - foreign: exists while it has the data of a server that is not koi's.
+ * - writable: exists while it may have writes that clients have made to it as a replica.
  * - start-point: how far the data on its disk were at its start.
  * - errors: its error output, in which it quotes a line of its configuration that it refuses.
  */
-type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign' | 'start-point' | 'errors';
+type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign' | 'writable' | 'start-point' | 'errors';
 
 export interface ServerProcess {
   readonly id: number;

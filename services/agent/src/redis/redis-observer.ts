@@ -71,6 +71,7 @@ export class RedisObserver {
         : undefined,
       lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
+      mayHaveOwnWrites: run.has('writable'),
       wantsLog: mayTurnLogOn && wantsLog(configurationIn(settings.configuration)),
       password: login.password === settings.password ? given : 'new',
       probes: this.#probes.results,

@@ -1,6 +1,6 @@
 // Tries again and again what a takeover needs of Redis (A4).
 import type { Duration } from '@koi/lib/base/time';
-import type { Endpoint, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
+import type { Answer, Endpoint, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
@@ -25,9 +25,9 @@ const COMMANDS = [
 
 export class RedisProbes {
   readonly #instance: RedisInstance;
-  readonly #client: RepeatedProbe;
+  readonly #client: RepeatedProbe<Answer>;
   readonly #rights: RepeatedProbe<boolean>;
-  readonly #logins = new Map<string, RepeatedProbe>();
+  readonly #logins = new Map<string, RepeatedProbe<Answer>>();
   #passwords = '';
 
   constructor(instance: RedisInstance) {
@@ -43,7 +43,8 @@ export class RedisProbes {
       result ? [[host, result] as const] : [],
     );
     const rights = this.#rights.value === false ? undefined : this.#rights.result;
-    return { client: this.#client.result, rights, logins: new Map(logins) };
+    const master = this.#logins.get(this.#instance.assignment.master?.name ?? '')?.value;
+    return { client: this.#client.result, rights, logins: new Map(logins), master };
   }
 
   /** `config`: the server's settings. If somebody has changed its passwords, the last results say nothing. */
@@ -80,7 +81,7 @@ export class RedisProbes {
     return new RepeatedProbe(attempt, () => this.#instance.agent.wake());
   }
 
-  #loginTo(host: string): RepeatedProbe {
+  #loginTo(host: string): RepeatedProbe<Answer> {
     const attempt = () => {
       const { assignment, settings } = this.#instance;
       const address = assignment.members.find(({ name }) => name === host)?.address;
@@ -95,9 +96,9 @@ export class RedisProbes {
     return probe;
   }
 
-  async #logIn(endpoint: Endpoint, remedy: string): Promise<void> {
+  async #logIn(endpoint: Endpoint, remedy: string): Promise<Answer> {
     try {
-      await visit(endpoint, this.#instance.login, (connection) => connection.ask());
+      return await visit(endpoint, this.#instance.login, (connection) => connection.ask());
     } catch (error) {
       const { silence, why } = unansweredBy(error);
       if (silence === 'denied') throw new Refusal(`${why.replace(/\.$/, '')}. ${remedy}`);

@@ -8,9 +8,11 @@ import type { Environment } from '../io/stub-link.ts';
 import { inspectDisk, inspectHost } from './inspect-redis-host.ts';
 import {
   demote,
+  dropHistory,
   dropReplicas,
   endScript,
   givePassword,
+  noteOrigin,
   promote,
   writeLog,
 } from './redis-commands.ts';
@@ -84,7 +86,9 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
         run.write('source', step.source.address);
         return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);
       case 'note-origin':
-        return step.origin === 'foreign' ? run.write('foreign') : run.remove('loaded', 'foreign');
+        return noteOrigin(instance, step);
+      case 'drop-history':
+        return await dropHistory(instance);
       case 'promote':
         return await promote(instance, task);
       case 'demote':

@@ -13,6 +13,8 @@ export function loginSettings({ password, user }: RedisSettings): ReadonlyMap<st
 export function roleSettings({ minReplicas }: RedisSettings): ReadonlyMap<string, string> {
   return new Map([
     ['replica-read-only', 'yes'],
+    // Otherwise a replica evicts keys that its master keeps.
+    ['replica-ignore-maxmemory', 'yes'],
     // The master recognises its replicas by their real addresses and ports.
     ['replica-announce-ip', ''],
     ['replica-announce-port', '0'],

@@ -55,8 +55,30 @@ const CHECKS: readonly RedisCheck[] = [
     name: 'own-history',
     result: ({ hasForeignData }) => {
       const text =
-        "the server has copied one that is not koi's. It gets the cluster's data from the next master";
+        "the server has copied one that is not koi's, or has taken writes as a replica. It copies the master again";
       return { failure: hasForeignData ? text : undefined };
+    },
+  },
+  {
+    name: 'refuses-writes',
+    result: ({ server: { source, isWritableReplica } }) => {
+      const text = 'clients can write to this replica: type CONFIG SET replica-read-only yes there';
+      return source && { failure: isWritableReplica ? text : undefined };
+    },
+  },
+  {
+    name: 'has-all-writes',
+    result: ({ server, memory: { keyDifference }, settings }) => {
+      if (!server.isLinked) return undefined;
+      const copy = 'REPLICAOF NO ONE on this replica, and koi has it copy the master again';
+      if (keyDifference !== undefined) {
+        const causes = 'as after redis.set_repl in a script, or DEBUG';
+        return { failure: `${keyDifference}, ${causes}. End that; then type ${copy}` };
+      }
+      const text =
+        `${server.failedWrites} of the master's writes have failed here. Make ${settings.configuration} and the ` +
+        `modules the same on all hosts; then type CONFIG RESETSTAT and ${copy}`;
+      return { failure: server.failedWrites > 0n ? text : undefined };
     },
   },
   { name: 'newest-data', result: (situation) => ({ failure: whyOutdated(situation) }) },

@@ -56,6 +56,9 @@ const REPLICA: Answering = {
   formerHistory: '',
   replicas: [],
   hasKeys: true,
+  keys: new Map([['db0', 5n]]),
+  isWritableReplica: false,
+  failedWrites: 0n,
   loading: undefined,
   copying: undefined,
   writesLog: false,
@@ -92,9 +95,10 @@ const SNAPSHOT: RedisSnapshot = {
   loaded: undefined,
   lastSource: '',
   hasForeignData: false,
+  mayHaveOwnWrites: false,
   wantsLog: false,
   password: 'given',
-  probes: { client: PASSED, rights: PASSED, logins: new Map([['b', PASSED]]) },
+  probes: { client: PASSED, rights: PASSED, logins: new Map([['b', PASSED]]), master: undefined },
 };
 
 const NO_FILE = { path: '/file', hasData: false, writtenAt: undefined };
@@ -490,6 +494,33 @@ const ROWS: Readonly<Record<string, Row>> = {
     steps: ['set replica-read-only'],
     ending: 'standby',
   },
+  'a replica that was writable copies the master again': {
+    seen: {
+      server: { ...REPLICA, isWritableReplica: true, config: new Map([['replica-read-only', 'no']]) },
+    },
+    effects: {
+      'note-origin': { seen: { mayHaveOwnWrites: true } },
+      correct: { seen: { server: REPLICA } },
+      'drop-history': { seen: { server: ALONE, mayHaveOwnWrites: false, hasForeignData: true } },
+      'ask-peer': { peer: WRITABLE },
+      follow: { seen: { server: { ...REPLICA, isLinked: false } } },
+    },
+    steps: ['note-origin', 'set replica-read-only', 'drop-history', 'ask-peer', 'follow'],
+    ending: 'standby',
+  },
+  'it keeps its data while there is no master to copy': {
+    given: SEALING,
+    seen: { mayHaveOwnWrites: true },
+    ending: 'standby',
+    reports: { position: '7.500' },
+  },
+  'a demoted server that still takes writes is stopped': {
+    given: PLANNED,
+    seen: { server: WRITABLE },
+    effects: { demote: { seen: { server: { ...ALONE, isWritableReplica: true, config: undefined } } } },
+    steps: ['wait-for-replicas', 'demote', 'stop'],
+    ending: 'ok',
+  },
   'a server that has ended has failed': {
     seen: { server: { ...STOPPED, hasEnded: true } },
     ending: 'failed',
@@ -618,6 +649,23 @@ test('a correction that has failed is a failed check', (t) => {
   t.like(failed, [{ name: 'settings-in-force', text: 'koi cannot set replica-read-only: NOPERM' }]);
 });
 
+test('writes that only one side has fail a check', (t) => {
+  const failedWith = (own: Partial<Answering>, master: Partial<Answering> = {}) => {
+    const probes = { ...SNAPSHOT.probes, master: { ...WRITABLE, ...master } };
+    const seen = { server: { ...REPLICA, ...own }, probes, mayHaveOwnWrites: false };
+    const { checks = [] } = play({ seen, ending: 'standby' }).reports ?? {};
+    const failed = checks.filter(({ result }) => result === 'failed');
+    return failed.map(({ name, text }) => `${name}: ${text}`).join();
+  };
+  const keys = new Map([...REPLICA.keys, ['db1', 2n]]);
+  t.is(failedWith({}), '');
+  t.regex(failedWith({}, { keys }), /^has-all-writes: db1 has 0 keys here, and 2 on the master/);
+  t.is(failedWith({}, { keys, offset: 501n }), '');
+  t.is(failedWith({}, { keys, history: 'two' }), '');
+  t.regex(failedWith({ failedWrites: 3n }), /^has-all-writes: 3 of the master's writes /);
+  t.regex(failedWith({ isWritableReplica: true, config: undefined }), /^refuses-writes: /);
+});
+
 test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {
   const resultWith = (limit: string) => {
     const config = new Map([
@@ -690,6 +738,7 @@ test('INFO is read from Redis and Valkey, and other text is none', (t) => {
     source: undefined,
     offset: 0n,
     hasKeys: true,
+    keys: new Map([['db3', 1n]]),
     replicas: [FOLLOWER, { address: '2001:db8::3', isOnline: false, lag: 30 }],
   });
   t.is(infoIn('HTTP/1.1 400 Bad Request'), undefined);

@@ -23,6 +23,7 @@ import {
   REDIS_STOP_RULES,
 } from './redis-stop-rules.ts';
 import { redisValueIn } from './redis-value.ts';
+import { keyDifferenceOf } from './replica-differences.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
 
 const TABLES: Readonly<Record<Action, readonly RedisRule[]>> = {
@@ -58,6 +59,7 @@ export function decideRedis(
     ...before,
     silentSince: snapshot.server.kind === 'silent' ? (before.silentSince ?? now) : undefined,
     savedAt: before.outcomes.at(-1)?.step.kind === 'save' ? now : before.savedAt,
+    keyDifference: keyDifferenceOf(snapshot, before.keyDifference),
   };
   const situation: RedisSituation = {
     ...snapshot,
@@ -103,7 +105,7 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
 }
 
 export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings, RedisMemory> = {
-  noMemory: { startedAt: 0, outcomes: [], silentSince: undefined, savedAt: undefined },
+  noMemory: { startedAt: 0, outcomes: [], silentSince: undefined, savedAt: undefined, keyDifference: undefined },
   decide: decideRedis,
   withOutcome,
   hasServer: ({ server }) => server.kind !== 'stopped',

@@ -26,6 +26,11 @@ export function infoIn(text: string): Info | undefined {
     formerHistory: fields.get('master_replid2') ?? '',
     replicas: named(/^slave\d+$/).map(([, line]) => replicaIn(line)),
     hasKeys: named(/^db\d+$/).length > 0,
+    keys: new Map(
+      named(/^db\d+$/).map(([name, line]) => [name, wholeIn(fieldsIn(line.split(','), '='), 'keys') ?? 0n]),
+    ),
+    isWritableReplica: fields.get('slave_read_only') === '0',
+    failedWrites: wholeIn(fields, 'unexpected_error_replies') ?? 0n,
     loading: isOn('loading')
       ? bytesIn(fields, 'loading_loaded_bytes', 'loading_total_bytes')
       : undefined,

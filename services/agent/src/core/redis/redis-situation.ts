@@ -15,6 +15,8 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly silentSince: Instant | undefined;
   /** When koi has last made it save. */
   readonly savedAt: Instant | undefined;
+  /** How its keys have last differed from those of its master. */
+  readonly keyDifference: string | undefined;
 }
 
 export interface RedisSituation<Kind extends RedisServer = RedisServer> extends RedisSnapshot {

@@ -39,6 +39,12 @@ export interface Info {
   readonly formerHistory: string;
   readonly replicas: readonly Replica[];
   readonly hasKeys: boolean;
+  /** The number of keys in each database that has any, such as db0. */
+  readonly keys: ReadonlyMap<string, bigint>;
+  /** It is a replica, and yet takes the writes of clients. */
+  readonly isWritableReplica: boolean;
+  /** How many commands of its master or its log have ended with an error. */
+  readonly failedWrites: bigint;
   /** How far it has got, while it loads data or receives a copy. */
   readonly loading: Bytes | undefined;
   readonly copying: Bytes | undefined;
@@ -117,8 +123,10 @@ export interface RedisSnapshot {
   readonly loaded: Loaded | undefined;
   /** The address that koi has last told it to follow; empty if that is not known. */
   readonly lastSource: string;
-  /** It has copied a server that is not koi's, and none of koi's since. */
+  /** It has copied a server that is not koi's, or has own writes as a replica, and has copied none of koi's since. */
   readonly hasForeignData: boolean;
+  /** It was writable as a replica, and has not dropped its history since. */
+  readonly mayHaveOwnWrites: boolean;
   /** Whether the configuration has `appendonly yes`. */
   readonly wantsLog: boolean;
   /** `new`: the file has one that the server was not given. `both`: the server still accepts an earlier one, too. */
@@ -126,5 +134,7 @@ export interface RedisSnapshot {
   readonly probes: Pick<Probes, 'client' | 'logins'> & {
     /** Whether koi's user may run the commands of a takeover; undefined if the server cannot tell. */
     readonly rights: Probe | undefined;
+    /** The master's answer at the last login. */
+    readonly master: Info | undefined;
   };
 }

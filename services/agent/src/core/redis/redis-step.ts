@@ -30,7 +30,9 @@ export type RedisStep =
   | { readonly kind: 'find-point' }
   | { readonly kind: 'follow'; readonly source: Endpoint }
   /** Notes where the server's data are from. */
-  | { readonly kind: 'note-origin'; readonly origin: 'cluster' | 'foreign' }
+  | { readonly kind: 'note-origin'; readonly origin: 'cluster' | 'foreign' | 'clients' }
+  /** Gives the server a history that no master knows, so that its next link starts with a complete copy. */
+  | { readonly kind: 'drop-history' }
   /** Checks the lease immediately before. The hosts are for the value in the cluster. */
   | { readonly kind: 'promote'; readonly passedOver: readonly PassedOver[] }
   /** Waits until these replicas have everything that is written here by now. */

@@ -126,8 +126,8 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
     {
       name: 'demoted',
       move: (situation) => {
-        const { source, config } = situation.server;
-        const isReadOnly = source !== undefined && config?.get('replica-read-only') !== 'no';
+        const { source, isWritableReplica } = situation.server;
+        const isReadOnly = source !== undefined && !isWritableReplica;
         const hasFailed = lastOutcome(situation, 'demote')?.failure !== undefined;
         return isReadOnly && !hasFailed ? demoted(situation) : undefined;
       },

@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { once } from '../rules/agent-rule.ts';
 import { loginSettings, roleSettings, SURVIVE_FULL_DISK } from './decided-settings.ts';
 import {
+  lastingMaster,
   type RedisMove,
   type RedisRule,
   type RedisSituation,
@@ -50,6 +51,13 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       situation.password === 'new' ? once(situation, { kind: 'give-password' }) : undefined,
   },
   {
+    name: 'note-a-writable-replica',
+    move: (situation) =>
+      situation.server.isWritableReplica && !situation.mayHaveOwnWrites
+        ? once(situation, { kind: 'note-origin', origin: 'clients' })
+        : undefined,
+  },
+  {
     name: 'put-settings-back',
     move: (situation) =>
       correct(situation, [...roleSettings(situation.settings), SURVIVE_FULL_DISK], putsBack),
@@ -86,6 +94,17 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       const hasFollowed = server.isLinked || (server.wasLinked && !hasForeignData);
       const isNews = hasFollowed && (loaded !== undefined || hasForeignData);
       return isNews ? once(situation, { kind: 'note-origin', origin: 'cluster' }) : undefined;
+    },
+  },
+  {
+    // Redis would keep those writes for ever, and a failover would make them count. The link proves that a copy is there.
+    name: 'drop-own-writes',
+    move: (situation) => {
+      const { server, mayHaveOwnWrites } = situation;
+      const canCopy = server.isLinked && lastingMaster(situation) !== undefined;
+      if (!mayHaveOwnWrites || server.isWritableReplica || !canCopy) return undefined;
+      const why = 'clients could write to this replica, so it copies the master again';
+      return once(situation, { kind: 'drop-history' }, why);
     },
   },
   {
