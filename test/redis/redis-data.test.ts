@@ -50,7 +50,7 @@ test('no write is lost if appendonly changes in the configuration and the power 
   t.is(get(), '3', 'the log is older');
 });
 
-test('koi reads the configuration and the password as Redis and people do', (t) => {
+test('koi reads the configuration and the password as Redis and people do', async (t) => {
   const trial = new RedisTrial(t);
   const { folder } = trial.files;
   writeFileSync(join(folder, 'password'), `\ufeff${process.env['REDISCLI_AUTH']}\r\n`);
@@ -60,6 +60,9 @@ test('koi reads the configuration and the password as Redis and people do', (t) 
   trial.begin();
   t.is(infoOf(network, 'a', 'aof_enabled'), '1');
   t.is(ask(network, 'a', 'config', 'get', 'bind'), 'bind\n-::1 127.0.0.1');
+  await trial.untilCheck('a', 'finds-its-files', 'passed');
+  trial.files.configure('a', 'dir ..');
+  t.true((await trial.untilCheck('a', 'finds-its-files', 'warning')).includes(`from ${folder}. `));
 });
 
 test('without the commands CONFIG and ECHO the log is written before the server is used', (t) => {

@@ -1,7 +1,7 @@
 // Finds the files with a server's data, and its last warnings and errors.
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import type { DataFile, DiskData, DiskPoint } from '../core/redis/disk-data.ts';
+import { type DataFile, type DiskData, type DiskPoint, FILE_NAMES } from '../core/redis/disk-data.ts';
 import { publicErrors, publicLogLine } from '../core/redis/public-texts.ts';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
 import { type Configuration, decoded } from './redis-configuration.ts';
@@ -69,10 +69,15 @@ function strayIn(directory: string): string | undefined {
 
 type Names = Pick<Configuration, 'directory' | 'get'>;
 
+export function fileSettingsIn({ directory, get }: Names): ReadonlyMap<string, string> {
+  const names = Object.entries(FILE_NAMES).map(([name, usual]) => [name, get(name) ?? usual] as const);
+  return new Map([['dir', directory], ...names]);
+}
+
 /** Redis 6.2 has a single log file, which later versions move to a directory with several. */
 function logFilesOf({ directory, get }: Names) {
-  const single = join(directory, get('appendfilename') ?? 'appendonly.aof');
-  const paths = pathsIn(join(directory, get('appenddirname') ?? 'appendonlydir'));
+  const single = join(directory, get('appendfilename') ?? FILE_NAMES.appendfilename);
+  const paths = pathsIn(join(directory, get('appenddirname') ?? FILE_NAMES.appenddirname));
   return { single, parts: paths.filter((part) => basename(part).startsWith(`${basename(single)}.`)) };
 }
 
@@ -99,7 +104,7 @@ export function pointOf(names: Names, writesLog: boolean): DiskPoint {
 /** `usual`: the package's directory, in which the data may be, too. */
 export function diskDataOf(configuration: Configuration, usual: string | undefined): DiskData {
   const { directory } = configuration;
-  const dump = join(directory, configuration.get('dbfilename') ?? 'dump.rdb');
+  const dump = join(directory, configuration.get('dbfilename') ?? FILE_NAMES.dbfilename);
   const { single, parts } = logFilesOf(configuration);
   return {
     dump: { ...dataFileOf(dump, [dump]), startedAt: startOf(dump) },

@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { type DiskPoint, pointIn } from '../core/redis/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
-import { pointOf } from './data-files.ts';
+import { fileSettingsIn, pointOf } from './data-files.ts';
 import { configurationIn, wantsLog } from './redis-configuration.ts';
 import { type RedisConnection, unansweredBy, unlessRefused } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
@@ -59,9 +59,8 @@ export class RedisObserver {
     }
     const [since, fromLog] = run.read('loaded').trim().split(' ');
     const given = run.has('old-password') ? 'both' : 'given';
-    const mayTurnLogOn = isThorough
-      ? server.kind === 'answering' && !server.writesLog
-      : assignment.action === 'start';
+    const isNeeded = isThorough ? server.kind === 'answering' : assignment.action === 'start';
+    const configuration = isNeeded ? configurationIn(settings.configuration) : undefined;
     return {
       settings,
       demand,
@@ -72,7 +71,8 @@ export class RedisObserver {
       lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
       mayHaveOwnWrites: run.has('writable'),
-      wantsLog: mayTurnLogOn && wantsLog(configurationIn(settings.configuration)),
+      wantsLog: configuration !== undefined && wantsLog(configuration),
+      nextFiles: configuration === undefined ? new Map() : fileSettingsIn(configuration),
       password: login.password === settings.password ? given : 'new',
       probes: this.#probes.results,
     };

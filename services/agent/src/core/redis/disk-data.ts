@@ -19,6 +19,13 @@ export interface DiskData {
   readonly stray: string | undefined;
 }
 
+/** The settings that name the files in `dir`, with their defaults. */
+export const FILE_NAMES = {
+  dbfilename: 'dump.rdb',
+  appendfilename: 'appendonly.aof',
+  appenddirname: 'appendonlydir',
+} as const;
+
 /** Redis itself decides by `appendonly` alone: without a log it starts empty, and then overwrites the dump. */
 export function loadsLog({ dump, log }: DiskData, wantsLog: boolean): boolean {
   if (!log.hasData) return wantsLog && dump.writtenAt === undefined;

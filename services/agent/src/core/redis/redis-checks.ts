@@ -93,6 +93,18 @@ const CHECKS: readonly RedisCheck[] = [
     },
   },
   {
+    name: 'finds-its-files',
+    isWarning: true,
+    result: ({ server: { config }, nextFiles, settings }) => {
+      if (config === undefined) return undefined;
+      const [name, next] = [...nextFiles].find(([one, value]) => (config.get(one) ?? value) !== value) ?? [];
+      const text =
+        `the server has ${name} ${config.get(name ?? '')}, but its next start would load from ${next}. ` +
+        `Correct ${settings.configuration}, or move the files while the server is stopped`;
+      return { failure: name && text };
+    },
+  },
+  {
     name: 'limits-replica-buffers',
     isWarning: true,
     result: ({ server, assignment, settings }) => {

@@ -97,6 +97,7 @@ const SNAPSHOT: RedisSnapshot = {
   hasForeignData: false,
   mayHaveOwnWrites: false,
   wantsLog: false,
+  nextFiles: new Map(),
   password: 'given',
   probes: { client: PASSED, rights: PASSED, logins: new Map([['b', PASSED]]), master: undefined },
 };
@@ -680,6 +681,17 @@ test('D10: with read replicas, an unlimited buffer for replicas is a warning', (
   };
   t.is(resultWith('0 0 0'), 'warning');
   t.is(resultWith('268435456 0 0'), 'passed');
+});
+
+test('files that the next start would not load are a warning', (t) => {
+  const checkWith = (dir: string) => {
+    const server = { ...REPLICA, config: new Map([['dir', '/data']]) };
+    const nextFiles = new Map(Object.entries({ dir, appenddirname: 'unknown to Redis 6.2' }));
+    const { reports } = play({ seen: { server, nextFiles }, ending: 'standby' });
+    return reports?.checks?.find(({ name }) => name === 'finds-its-files');
+  };
+  t.is(checkWith('/data')?.result, 'passed');
+  t.regex(checkWith('/old')?.text ?? '', /^the server has dir \/data, .* load from \/old\. /);
 });
 
 test('rights that cannot be tried are not reported as checked', (t) => {

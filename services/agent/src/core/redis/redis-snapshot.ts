@@ -129,6 +129,8 @@ export interface RedisSnapshot {
   readonly mayHaveOwnWrites: boolean;
   /** Whether the configuration has `appendonly yes`. */
   readonly wantsLog: boolean;
+  /** The values of `dir` and of the files' names that the next start would use; empty if they were not read. */
+  readonly nextFiles: ReadonlyMap<string, string>;
   /** `new`: the file has one that the server was not given. `both`: the server still accepts an earlier one, too. */
   readonly password: 'given' | 'new' | 'both';
   readonly probes: Pick<Probes, 'client' | 'logins'> & {
