@@ -144,6 +144,16 @@ test('a mistake in pgbouncer.ini is named with its line, and does not stop a swi
   t.deepEqual(await underLoad(() => cluster.switchOver()), { errors: [], lost: 0 });
 });
 
+test('no part of a line that PgBouncer refuses appears in a check or in the log', async (t) => {
+  const line = 'shop = postgres://app:hunter@db/shop?sslmode=require';
+  cluster.configure('app', (text) => text.replace('* =', `* =\n${line}`));
+  const view = await cluster.koi.until('the line is named', (now) =>
+    (poolerIn(now, 'app')?.checks ?? []).some(({ text }) => /ini:3: unrecognized /.test(text)),
+  );
+  const texts = poolerIn(view, 'app')?.checks.map(({ text }) => text) ?? [];
+  t.notRegex([...texts, ...cluster.koi.host('app').lines('runner')].join(), /hunter/);
+});
+
 test('session mode is named, and nobody waits for its clients', async (t) => {
   cluster.configure('app', (text) =>
     text.replace('* =', '* =\nold = dbname=postgres pool_mode=session'),

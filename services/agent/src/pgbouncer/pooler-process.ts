@@ -5,13 +5,13 @@ import { readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { complaintsIn } from '../core/pgbouncer/pooler-complaints.ts';
 import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import { runProgram } from '../io/programs.ts';
 import { processText, signalQuietly } from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import type { PoolerConsole } from './pooler-console.ts';
 import { keptIni, type PoolerRun } from './pooler-files.ts';
-import { complaintsIn } from './pooler-trial.ts';
 
 const startMax: Duration = 10_000;
 const killMax: Duration = 2_000;

@@ -1,5 +1,6 @@
 // Lets PgBouncer judge a configuration. It has no option for that. So it is told to run as a user that does not exist:
 // it notices that after it has loaded all files, and before it opens any socket.
+import { complaintsIn, refusedLineIn } from '../core/pgbouncer/pooler-complaints.ts';
 import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import { runProgram } from '../io/programs.ts';
 import { iniText, type PoolerRun } from './pooler-files.ts';
@@ -11,11 +12,6 @@ export interface Verdict {
   readonly mistake?: string;
   /** PgBouncer's warnings, such as those of rules that it does not understand. */
   readonly skipped?: string;
-}
-
-/** PgBouncer's complaints, without their times and levels. */
-export function complaintsIn(output: string): readonly string[] {
-  return [...output.matchAll(/ (?:WARNING|ERROR|FATAL) (.*)/g)].map(([, text = '']) => text);
 }
 
 export async function tryIni(
@@ -36,14 +32,8 @@ export async function tryIni(
   const complaints = complaintsIn(errors).filter((text) => !text.includes(NO_USER));
   if (errors.includes(NO_USER) && !errors.includes(' ERROR '))
     return { skipped: complaints.join('; ') };
-  const line = lines[Number(/trial\.ini:(\d+)\)/.exec(errors)?.[1]) - 1];
-  if (line === undefined)
-    return {
-      mistake: `${file}: ${complaints.join('; ') || errors}: correct the file that it names for that`,
-    };
-  // The line of a database may have a password, and checks are public.
-  const [complaint = ''] = /password/i.test(line.text) ? ['PgBouncer refuses it'] : complaints;
+  const why = complaints.join('; ') || 'PgBouncer has ended without a word';
   return {
-    mistake: `${line.place}: ${complaint.replace(/ in configuration \(.*/, '')}: correct that line`,
+    mistake: refusedLineIn(errors, lines) ?? `${file}: ${why}: correct the file that it names for that`,
   };
 }
