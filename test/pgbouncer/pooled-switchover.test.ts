@@ -1,6 +1,6 @@
 // Tests the agent pgbouncer with real servers, poolers and clients. All tests share one cluster.
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import anyTest from 'ava';
@@ -152,6 +152,18 @@ test('no part of a line that PgBouncer refuses appears in a check or in the log'
   );
   const texts = poolerIn(view, 'app')?.checks.map(({ text }) => text) ?? [];
   t.notRegex([...texts, ...cluster.koi.host('app').lines('runner')].join(), /hunter/);
+});
+
+test('an included file in Latin-1 with the line ends of Windows keeps its bytes', async (t) => {
+  const file = join(cluster.files.folder, 'app/latin.ini');
+  const line = "latin = dbname=postgres client_encoding=latin1 connect_query='set my.word = ''\xe4\xa0'''";
+  cluster.files.write(file, '');
+  writeFileSync(file, `; \xe4\r\n[databases] ${line}\r\n`, 'latin1');
+  await load('app', () => cluster.configure('app', (text) => `${text}%include latin.ini\r\n`));
+  const query = "select encode(convert_to(current_setting('my.word'), 'latin1'), 'hex')";
+  const client = psql('app', 'latin', '-c', query);
+  await client.ended;
+  t.is(client.output.trim(), 'e4a0');
 });
 
 test('session mode is named, and nobody waits for its clients', async (t) => {

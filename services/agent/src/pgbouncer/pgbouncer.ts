@@ -15,12 +15,12 @@ import type { Environment } from '../io/stub-link.ts';
 import { now, within } from '../io/waiting.ts';
 import { PoolerConsole } from './pooler-console.ts';
 import {
-  iniText,
   keptIni,
   type PoolerRun,
   readUserFiles,
   removeOtherCopies,
   withCopies,
+  writeIni,
 } from './pooler-files.ts';
 import { PoolerPause } from './pooler-pause.ts';
 import { PoolerProcess } from './pooler-process.ts';
@@ -202,7 +202,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
 
   /** Resolves with PgBouncer's complaint, if it has one. */
   async #reload(ini: PoolerIni, address: string): Promise<string | undefined> {
-    this.#run.write('pgbouncer.ini', iniText(ini.pointedAt(address)));
+    writeIni(this.#run, 'pgbouncer.ini', ini.pointedAt(address));
     try {
       if (this.#process.id !== undefined) await this.#console.send('RELOAD');
       return undefined;
@@ -239,7 +239,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     try {
       if (!(await task.asRoot('take-from-systemd')))
         throw new Error('koi cannot stop and disable pgbouncer.service');
-      this.#run.write('pgbouncer.ini', iniText(this.#accepted.pointedAt(primary)));
+      writeIni(this.#run, 'pgbouncer.ini', this.#accepted.pointedAt(primary));
       this.#run.write('target', primary);
       this.#run.write('epoch', this.#primary === undefined ? '' : epoch);
       const onExit = () => this.#agent.wake();

@@ -5,9 +5,10 @@ import { userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import * as v from 'valibot';
-import { type IniLine, PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
+import { type IniLine, PoolerIni, statementsIn } from '../core/pgbouncer/pooler-ini.ts';
 import type { BootFiles } from '../io/boot-files.ts';
 import { mayAccess, namesIn } from '../io/owned-files.ts';
+import { bytesOfLine, linesInBytes } from './ini-bytes.ts';
 
 export type PoolerRun = BootFiles<
   /** Exists from `start` to `stop`. */
@@ -48,12 +49,13 @@ export interface UserFiles {
 
 /** Relative paths start at the directory of the main file, in which PgBouncer runs. */
 function linesOf(file: string, directory: string, depth = 0): readonly IniLine[] {
-  return readFileSync(file, 'utf8')
-    .split('\n')
-    .flatMap((written, index) => {
-      const line = { place: `${file}:${index + 1}`, text: written.trim() };
-      const included = /^%include\s+(.*)/.exec(line.text)?.[1];
-      if (included === undefined) return /^([#;]|$)/.test(line.text) ? [] : line;
+  return linesInBytes(readFileSync(file))
+    .flatMap((written, index) =>
+      statementsIn(written).map((text) => ({ place: `${file}:${index + 1}`, text })),
+    )
+    .flatMap((line) => {
+      const included = /^%include[ \t]+(.*)/s.exec(line.text)?.[1];
+      if (included === undefined) return line;
       if (depth >= INCLUDES_MAX)
         throw new Error(`${line.place}: the files include each other: remove this line`);
       const path = resolve(directory, included);
@@ -85,8 +87,18 @@ export function readUserFiles(file: string): UserFiles {
   }
 }
 
-export function iniText(lines: readonly IniLine[]): string {
-  return lines.map(({ text }) => `${text}\n`).join('');
+/** A reader finds the old content or the new one. */
+function replaceBytes(file: string, content: Buffer): void {
+  writeFileSync(`${file}.new`, content);
+  renameSync(`${file}.new`, file);
+}
+
+export function writeIni(
+  run: PoolerRun,
+  name: 'pgbouncer.ini' | 'trial.ini',
+  lines: readonly IniLine[],
+): void {
+  replaceBytes(run.pathOf(name), Buffer.concat(lines.map(({ text }) => bytesOfLine(`${text}\n`))));
 }
 
 export function keptIni(run: PoolerRun, name: 'accepted' | 'started'): PoolerIni {
@@ -100,17 +112,16 @@ const COPIED = /^(auth|(client|server)_tls_\w+)_file$/;
 export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): PoolerIni {
   mkdirSync(run.pathOf('copies'), { recursive: true });
   return ini.withValues((key, value) => {
-    if (!COPIED.test(key) || value === '') return value;
+    // A later heading may have set it back, and then nobody has checked the file.
+    if (!COPIED.test(key) || value === '' || value !== ini.settings.get(key)) return value;
     const content = readFileSync(resolve(directory, value));
     const copy = join(run.pathOf('copies'), `${key}.${hash('sha256', content)}`);
-    writeFileSync(`${copy}.new`, content);
-    renameSync(`${copy}.new`, copy);
+    replaceBytes(copy, content);
     return copy;
   });
 }
 
-export function removeOtherCopies({ settings }: PoolerIni, run: PoolerRun): void {
-  const used = new Set(settings.values());
+export function removeOtherCopies(ini: PoolerIni, run: PoolerRun): void {
   const copies = namesIn(run.pathOf('copies')).map((name) => join(run.pathOf('copies'), name));
-  for (const copy of copies) if (!used.has(copy)) rmSync(copy);
+  for (const copy of ini.unnamed(copies)) rmSync(copy);
 }

@@ -54,7 +54,7 @@ export class PoolerProcess {
     await requireFreePort(ini);
     const { settings, lines } = ini;
     const file = this.#run.pathOf('pgbouncer.ini');
-    const hasOwnLog = Boolean(settings.get('logfile')) || settings.get('syslog') === '1';
+    const hasOwnLog = Boolean(settings.get('logfile')) || ini.isOn('syslog');
     this.#console.close();
     this.#run.write('started', JSON.stringify(lines));
     const child = spawn(program, hasOwnLog ? ['--quiet', file] : [file], {
@@ -90,8 +90,9 @@ export class PoolerProcess {
 }
 
 /** PgBouncer would only log a warning, and run without that address. */
-async function requireFreePort({ settings, port }: PoolerIni): Promise<void> {
-  if (settings.get('so_reuseport') === '1') return;
+async function requireFreePort(ini: PoolerIni): Promise<void> {
+  const { settings, port } = ini;
+  if (ini.isOn('so_reuseport')) return;
   for (const host of (settings.get('listen_addr') ?? '').split(/[\s,]+/).filter(Boolean)) {
     const server = createServer((socket) => socket.destroy()).listen({
       port,

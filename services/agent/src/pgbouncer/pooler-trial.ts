@@ -3,7 +3,7 @@
 import { complaintsIn, refusedLineIn } from '../core/pgbouncer/pooler-complaints.ts';
 import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import { runProgram } from '../io/programs.ts';
-import { iniText, type PoolerRun } from './pooler-files.ts';
+import { type PoolerRun, writeIni } from './pooler-files.ts';
 
 const NO_USER = 'koi:trial';
 
@@ -21,10 +21,8 @@ export async function tryIni(
 ): Promise<Verdict> {
   if (ini.objection !== undefined) return { mistake: `${file}: ${ini.objection}` };
   // The trial must not write to the user's log.
-  const lines = ini
-    .pointedAt('', `user = ${NO_USER}`)
-    .filter(({ text }) => !/^(logfile|syslog)\s*=/.test(text));
-  run.write('trial.ini', iniText(lines));
+  const lines = ini.without('logfile', 'syslog').pointedAt('', `user = ${NO_USER}`);
+  writeIni(run, 'trial.ini', lines);
   const { errors } = await runProgram(program, [run.pathOf('trial.ini')], {
     directory,
     limit: 10_000,

@@ -1,6 +1,6 @@
 // Tests which lines of a pgbouncer.ini koi changes, and what it says about them.
 import test from 'ava';
-import { PoolerIni } from './pooler-ini.ts';
+import { PoolerIni, statementsIn } from './pooler-ini.ts';
 
 function ini(...lines: readonly string[]): PoolerIni {
   return new PoolerIni(lines.map((text, index) => ({ text, place: `ini:${index + 1}` })));
@@ -61,4 +61,35 @@ test('a pooler without a following database or a socket is refused', (t) => {
     ini('[databases]', 'a =', '[pgbouncer]', 'unix_socket_dir =').objection ?? '',
     /set unix_socket_dir/,
   );
+});
+
+test('a line is split and trimmed as by PgBouncer', (t) => {
+  t.deepEqual(statementsIn('\ufeff [databases] shop = \r'), ['[databases]', 'shop =']);
+  t.deepEqual(statementsIn('[users] ; none'), ['[users]']);
+  t.deepEqual(statementsIn('a = password=x\u00a0\t'), ['a = password=x\u00a0']);
+  t.deepEqual(statementsIn('\t# a comment\r'), []);
+});
+
+test('values are read as by PgBouncer', (t) => {
+  const found = ini(
+    '[databases]',
+    'tab = password=a\thost=b port=5433x',
+    'odd = password=a\u2028b',
+    '[pgbouncer]',
+    'unix_socket_dir = /first',
+    'auth_file = users',
+    '[pgbouncer]',
+    'server_tls_sslmode = Verify-Full',
+    'listen_port = 014440',
+    'syslog = 0x1',
+  );
+  t.true(found.follows('tab') && found.follows('odd'));
+  t.like(found, { serverPorts: [5433, 5432], socketDirectory: '/tmp', needsName: true, port: 6432 });
+  t.true(found.isOn('syslog'));
+  t.is(found.settings.get('auth_file'), 'users');
+});
+
+test('only the copies that no setting names are spare', (t) => {
+  const found = ini('[pgbouncer]', 'auth_file = /copies/new');
+  t.deepEqual(found.unnamed(['/copies/old', '/copies/new']), ['/copies/old']);
 });

@@ -24,12 +24,28 @@ const REPLACED = ['server_login_retry', 'user'];
 /** The directory of a socket that does not exist: clients wait, instead of reaching a standby on this host. */
 const NO_PRIMARY = '/koi-knows-no-primary';
 
+/**
+ * What a line of a file says: a heading may have more behind it. Only ASCII has white space for PgBouncer, but koi also
+ * drops a byte-order mark.
+ */
+export function statementsIn(line: string): readonly string[] {
+  const text = line.replaceAll(/^[\ufeff \t-\r]+|[ \t-\r]+$/g, '');
+  if (/^([#;]|$)/.test(text)) return [];
+  const [, heading, rest = ''] = /^(\[[^\]]*\])(.*)$/s.exec(text) ?? [];
+  return heading === undefined ? [text] : [heading, ...statementsIn(rest)];
+}
+
+/** As strtol(3), for which a leading 0 means octal. */
+function integerIn(text: string): number {
+  return /^0\d/.test(text) ? Number.parseInt(text, 8) : Number(text);
+}
+
 function entriesOf(lines: readonly IniLine[]): readonly Entry[] {
   let section = '';
   return lines.map((line) => {
     section = /^\[([^\]]*)\]/.exec(line.text)?.[1] ?? section;
     const [, key = '', value = ''] =
-      /^([\w.*-]+|'(?:[^']|'')*')[ \t]*=[ \t]*(.*)$/.exec(line.text) ?? [];
+      /^([\w.*-]+|'(?:[^']|'')*')[ \t]*=[ \t]*(.*)$/s.exec(line.text) ?? [];
     return { ...line, section, key: unquoted(key), value };
   });
 }
@@ -38,9 +54,9 @@ function unquoted(word: string): string {
   return word.startsWith("'") ? word.slice(1, -1).replaceAll("''", "'") : word;
 }
 
-/** A parameter in the line of a database or a user. */
+/** A parameter in the line of a database or a user. Only a space ends a value, and a tab does not. */
 function parameterOf({ value }: Entry, name: string): string | undefined {
-  const pairs = [...value.matchAll(/(\w+)\s*=\s*('(?:[^']|'')*'|\S*)/g)];
+  const pairs = [...value.matchAll(/([^ =]+) *= *('(?:[^']|'')*'|[^ ]*)/g)];
   const found = pairs.findLast(([, key]) => key === name)?.[2];
   return found && unquoted(found);
 }
@@ -62,14 +78,22 @@ export class PoolerIni {
     this.#entries = entriesOf(lines);
   }
 
-  /** The section [pgbouncer]. */
+  /** The section [pgbouncer]. Each such heading sets all settings back, except the file of the users. */
   get settings(): ReadonlyMap<string, string> {
-    const own = this.#entries.filter(({ section, key }) => section === 'pgbouncer' && key !== '');
+    const start = this.#entries.findLastIndex(({ text }) => text.startsWith('[pgbouncer]'));
+    const own = this.#entries.filter(
+      ({ section, key }, index) =>
+        section === 'pgbouncer' && key !== '' && (index > start || key === 'auth_file'),
+    );
     return new Map(own.map(({ key, value }) => [key, value]));
   }
 
   get port(): number {
-    return Number(this.settings.get('listen_port') ?? 6432);
+    return integerIn(this.settings.get('listen_port') ?? '6432');
+  }
+
+  isOn(setting: string): boolean {
+    return integerIn(this.settings.get(setting) ?? '0') !== 0;
   }
 
   get socketDirectory(): string {
@@ -80,13 +104,13 @@ export class PoolerIni {
   get serverPorts(): readonly number[] {
     const ports = this.#entries
       .filter(followsPrimary)
-      .map((entry) => Number(parameterOf(entry, 'port') ?? 5432));
+      .map((entry) => Number.parseInt(parameterOf(entry, 'port') ?? '5432', 10));
     return [...new Set(ports)];
   }
 
   /** Whether PgBouncer compares the server's certificate with the host that it was given. */
   get needsName(): boolean {
-    return this.settings.get('server_tls_sslmode') === 'verify-full';
+    return this.settings.get('server_tls_sslmode')?.toLowerCase() === 'verify-full';
   }
 
   /** The same with other values in the section [pgbouncer]. */
@@ -99,12 +123,25 @@ export class PoolerIni {
     );
   }
 
+  without(...settings: readonly string[]): PoolerIni {
+    return new PoolerIni(
+      this.#entries.filter(({ section, key }) => section !== 'pgbouncer' || !settings.includes(key)),
+    );
+  }
+
+  /** Those of these files that no setting names. */
+  unnamed(files: readonly string[]): readonly string[] {
+    return files.filter((file) => !this.#entries.some(({ value }) => value === file));
+  }
+
   /** Whether koi chooses the host of the database that clients know by this name. */
   follows(database: string): boolean {
     const named = (name: string) =>
       this.#entries.findLast((one) => isDatabase(one) && one.key === name);
     const entry = named(database) ?? named('*');
-    return database !== 'pgbouncer' && entry !== undefined && followsPrimary(entry);
+    // koi cannot give a command for a database whose name is not UTF-8.
+    const isUsable = database !== 'pgbouncer' && !database.includes('\ufffd');
+    return isUsable && entry !== undefined && followsPrimary(entry);
   }
 
   /** Why koi cannot work with it, although PgBouncer could. */

@@ -1,0 +1,25 @@
+// PgBouncer reads bytes, and a password or a query in its files may be in any encoding. koi's copy has the same bytes.
+import { isUtf8 } from 'node:buffer';
+
+/** Halves of surrogate pairs stand for the bytes of a line that is not UTF-8. No text has them alone. */
+const STAND_IN = 0xdc00;
+
+export function linesInBytes(bytes: Buffer): readonly string[] {
+  return bytes
+    .toString('latin1')
+    .split('\n')
+    .map((line) => {
+      const own = Buffer.from(line, 'latin1');
+      if (isUtf8(own)) return own.toString();
+      return [...own].map((byte) => String.fromCharCode(byte < 0x80 ? byte : STAND_IN + byte)).join('');
+    });
+}
+
+export function bytesOfLine(line: string): Buffer {
+  const parts = line.split(/([\udc80-\udcff])/u);
+  return Buffer.concat(
+    parts.map((part, index) =>
+      index % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - STAND_IN),
+    ),
+  );
+}
