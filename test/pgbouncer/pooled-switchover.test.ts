@@ -156,7 +156,8 @@ test('no part of a line that PgBouncer refuses appears in a check or in the log'
 
 test('an included file in Latin-1 with the line ends of Windows keeps its bytes', async (t) => {
   const file = join(cluster.files.folder, 'app/latin.ini');
-  const line = "latin = dbname=postgres client_encoding=latin1 connect_query='set my.word = ''\xe4\xa0'''";
+  const line =
+    "latin = dbname=postgres client_encoding=latin1 connect_query='set my.word = ''\xe4\xa0'''";
   cluster.files.write(file, '');
   writeFileSync(file, `; \xe4\r\n[databases] ${line}\r\n`, 'latin1');
   await load('app', () => cluster.configure('app', (text) => `${text}%include latin.ini\r\n`));

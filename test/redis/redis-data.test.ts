@@ -55,7 +55,7 @@ test('koi reads the configuration and the password as Redis and people do', asyn
   const { folder } = trial.files;
   writeFileSync(join(folder, 'password'), `\ufeff${process.env['REDISCLI_AUTH']}\r\n`);
   trial.files.configure('a', 'appendonly no\r\nINCLUDE "l?cal\\x20.conf"\r');
-  const lines = "# caf\xe9\r\nAppendOnly 'YES'\r\nbind \"-::1\" \"127.0.0.1\"\r\n";
+  const lines = '# caf\xe9\r\nAppendOnly \'YES\'\r\nbind "-::1" "127.0.0.1"\r\n';
   writeFileSync(join(folder, 'a', 'local .conf'), lines, 'latin1');
   trial.begin();
   t.is(infoOf(network, 'a', 'aof_enabled'), '1');
@@ -214,7 +214,10 @@ async function leaveBehind(trial: RedisTrial, appendonly: string): Promise<() =>
   ask(network, 'a', 'set', 'deed', '2');
   await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
   ask(network, 'b', 'replicaof', '127.0.0.1', '0');
-  await trial.until('a is alone', () => trial.run('a', 'status').code === 90 && /-:/.test(trial.value));
+  await trial.until(
+    'a is alone',
+    () => trial.run('a', 'status').code === 90 && /-:/.test(trial.value),
+  );
   await trial.until('a has saved', () => infoOf(network, 'a', 'rdb_bgsave_in_progress') === '0');
   return () => {
     trial.cut('a');
@@ -261,7 +264,10 @@ test('a host that returns with more than the master has continued with keeps its
   trial.age('a');
   t.deepEqual(trial.promote('a'), { code: 0, said: '' });
   t.is(trial.run('b', 'start').code, 0);
-  t.regex(await trial.untilCheck('b', 'follows', 'warning'), /has data of its own.*accept-loss: 2$/);
+  t.regex(
+    await trial.untilCheck('b', 'follows', 'warning'),
+    /has data of its own.*accept-loss: 2$/,
+  );
   t.is(ask(network, 'b', 'get', 'deed'), '2');
   trial.run('b', 'status', { 'accept-loss': '2' });
   await trial.until('b has the data of a', () => ask(network, 'b', 'get', 'deed') === '1');

@@ -11,7 +11,9 @@ export function linesInBytes(bytes: Buffer): readonly string[] {
     .map((line) => {
       const own = Buffer.from(line, 'latin1');
       if (isUtf8(own)) return own.toString();
-      return [...own].map((byte) => String.fromCharCode(byte < 0x80 ? byte : STAND_IN + byte)).join('');
+      return [...own]
+        .map((byte) => String.fromCharCode(byte < 0x80 ? byte : STAND_IN + byte))
+        .join('');
     });
 }
 

@@ -32,6 +32,7 @@ export async function tryIni(
     return { skipped: complaints.join('; ') };
   const why = complaints.join('; ') || 'PgBouncer has ended without a word';
   return {
-    mistake: refusedLineIn(errors, lines) ?? `${file}: ${why}: correct the file that it names for that`,
+    mistake:
+      refusedLineIn(errors, lines) ?? `${file}: ${why}: correct the file that it names for that`,
   };
 }

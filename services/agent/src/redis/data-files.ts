@@ -1,7 +1,12 @@
 // Finds the files with a server's data, and its last warnings and errors.
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { type DataFile, type DiskData, type DiskPoint, FILE_NAMES } from '../core/redis/disk-data.ts';
+import {
+  type DataFile,
+  type DiskData,
+  type DiskPoint,
+  FILE_NAMES,
+} from '../core/redis/disk-data.ts';
 import { publicErrors, publicLogLine } from '../core/redis/public-texts.ts';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
 import { type Configuration, decoded } from './redis-configuration.ts';
@@ -70,7 +75,9 @@ function strayIn(directory: string): string | undefined {
 type Names = Pick<Configuration, 'directory' | 'get'>;
 
 export function fileSettingsIn({ directory, get }: Names): ReadonlyMap<string, string> {
-  const names = Object.entries(FILE_NAMES).map(([name, usual]) => [name, get(name) ?? usual] as const);
+  const names = Object.entries(FILE_NAMES).map(
+    ([name, usual]) => [name, get(name) ?? usual] as const,
+  );
   return new Map([['dir', directory], ...names]);
 }
 
@@ -78,7 +85,10 @@ export function fileSettingsIn({ directory, get }: Names): ReadonlyMap<string, s
 function logFilesOf({ directory, get }: Names) {
   const single = join(directory, get('appendfilename') ?? FILE_NAMES.appendfilename);
   const paths = pathsIn(join(directory, get('appenddirname') ?? FILE_NAMES.appenddirname));
-  return { single, parts: paths.filter((part) => basename(part).startsWith(`${basename(single)}.`)) };
+  return {
+    single,
+    parts: paths.filter((part) => basename(part).startsWith(`${basename(single)}.`)),
+  };
 }
 
 /** Each rewrite starts a part with a higher number. A single file then starts with a dump, which has its time. */
@@ -90,7 +100,8 @@ function logPositionOf(names: Names): string | undefined {
     .toSorted((one, other) => other.number - one.number);
   const size = statSync(last.file, { throwIfNoEntry: false })?.size;
   // Without that dump, nothing tells a shorter file from an older one.
-  const isUnordered = last.number === 0 && names.get('aof-use-rdb-preamble')?.toLowerCase() === 'no';
+  const isUnordered =
+    last.number === 0 && names.get('aof-use-rdb-preamble')?.toLowerCase() === 'no';
   return size === undefined ? undefined : `${last.number}.${isUnordered ? 0 : size}`;
 }
 

@@ -78,7 +78,9 @@ export class RedisConnection implements Disposable {
     try {
       return await this.#client.sendCommand(words);
     } catch (error) {
-      throw error instanceof ErrorReply ? new ServerError(publicReply(words, error.message)) : error;
+      throw error instanceof ErrorReply
+        ? new ServerError(publicReply(words, error.message))
+        : error;
     }
   }
 

@@ -21,7 +21,16 @@ import type { Login } from './redis-connection.ts';
  * - start-point: how far the data on its disk were at its start.
  * - errors: its error output, in which it quotes a line of its configuration that it refuses.
  */
-type RunFile = 'server' | 'loaded' | 'password' | 'old-password' | 'source' | 'foreign' | 'writable' | 'start-point' | 'errors';
+type RunFile =
+  | 'server'
+  | 'loaded'
+  | 'password'
+  | 'old-password'
+  | 'source'
+  | 'foreign'
+  | 'writable'
+  | 'start-point'
+  | 'errors';
 
 export interface ServerProcess {
   readonly id: number;

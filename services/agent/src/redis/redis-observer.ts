@@ -66,7 +66,11 @@ export class RedisObserver {
       demand,
       server,
       loaded: run.has('loaded')
-        ? { age: uptime() * 1_000 - Number(since), isFromLog: fromLog === 'yes', point: pointIn(run.read('start-point')) }
+        ? {
+            age: uptime() * 1_000 - Number(since),
+            isFromLog: fromLog === 'yes',
+            point: pointIn(run.read('start-point')),
+          }
         : undefined,
       lastSource: run.read('source'),
       hasForeignData: run.has('foreign'),
@@ -78,7 +82,7 @@ export class RedisObserver {
     };
   }
 
-  /** The server says where its files are, unless it lacks the command CONFIG. */
+  /** The server reports the paths of its files, unless it lacks the command CONFIG. */
   async point(): Promise<DiskPoint> {
     const { connection, settings } = this.#instance;
     const { writesLog } = await connection.use(answerMax, (own) => own.ask());

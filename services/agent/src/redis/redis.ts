@@ -21,7 +21,10 @@ import { RedisObserver } from './redis-observer.ts';
 import { askPeer, askPeers, waitForReplicas } from './redis-peers.ts';
 import { startServer, stopServer, tellErrors } from './redis-process.ts';
 
-type Change = Exclude<RedisStep, { kind: 'inspect-disk' | 'find-point' | 'ask-peer' | 'ask-peers' | 'wait-for-replicas' }>;
+type Change = Exclude<
+  RedisStep,
+  { kind: 'inspect-disk' | 'find-point' | 'ask-peer' | 'ask-peers' | 'wait-for-replicas' }
+>;
 
 export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
   readonly #instance: RedisInstance;

@@ -6,7 +6,10 @@ const logged = (...lines: readonly string[]) =>
   lines.map((line) => `2026-01-01 10:00:00.000 UTC [7] ${line}\n`).join('');
 
 for (const [line, told] of [
-  ['ERROR unrecognized connection parameter: postgres://app:hunter@db/?x', /^unrecognized \w+ \w+$/],
+  [
+    'ERROR unrecognized connection parameter: postgres://app:hunter@db/?x',
+    /^unrecognized \w+ \w+$/,
+  ],
   ['ERROR invalid port: hunter', /^invalid port$/],
   ['ERROR invalid value "hunter" for parameter auth_type in configuration (f:1)', /auth_type$/],
   ['ERROR unknown parameter: pgbouncer/hunter2', /^unknown parameter$/],

@@ -1,5 +1,5 @@
 // Which of PgBouncer's words koi may repeat. PgBouncer quotes parts of the lines that it refuses, any such part may be
-// a password, and everybody can read koi's checks. So koi repeats only what it knows to be harmless.
+// a password, and everybody can read koi's checks. So koi repeats only the words that are known to be harmless.
 import type { IniLine } from './pooler-ini.ts';
 
 /** The part that matches is repeated. */
@@ -18,7 +18,8 @@ const HARMLESS = [
   /^invalid (client|server)_tls_.*/,
 ];
 
-const LEFT_OUT = 'a complaint that may quote a password, which PgBouncer prints if you start it by hand';
+const LEFT_OUT =
+  'a complaint that may quote a password, which PgBouncer prints if you start it by hand';
 
 /** Its time, its process and its level. */
 const LOG_LINE = /^\d\S+ \S+ \S+ \[\d+\] ([A-Z]+) (.*)$/s;

@@ -84,7 +84,12 @@ test('values are read as by PgBouncer', (t) => {
     'syslog = 0x1',
   );
   t.true(found.follows('tab') && found.follows('odd'));
-  t.like(found, { serverPorts: [5433, 5432], socketDirectory: '/tmp', needsName: true, port: 6432 });
+  t.like(found, {
+    serverPorts: [5433, 5432],
+    socketDirectory: '/tmp',
+    needsName: true,
+    port: 6432,
+  });
   t.true(found.isOn('syslog'));
   t.is(found.settings.get('auth_file'), 'users');
 });

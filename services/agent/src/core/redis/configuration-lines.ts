@@ -101,7 +101,8 @@ function pathsOf(pattern: string, files: ConfigurationFiles): readonly string[] 
 
 function matches(name: string, pattern: string): boolean {
   if (name.startsWith('.') && !pattern.startsWith('.')) return false;
-  const literal = (character: string) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  const literal = (character: string) =>
+    `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
   const form = pattern.replaceAll(
     /\[([!^]?)(.[^\]]*)\]|\\?(.)/gs,
     (whole, negation: string, set: string | undefined, character: string) => {

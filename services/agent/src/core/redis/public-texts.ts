@@ -26,7 +26,8 @@ const CAUSES = [
 export const QUOTING_LINE =
   '(^|[^a-z/])(acls?|auth|argv)([^a-z/]|$)|with args|backlog is|sending an error|requirepass|masterauth';
 
-export const LEFT_OUT = 'koi leaves out a line about ACLs, a login or a command: it may have a password';
+export const LEFT_OUT =
+  'koi leaves out a line about ACLs, a login or a command: it may have a password';
 
 function hasSecret([command, action, name]: readonly string[]): boolean {
   return command === 'AUTH' || action === 'SETUSER' || (action === 'SET' && name === 'masterauth');

@@ -97,7 +97,8 @@ const CHECKS: readonly RedisCheck[] = [
     isWarning: true,
     result: ({ server: { config }, nextFiles, settings }) => {
       if (config === undefined) return undefined;
-      const [name, next] = [...nextFiles].find(([one, value]) => (config.get(one) ?? value) !== value) ?? [];
+      const [name, next] =
+        [...nextFiles].find(([one, value]) => (config.get(one) ?? value) !== value) ?? [];
       const text =
         `the server has ${name} ${config.get(name ?? '')}, but its next start would load from ${next}. ` +
         `Correct ${settings.configuration}, or move the files while the server is stopped`;

@@ -247,14 +247,24 @@ const RESTART_ROWS: Readonly<Record<string, Row>> = {
   'a new dump needs no offset': sealing({ ...NEW, server: OLD_LOG.server }, AHEAD, '0.1.1'),
   'an old log does not count': sealing(OLD_LOG, ALONE, '0'),
   'nor does a server that saves nothing': sealing(EMPTY, ALONE, '0', '7 . a -b -:100'),
-  'that one waits for a host that may be cut off': sealing(EMPTY, silent('mute'), '0', '7 . a -b -:100'),
+  'that one waits for a host that may be cut off': sealing(
+    EMPTY,
+    silent('mute'),
+    '0',
+    '7 . a -b -:100',
+  ),
   'but only for a minute': sealing(
     { ...EMPTY, loaded: { ...OLD.loaded, age: 61_000 } },
     silent('mute'),
     '7.0',
     '7 . a -b -:100',
   ),
-  'and not for a server that has ended': sealing(EMPTY, silent('closed'), '0.0.1', '7 . a -b -:100'),
+  'and not for a server that has ended': sealing(
+    EMPTY,
+    silent('closed'),
+    '0.0.1',
+    '7 . a -b -:100',
+  ),
   'old data get no new dump at a stop': {
     given: { ...WAS_ALONE, action: 'stop' },
     seen: OLD,
@@ -497,7 +507,11 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   'a replica that was writable copies the master again': {
     seen: {
-      server: { ...REPLICA, isWritableReplica: true, config: new Map([['replica-read-only', 'no']]) },
+      server: {
+        ...REPLICA,
+        isWritableReplica: true,
+        config: new Map([['replica-read-only', 'no']]),
+      },
     },
     effects: {
       'note-origin': { seen: { mayHaveOwnWrites: true } },
@@ -518,7 +532,9 @@ const ROWS: Readonly<Record<string, Row>> = {
   'a demoted server that still takes writes is stopped': {
     given: PLANNED,
     seen: { server: WRITABLE },
-    effects: { demote: { seen: { server: { ...ALONE, isWritableReplica: true, config: undefined } } } },
+    effects: {
+      demote: { seen: { server: { ...ALONE, isWritableReplica: true, config: undefined } } },
+    },
     steps: ['wait-for-replicas', 'demote', 'stop'],
     ending: 'ok',
   },

@@ -105,7 +105,13 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
 }
 
 export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings, RedisMemory> = {
-  noMemory: { startedAt: 0, outcomes: [], silentSince: undefined, savedAt: undefined, keyDifference: undefined },
+  noMemory: {
+    startedAt: 0,
+    outcomes: [],
+    silentSince: undefined,
+    savedAt: undefined,
+    keyDifference: undefined,
+  },
   decide: decideRedis,
   withOutcome,
   hasServer: ({ server }) => server.kind !== 'stopped',

@@ -27,7 +27,10 @@ export function infoIn(text: string): Info | undefined {
     replicas: named(/^slave\d+$/).map(([, line]) => replicaIn(line)),
     hasKeys: named(/^db\d+$/).length > 0,
     keys: new Map(
-      named(/^db\d+$/).map(([name, line]) => [name, wholeIn(fieldsIn(line.split(','), '='), 'keys') ?? 0n]),
+      named(/^db\d+$/).map(([name, line]) => [
+        name,
+        wholeIn(fieldsIn(line.split(','), '='), 'keys') ?? 0n,
+      ]),
     ),
     isWritableReplica: fields.get('slave_read_only') === '0',
     failedWrites: wholeIn(fields, 'unexpected_error_replies') ?? 0n,

@@ -110,7 +110,11 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
       if (outcome.failure !== undefined)
         return end('failed', `the server cannot be promoted: ${outcome.failure}`);
       if (server.kind === 'answering' && server.source === undefined) {
-        return end('ok', undefined, masterReports({ ...situation, server }, outcome.step.passedOver));
+        return end(
+          'ok',
+          undefined,
+          masterReports({ ...situation, server }, outcome.step.passedOver),
+        );
       }
       const wait = server.kind === 'silent' ? waitUpTo(situation, promotionMax) : undefined;
       return wait ?? end('failed', 'the server takes no writes after its promotion');

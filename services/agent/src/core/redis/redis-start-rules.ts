@@ -44,7 +44,11 @@ function launch(situation: RedisSituation): RedisMove | undefined {
   const writesLog = loadsLog(disk, wantsLog);
   const step = { kind: 'start-server', writesLog } as const;
   if (isStray)
-    return once(situation, step, `${stray} stays unused: ${settings.configuration} names other files`);
+    return once(
+      situation,
+      step,
+      `${stray} stays unused: ${settings.configuration} names other files`,
+    );
   const say = `the server loads its log, which is newer than ${dump.path}`;
   return once(situation, step, writesLog && !wantsLog ? say : undefined);
 }

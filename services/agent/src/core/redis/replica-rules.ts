@@ -97,7 +97,7 @@ function follow(
   );
 }
 
-/** Redis would connect again by itself, and copy whatever the server there has by then. So `follow` has to decide. */
+/** Redis would reconnect, and copy that server even if it has restarted with less. So `follow` has to decide. */
 function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | undefined {
   const { server, assignment, inSync } = situation;
   const { source, isLinked, unheardFor, copying } = server;

@@ -20,7 +20,7 @@ export const othersStartWithin: Duration = 60_000;
  */
 type Standing = 'spare' | 'more' | 'awaited' | 'unasked';
 
-/** Whether the last master's files have all that it had when its last standby fell behind; undefined if unknown. */
+/** Whether the last master's files have the data of the standbys that fell behind; undefined if unknown. */
 function hasCaughtUp({ loaded, kept, assignment }: RedisSituation): boolean | undefined {
   if (loaded?.point === undefined || kept?.aloneAt === undefined) return undefined;
   if (kept.master !== assignment.host) return undefined;
