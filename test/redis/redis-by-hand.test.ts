@@ -1,4 +1,5 @@
 // Tests what administrators do to running servers: koi corrects it, or a check fails with a remedy.
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { network, test } from './networked-test.ts';
@@ -54,8 +55,8 @@ test('writes that only one server has end READY, or are dropped', async (t) => {
 
   ask(network, 'a', 'eval', "redis.set_repl(redis.REPL_NONE) redis.call('set', 'own', 1)", '0');
   t.regex(await trial.untilCheck('b', 'has-all-writes', 'failed'), /^db0 has 1 keys here, and 2 /);
-  ask(network, 'b', 'replicaof', 'no', 'one');
-  t.is(trial.run('b', 'demote').code, 0);
+  const [program = '', ...words] = [...network.enter('b'), 'redis-cli'];
+  spawnSync(program, words, { input: 'MULTI\nREPLICAOF NO ONE\nREPLICAOF 127.0.0.1 0\nEXEC\n' });
   await untilB('own', '1');
   await trial.untilCheck('b', 'has-all-writes', 'passed');
 

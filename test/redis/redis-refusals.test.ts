@@ -38,7 +38,7 @@ test('a line that Redis refuses is named, and no password in it is repeated', as
     ['requirepass hunter hunter', /wrong\.conf:2: Redis refuses this line: wrong number of /],
     ['user app on hunter', /wrong\.conf:2: Redis refuses this line\. Correct it/],
     ['user app on >pass +hunter', /koi leaves out a line about ACLs/],
-    ['user app on >pass +hunter\nlogfile ""', /koi leaves out a line about ACLs/],
+    ['user app on >pass +hunter\nlogfile /dev/stdout', /koi leaves out a line about ACLs/],
   ] as const) {
     writeFileSync(file, `include ${folder}/a.conf\n${lines}\n`);
     const before = trial.logOf('a').length;

@@ -9,7 +9,7 @@ import {
 } from '../core/redis/disk-data.ts';
 import { publicErrors, publicLogLine } from '../core/redis/public-texts.ts';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
-import { type Configuration, decoded } from './redis-configuration.ts';
+import { type Configuration, decoded, hasOwnLog } from './redis-configuration.ts';
 
 /** A file without keys is shorter. */
 const EMPTY_MAX = 4_096;
@@ -131,7 +131,8 @@ function endOf(file: string): string {
 
 /** `errors` has the server's error output. Its log adds nothing if it goes to koi's log anyway. */
 export function lastWarnings(configuration: Configuration, errors: string): readonly string[] {
-  const log = endOf(resolve(configuration.directory, configuration.get('logfile') ?? ''));
+  const file = resolve(configuration.directory, configuration.get('logfile') ?? '');
+  const log = hasOwnLog(configuration) ? endOf(file) : '';
   const warnings = log.split('\n').filter((line) => line.includes(' # '));
   return [
     ...warnings.slice(-WARNINGS).map(publicLogLine),

@@ -1,5 +1,6 @@
 // What has to hold on a host before koi starts a server there.
 import { userInfo } from 'node:os';
+import { typedPasswordOf } from '../core/redis/decided-settings.ts';
 import { type DiskData, pointText, startPointOf } from '../core/redis/disk-data.ts';
 import type { Task } from '../io/database.ts';
 import { mayAccess } from '../io/owned-files.ts';
@@ -13,7 +14,8 @@ const connectMax = 1_000;
 
 export function inspectHost({ settings }: RedisInstance, task: Task): void {
   const { password, passwordFile, configuration: file, port } = settings;
-  if (password === '') throw new Error(`${passwordFile} has no password in its first line`);
+  if (typedPasswordOf(settings) === '')
+    throw new Error(`${passwordFile} has no password in its first line`);
   if (!mayAccess(file, 'read')) throw new Error(`${userInfo().username} cannot read ${file}`);
   const configuration = configurationIn(file);
   // Without a look at the files, koi might start an empty server, which would overwrite them.

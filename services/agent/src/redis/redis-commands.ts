@@ -1,6 +1,7 @@
 // The steps that are commands to this host's server.
 import { createHash } from 'node:crypto';
 import type { Duration } from '@koi/lib/base/time';
+import { typedPasswordOf } from '../core/redis/decided-settings.ts';
 import { NOBODY } from '../core/redis/redis-snapshot.ts';
 import type { RedisStep } from '../core/redis/redis-step.ts';
 import { Declined, type Task } from '../io/database.ts';
@@ -71,13 +72,26 @@ export async function dropReplicas(
     if (addresses.includes(address)) await connection.send('CLIENT', 'KILL', 'ID', id);
 }
 
-export async function givePassword(
-  { connection, settings, run }: RedisInstance,
-  task: Task,
-): Promise<void> {
-  const { user, password, passwordFile } = settings;
-  const digest = createHash('sha256').update(password).digest('hex');
-  await connection.send('ACL', 'SETUSER', user || 'default', `#${digest}`);
+async function acceptPassword({ connection, settings }: RedisInstance): Promise<void> {
+  const forms = new Set([settings.password, typedPasswordOf(settings)]);
+  // An empty password would let everybody in.
+  forms.delete('');
+  const rules = [...forms].map((form) => `#${createHash('sha256').update(form).digest('hex')}`);
+  await connection.send('ACL', 'SETUSER', settings.user || 'default', ...rules);
+}
+
+export async function giveTypedPassword(instance: RedisInstance, task: Task): Promise<void> {
+  await acceptPassword(instance).catch((error: unknown) => {
+    unlessRefused(error);
+    const file = instance.settings.passwordFile;
+    task.say(`the password includes the byte-order mark or Windows line end of ${file}: remove it`);
+  });
+}
+
+export async function givePassword(instance: RedisInstance, task: Task): Promise<void> {
+  const { connection, settings, run } = instance;
+  const { password, passwordFile } = settings;
+  await acceptPassword(instance);
   // Without the command CONFIG, the server logs in to its master with the old password until its restart.
   await connection.send('CONFIG', 'SET', 'masterauth', password).catch(unlessRefused);
   run.write('old-password');

@@ -52,6 +52,12 @@ export function wantsLog(configuration: Configuration): boolean {
   return configuration.get('appendonly')?.toLowerCase() === 'yes';
 }
 
+/** Otherwise the server logs to its output, which goes to koi's log. */
+export function hasOwnLog(configuration: Configuration): boolean {
+  const output = /^(|\/dev\/std(out|err)|\/(dev|proc\/self)\/fd\/[12])$/;
+  return !output.test(configuration.get('logfile') ?? '');
+}
+
 function quoted(text: string): string {
   const bytes = [...Buffer.from(text)].map((byte) => `\\x${byte.toString(16).padStart(2, '0')}`);
   return `"${bytes.join('')}"`;
@@ -59,7 +65,8 @@ function quoted(text: string): string {
 
 /** koi's settings follow the host's own. They are in no file, since they have the password. */
 export function configurationText(settings: RedisSettings, writesLog: boolean): string {
-  const bind = configurationIn(settings.configuration).get('bind') ?? '* -::*';
+  const configuration = configurationIn(settings.configuration);
+  const bind = configuration.get('bind') ?? '* -::*';
   const addresses = bind.split(' ').filter((address) => address !== '');
   if (!addresses.some((address) => LOOPBACK.test(address))) addresses.push('127.0.0.1');
   const decided = [
@@ -71,6 +78,7 @@ export function configurationText(settings: RedisSettings, writesLog: boolean): 
     `include ${quoted(settings.configuration)}`,
     'daemonize no',
     'supervised no',
+    ...(hasOwnLog(configuration) ? [] : ['logfile ""']),
     `port ${settings.port}`,
     `bind ${addresses.map(quoted).join(' ')}`,
     `replicaof ${NOBODY.address} ${NOBODY.port}`,

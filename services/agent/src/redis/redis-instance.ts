@@ -57,8 +57,7 @@ function settingsIn(environment: Environment): RedisSettings {
   const text = (name: string): string => environment[name] ?? '';
   return {
     passwordFile: text('KOI_SET_PASSWORD_FILE'),
-    // Editors of Windows add these, and nobody would type them.
-    password: text('AGENT_PASSWORD').replaceAll(/^\ufeff|\r$/g, ''),
+    password: text('AGENT_PASSWORD'),
     user: text('KOI_SET_USER'),
     program: text('KOI_SET_PROGRAM'),
     port: Number(text('KOI_SET_PORT')),

@@ -52,6 +52,15 @@ export async function askPeer(
   );
 }
 
+export async function isReachable(endpoint: Endpoint, { signal }: Task): Promise<boolean> {
+  using connection = new RedisConnection(endpoint);
+  const attempt = within(answerMax, connection.connect()).then(
+    () => true,
+    () => false,
+  );
+  return await unlessAborted(attempt, signal);
+}
+
 export async function askPeers(
   { settings }: RedisInstance,
   { members }: Extract<RedisStep, { kind: 'ask-peers' }>,

@@ -10,7 +10,7 @@ import type { Task } from '../io/database.ts';
 import { signalQuietly } from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import { lastWarnings } from './data-files.ts';
-import { configurationIn, configurationText } from './redis-configuration.ts';
+import { configurationIn, configurationText, hasOwnLog } from './redis-configuration.ts';
 import { hasEnded, type RedisInstance, statOf } from './redis-instance.ts';
 
 /** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
@@ -37,8 +37,9 @@ export async function startServer(
   const text = configurationText(settings, writesLog);
   await using errors = await open(run.pathOf('errors'), 'w');
   task.signal.throwIfAborted();
-  const hasOwnLog = Boolean(configurationIn(settings.configuration).get('logfile'));
-  const filter = hasOwnLog ? undefined : await startLogFilter();
+  const filter = hasOwnLog(configurationIn(settings.configuration))
+    ? undefined
+    : await startLogFilter();
   const server = spawn('/bin/sh', ['-c', LAUNCH, settings.program], {
     detached: true,
     stdio: ['pipe', filter ?? 'inherit', errors.fd],

@@ -12,18 +12,27 @@ import {
   dropReplicas,
   endScript,
   givePassword,
+  giveTypedPassword,
   noteOrigin,
   promote,
   writeLog,
 } from './redis-commands.ts';
 import { RedisInstance } from './redis-instance.ts';
 import { RedisObserver } from './redis-observer.ts';
-import { askPeer, askPeers, waitForReplicas } from './redis-peers.ts';
+import { askPeer, askPeers, isReachable, waitForReplicas } from './redis-peers.ts';
 import { startServer, stopServer, tellErrors } from './redis-process.ts';
 
 type Change = Exclude<
   RedisStep,
-  { kind: 'inspect-disk' | 'find-point' | 'ask-peer' | 'ask-peers' | 'wait-for-replicas' }
+  {
+    kind:
+      | 'inspect-disk'
+      | 'find-point'
+      | 'ask-peer'
+      | 'ask-peers'
+      | 'reach-peer'
+      | 'wait-for-replicas';
+  }
 >;
 
 export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
@@ -56,6 +65,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     if (step.kind === 'inspect-disk') return { disk: await inspectDisk(instance, task) };
     if (step.kind === 'ask-peer') return { peer: await askPeer(instance, step, task) };
     if (step.kind === 'ask-peers') return { peers: await askPeers(instance, step, task) };
+    if (step.kind === 'reach-peer') return { isReached: await isReachable(step.source, task) };
     if (step.kind === 'find-point') return { point: await this.#observer.point() };
     if (step.kind === 'wait-for-replicas') return await waitForReplicas(instance, step, task);
     await this.#change(step, task);
@@ -81,6 +91,8 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
         return await connection.send('CONFIG', 'SET', step.name, step.value);
       case 'give-password':
         return await givePassword(instance, task);
+      case 'give-typed-password':
+        return await giveTypedPassword(instance, task);
       case 'save':
         return await connection.send('BGSAVE', 'SCHEDULE');
       case 'end-script':

@@ -22,3 +22,8 @@ export function roleSettings({ minReplicas }: RedisSettings): ReadonlyMap<string
     ['min-replicas-max-lag', '2'],
   ]);
 }
+
+/** Editors of Windows add a byte-order mark and a line end. Hosts and scripts send these, and people do not. */
+export function typedPasswordOf({ password }: RedisSettings): string {
+  return password.replaceAll(/^\ufeff|\r$/g, '');
+}

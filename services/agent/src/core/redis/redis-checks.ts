@@ -68,17 +68,18 @@ const CHECKS: readonly RedisCheck[] = [
   },
   {
     name: 'has-all-writes',
-    result: ({ server, memory: { keyDifference }, settings }) => {
+    result: ({ server, memory: { keyDifference, failedBeforeLink }, settings }) => {
       if (!server.isLinked) return undefined;
-      const copy = 'REPLICAOF NO ONE on this replica, and koi has it copy the master again';
-      if (keyDifference !== undefined) {
-        const causes = 'as after redis.set_repl in a script, or DEBUG';
-        return { failure: `${keyDifference}, ${causes}. End that; then type ${copy}` };
-      }
+      const copy =
+        'Then have this replica copy the master again, by these four commands in one connection: ' +
+        'MULTI, REPLICAOF NO ONE, REPLICAOF 127.0.0.1 0, EXEC';
+      if (keyDifference !== undefined)
+        return { failure: `${keyDifference}. End the use of redis.set_repl or DEBUG. ${copy}` };
+      const failed = server.failedWrites - failedBeforeLink;
       const text =
-        `${server.failedWrites} of the master's writes have failed here. Make ${settings.configuration} and the ` +
-        `modules the same on all hosts; then type CONFIG RESETSTAT and ${copy}`;
-      return { failure: server.failedWrites > 0n ? text : undefined };
+        `${failed} of the master's writes have failed here. ` +
+        `Make ${settings.configuration} and the modules the same on all hosts. ${copy}`;
+      return { failure: failed > 0n ? text : undefined };
     },
   },
   { name: 'newest-data', result: (situation) => ({ failure: whyOutdated(situation) }) },

@@ -246,7 +246,12 @@ const RESTART_ROWS: Readonly<Record<string, Row>> = {
   'a new dump does not': sealing(NEW, silent('mute'), '0.500.1'),
   'a new dump needs no offset': sealing({ ...NEW, server: OLD_LOG.server }, AHEAD, '0.1.1'),
   'an old log does not count': sealing(OLD_LOG, ALONE, '0'),
-  'nor does a server that saves nothing': sealing(EMPTY, ALONE, '0', '7 . a -b -:100'),
+  'nor does a server that saves nothing': sealing(
+    EMPTY,
+    { ...ALONE, wasLinked: true },
+    '0',
+    '7 . a -b -:100',
+  ),
   'that one waits for a host that may be cut off': sealing(
     EMPTY,
     silent('mute'),
@@ -317,21 +322,46 @@ const RESTART_ROWS: Readonly<Record<string, Row>> = {
     steps: ['ask-peer'],
     ending: 'live',
   },
-  'a replica leaves a master that it has lost': {
-    seen: { server: { ...REPLICA, isLinked: false, unheardFor: 10 } },
-    effects: { 'ask-peer': { peer: silent('mute') }, follow: { seen: { server: ALONE } } },
-    steps: ['ask-peer', 'follow'],
+  'a restarted server gives a host that is cut off the time to stop following': {
+    ...sealing(OLD, silent('mute'), '', '7 + a -b'),
+    ending: 'live',
+    say: /waits up to 20 s for b/,
+    reports: {},
+  },
+  'and then continues': sealing(
+    { ...OLD, loaded: { ...OLD.loaded, age: 21_000 } },
+    silent('mute'),
+    '0.500.1',
+    '7 + a -b',
+  ),
+  'a replica leaves a master that it cannot reach': {
+    seen: { server: { ...REPLICA, unheardFor: 12 } },
+    effects: {
+      'reach-peer': { isReached: false },
+      follow: { seen: { server: ALONE } },
+      'ask-peer': { peer: silent('mute') },
+    },
+    steps: ['reach-peer', 'follow', 'ask-peer'],
     ending: 'live',
   },
-  'but not one that prepares its copy': {
-    seen: { server: { ...REPLICA, isLinked: false, unheardFor: 10 } },
-    effects: { 'ask-peer': { peer: WRITABLE } },
-    steps: ['ask-peer'],
+  'but not one that prepares its copy, or runs a long command': {
+    seen: { server: { ...REPLICA, isLinked: false, unheardFor: 30 } },
+    effects: { 'reach-peer': { isReached: true } },
+    steps: ['reach-peer'],
     ending: 'standby',
   },
-  'nor one that runs a long command': {
-    seen: { server: { ...REPLICA, unheardFor: 39 } },
-    ending: 'standby',
+  'the dump that a copy has left does not count if the servers save nothing': sealing(
+    EMPTY,
+    ALONE,
+    '0.0.1',
+    '7 . a -b -:100',
+  ),
+  'nor does it keep a late host from following': {
+    given: { inSync: ONLY_B, value: '7 . b -a -a:-1' },
+    seen: { server: ALONE, loaded: RESTARTED },
+    effects: { 'ask-peer': { peer: WRITABLE } },
+    steps: ['ask-peer', 'follow'],
+    ending: 'live',
   },
 };
 

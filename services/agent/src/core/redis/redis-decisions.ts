@@ -23,7 +23,7 @@ import {
   REDIS_STOP_RULES,
 } from './redis-stop-rules.ts';
 import { redisValueIn } from './redis-value.ts';
-import { keyDifferenceOf } from './replica-differences.ts';
+import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
 
 const TABLES: Readonly<Record<Action, readonly RedisRule[]>> = {
@@ -60,6 +60,7 @@ export function decideRedis(
     silentSince: snapshot.server.kind === 'silent' ? (before.silentSince ?? now) : undefined,
     savedAt: before.outcomes.at(-1)?.step.kind === 'save' ? now : before.savedAt,
     keyDifference: keyDifferenceOf(snapshot, before.keyDifference),
+    failedBeforeLink: failedBeforeLinkOf(snapshot, before.failedBeforeLink),
   };
   const situation: RedisSituation = {
     ...snapshot,
@@ -111,6 +112,7 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     silentSince: undefined,
     savedAt: undefined,
     keyDifference: undefined,
+    failedBeforeLink: 0n,
   },
   decide: decideRedis,
   withOutcome,

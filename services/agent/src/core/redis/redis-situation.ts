@@ -17,6 +17,8 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly savedAt: Instant | undefined;
   /** How its keys have last differed from those of its master. */
   readonly keyDifference: string | undefined;
+  /** Its count of failed writes when it last had no link. */
+  readonly failedBeforeLink: bigint;
 }
 
 export interface RedisSituation<Kind extends RedisServer = RedisServer> extends RedisSnapshot {

@@ -1,7 +1,7 @@
 // `start`: the server starts with its newest data, as a replica without a master. `status` makes it follow.
 import { lastOutcome, outcomeOf } from '../facts/agent-situation.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
-import { SURVIVE_FULL_DISK } from './decided-settings.ts';
+import { SURVIVE_FULL_DISK, typedPasswordOf } from './decided-settings.ts';
 import { loadsLog } from './disk-data.ts';
 import {
   lastingMaster,
@@ -91,6 +91,13 @@ const ANSWERING_RULES: readonly RedisRule<Answering>[] = [
         waitUpTo(situation, timeOf(situation)) ?? giveUp(situation, 'it is still loading its data')
       );
     },
+  },
+  {
+    name: 'give-the-typed-password',
+    move: (situation) =>
+      typedPasswordOf(situation.settings) === situation.settings.password
+        ? undefined
+        : once(situation, { kind: 'give-typed-password' }),
   },
   { name: 'started', move: () => end('ok') },
 ];

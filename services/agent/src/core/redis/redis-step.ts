@@ -20,12 +20,16 @@ export type RedisStep =
   | { readonly kind: 'correct'; readonly name: string; readonly value: string }
   /** Adds the password in the file to those that the server accepts. */
   | { readonly kind: 'give-password' }
+  /** Does the same with the password as people type it. */
+  | { readonly kind: 'give-typed-password' }
   | { readonly kind: 'save' }
   | { readonly kind: 'end-script' }
   /** Asks another host's server. If that takes no writes, it is asked again for as long as `patience`. */
   | { readonly kind: 'ask-peer'; readonly address: string; readonly patience: Duration }
   /** Asks these hosts' servers, all at once. */
   | { readonly kind: 'ask-peers'; readonly members: readonly Member[] }
+  /** Finds whether a server accepts a connection. */
+  | { readonly kind: 'reach-peer'; readonly source: Endpoint }
   /** Finds how far the running server's data are. */
   | { readonly kind: 'find-point' }
   | { readonly kind: 'follow'; readonly source: Endpoint }
@@ -55,6 +59,7 @@ export interface RedisFindings {
   readonly disk?: DiskData;
   readonly point?: DiskPoint;
   readonly peer?: Peer;
+  readonly isReached?: boolean;
   /** By the names of their hosts. A host whose address is not known is missing. */
   readonly peers?: ReadonlyMap<string, Peer>;
   /** The offset for which the replicas were awaited, and those that have not reached it. */

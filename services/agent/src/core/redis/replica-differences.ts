@@ -18,3 +18,9 @@ export function keyDifferenceOf(
   if (name === undefined) return undefined;
   return `${name} has ${server.keys.get(name) ?? 0} keys here, and ${master.keys.get(name) ?? 0} on the master`;
 }
+
+/** Redis' count includes the errors in its log and those before a new copy, and CONFIG RESETSTAT lowers it. */
+export function failedBeforeLinkOf({ server }: RedisSnapshot, before: bigint): bigint {
+  if (server.kind !== 'answering') return before;
+  return server.isLinked && server.failedWrites >= before ? before : server.failedWrites;
+}

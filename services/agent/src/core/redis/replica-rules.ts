@@ -17,15 +17,15 @@ import {
 import { type Answering, type Info, NOBODY, type Unanswered } from './redis-snapshot.ts';
 import type { RedisStep } from './redis-step.ts';
 import { knows } from './redis-value.ts';
-import { askRivals, whyOutdated } from './rival-data.ts';
+import { askRivals, whyOutdated, whyTooEarly } from './rival-data.ts';
 
 /** Before its promotion a master refuses replicas, which would try again only after a second. So koi waits for it. */
 const promotionWait: Duration = 200;
 
-/** After so many seconds a master counts as lost. With a link, it may only be running a long command. */
-const UNHEARD_MAX = { linked: 40, unlinked: 10 };
+/** After so many seconds of silence, koi tries to connect to the master. An idle one sends a PING every ten. */
+const UNHEARD_MAX = { linked: 12, unlinked: 5 };
 
-function askStep({ address }: Pick<Master, 'address'>): RedisStep {
+function askStep({ address }: Master): RedisStep {
   return { kind: 'ask-peer', address, patience: promotionWait };
 }
 
@@ -49,10 +49,12 @@ function cannotFollow(
  * with less while this host was away.
  */
 function mayReplace(situation: RedisSituation<Answering>, master: Info): boolean {
-  const { server, kept, assignment, hasForeignData } = situation;
+  const { server, kept, assignment, hasForeignData, loaded } = situation;
   if (!server.hasKeys || hasForeignData || acceptsLoss(situation)) return true;
   const passedOver = kept?.passedOver.find(({ host }) => host === assignment.host);
-  if (passedOver !== undefined && server.offset > passedOver.offset) return false;
+  // A server that saves nothing still has the dump of its last copy, however old.
+  const counts = loaded === undefined || kept?.isOnDisk;
+  if (passedOver !== undefined && counts && server.offset > passedOver.offset) return false;
   const isSameHistory = [master.history, master.formerHistory].includes(server.history);
   return knows(kept, assignment.host) && (master.hasKeys || isSameHistory);
 }
@@ -106,13 +108,10 @@ function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | unde
   // The election must not wait for the question below.
   if (assignment.isSealing && inSync.members.includes(assignment.host)) return undefined;
   if (unheardFor < UNHEARD_MAX[isLinked ? 'linked' : 'unlinked']) return undefined;
-  const peer = outcomeOf(situation, askStep(source))?.peer;
-  if (peer === undefined) return once(situation, askStep(source));
-  const isLost =
-    peer.kind === 'silent'
-      ? peer.silence === 'mute' || peer.silence === 'closed'
-      : peer.source !== undefined;
-  return isLost ? once(situation, { kind: 'follow', source: NOBODY }) : undefined;
+  // A master that runs a long command still accepts connections.
+  const step = { kind: 'reach-peer', source } as const;
+  const isLost = outcomeOf(situation, step)?.isReached === false;
+  return once(situation, isLost ? { kind: 'follow', source: NOBODY } : step);
 }
 
 /** Until there is a new master, the server may follow the old one: nothing is guaranteed, and its last writes help. */
@@ -163,6 +162,13 @@ export const REPLICA_RULES: readonly RedisRule<Answering>[] = [
       loaded !== undefined && server.isRewritingLog ? end('live') : undefined,
   },
   { name: 'ask-who-has-more', move: askRivals },
+  {
+    name: 'let-lost-replicas-notice',
+    move: (situation) => {
+      const why = whyTooEarly(situation);
+      return why === undefined ? undefined : end('live', why);
+    },
+  },
   { name: 'standby', move: standBy },
 ];
 

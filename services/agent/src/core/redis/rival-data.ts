@@ -7,10 +7,14 @@ import { once } from '../rules/agent-rule.ts';
 import { hasReached } from './disk-data.ts';
 import type { RedisMove, RedisSituation } from './redis-situation.ts';
 import type { Answering, Info } from './redis-snapshot.ts';
+import type { Peer } from './redis-step.ts';
 import { knows, type PassedOver } from './redis-value.ts';
 
 /** After an outage other hosts may have much more, and have so long to start. */
 export const othersStartWithin: Duration = 60_000;
+
+/** A replica that is cut off needs so long to stop following its master. Until then Redis could reconnect, and copy. */
+const replicasNoticeWithin: Duration = 20_000;
 
 /**
  * - spare: it has nothing that this server lacks, as far as anything can show that.
@@ -43,28 +47,39 @@ function ownOffsetOf({ server, loaded }: RedisSituation<Answering>): bigint | un
   return loaded?.isFromLog ? undefined : offsetOf(server);
 }
 
+function peerOf(situation: RedisSituation, host: string): Peer | undefined {
+  return lastOutcome(situation, 'ask-peers')?.peers?.get(host);
+}
+
+function mayRun(peer: Peer | undefined): boolean {
+  return peer?.kind !== 'silent' || peer.silence !== 'closed';
+}
+
+function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: boolean): boolean {
+  const { server, kept } = situation;
+  // A server that saves nothing still has the dump of its last copy, however old.
+  const isLeftover = !kept?.isOnDisk && !peer.isLinked && !peer.wasLinked;
+  if (!peer.hasKeys || isLeftover) return false;
+  if (peer.history === server.history) return peer.offset > server.offset;
+  if (isCovered) return false;
+  // Offsets continue through failovers.
+  const [own, other] = [ownOffsetOf(situation), server.hasKeys ? offsetOf(peer) : peer.offset];
+  return own === undefined || other === undefined ? isSetBack(situation) : other > own;
+}
+
 function standingOf(situation: RedisSituation<Answering>, host: string): Standing {
-  const { server, assignment, kept, loaded } = situation;
-  const peer = lastOutcome(situation, 'ask-peers')?.peers?.get(host);
+  const { assignment, kept, loaded } = situation;
+  const peer = peerOf(situation, host);
   // A read replica may have followed the master while that was alone.
   const isReadReplica = assignment.readReplicas.includes(host);
   const isCovered = hasCaughtUp(situation) === true && !isReadReplica;
-  const own = ownOffsetOf(situation);
-  if (peer?.kind === 'answering' && peer.loading === undefined) {
-    if (!peer.hasKeys) return 'spare';
-    if (peer.history === server.history) return peer.offset > server.offset ? 'more' : 'spare';
-    if (isCovered) return 'spare';
-    // Offsets continue through failovers.
-    const other = server.hasKeys ? offsetOf(peer) : peer.offset;
-    const isMore = own === undefined || other === undefined ? isSetBack(situation) : other > own;
-    return isMore ? 'more' : 'spare';
-  }
+  if (peer?.kind === 'answering' && peer.loading === undefined)
+    return hasMore(situation, peer, isCovered) ? 'more' : 'spare';
   if (isCovered) return 'spare';
   // Data that are only in memory end with their server.
-  const mayRun = peer?.kind !== 'silent' || peer.silence !== 'closed';
-  const mayReturn = kept?.isOnDisk || (mayRun && (loaded?.age ?? 0) <= othersStartWithin);
+  const mayReturn = kept?.isOnDisk || (mayRun(peer) && (loaded?.age ?? 0) <= othersStartWithin);
   if (isSetBack(situation) && mayReturn && !isReadReplica) return 'awaited';
-  return own === undefined ? 'spare' : 'unasked';
+  return ownOffsetOf(situation) === undefined ? 'spare' : 'unasked';
 }
 
 /** The hosts that have had the cluster's data. Until the promotion, the leader compares those in sync. */
@@ -101,6 +116,16 @@ export function whyOutdated(situation: RedisSituation<Answering>): string | unde
   return (
     awaited &&
     `its server has restarted with data from before ${awaited} fell behind. Bring ${awaited} back: ${remedy}`
+  );
+}
+
+/** Why this server cannot be promoted yet. It comes after `askRivals`. */
+export function whyTooEarly(situation: RedisSituation<Answering>): string | undefined {
+  if ((situation.loaded?.age ?? 0) > replicasNoticeWithin) return undefined;
+  const host = rivalsThatAre(situation, 'unasked').find((name) => mayRun(peerOf(situation, name)));
+  const time = `${replicasNoticeWithin / 1_000} s`;
+  return (
+    host && `its server has restarted, and waits up to ${time} for ${host}, which may have more`
   );
 }
 
