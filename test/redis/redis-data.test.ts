@@ -239,7 +239,7 @@ for (const appendonly of ['no', 'yes']) {
     trial.run('a', 'status');
     setBack();
     t.regex(await trial.untilCheck('a', 'newest-data', 'failed'), /older data than b has/);
-    t.regex(trial.promote('a').said, /--accept-loss$/);
+    t.regex(trial.promote('a').said, /where the data are gone.* --accept-loss/);
     t.is(trial.run('a', 'promote', {}, { KOI_EPOCH: '3' }).code, 94);
     t.is(ask(network, 'b', 'get', 'deed'), '2');
     trial.cut('b');

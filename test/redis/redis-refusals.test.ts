@@ -46,6 +46,9 @@ test('a line that Redis refuses is named, and no password in it is repeated', as
     await trial.until(`${sentence}`, () => sentence.test(trial.logOf('a').slice(before)));
   }
   t.notRegex(trial.logOf('a'), /hunter/);
+  trial.files.configure('a', 'logfile ""');
+  t.is(trial.run('a', 'start').code, 0);
+  await trial.until('its log is there', () => /Ready to accept/.test(trial.logOf('a')));
   t.is(trial.run('a', 'stop').code, 0);
   await trial.until('no process is left', () => trial.processesOf('a').length === 0);
 });

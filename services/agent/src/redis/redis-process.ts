@@ -16,15 +16,9 @@ import { hasEnded, type RedisInstance, statOf } from './redis-instance.ts';
 /** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
 const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
 
-/** Without `logfile`, the server writes to koi's log. This filter outlives the agent, and ends with the server. */
-async function startLogFilter() {
-  const filter = spawn('sed', ['-uE', `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`], {
-    detached: true,
-    stdio: ['pipe', 'inherit', 'inherit'],
-  });
-  await once(filter, 'spawn');
-  return filter.stdin;
-}
+/** For a server that writes to koi's log. The filter is in its process group, and so outlives the agent. */
+const FILTERED_LAUNCH = `${LAUNCH} > >(exec sed -uE "$1")`;
+const FILTER = `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`;
 
 /** A server that still runs is killed first. */
 export async function startServer(
@@ -37,14 +31,14 @@ export async function startServer(
   const text = configurationText(settings, writesLog);
   await using errors = await open(run.pathOf('errors'), 'w');
   task.signal.throwIfAborted();
-  const filter = hasOwnLog(configurationIn(settings.configuration))
-    ? undefined
-    : await startLogFilter();
-  const server = spawn('/bin/sh', ['-c', LAUNCH, settings.program], {
+  const words = hasOwnLog(configurationIn(settings.configuration))
+    ? [LAUNCH, settings.program]
+    : [FILTERED_LAUNCH, settings.program, FILTER];
+  // With a socket as its input, bash would read the user's start file.
+  const server = spawn('/bin/bash', ['--norc', '-c', ...words], {
     detached: true,
-    stdio: ['pipe', filter ?? 'inherit', errors.fd],
+    stdio: ['pipe', 'inherit', errors.fd],
   });
-  filter?.destroy();
   await once(server, 'spawn');
   server.once('exit', () => agent.wake());
   // The next look finds a server that has ended before it has read everything.

@@ -24,7 +24,7 @@ const CAUSES = [
 
 /** The lines of Redis' log that may quote a rule for a user, a login or another command. sed reads this, too. */
 export const QUOTING_LINE =
-  '(^|[^a-z/])(acls?|auth|argv)([^a-z/]|$)|with args|backlog is|sending an error|requirepass|masterauth';
+  '(^|[^a-z/])(acls?|auth)([^a-z/]|$)|argv\\[|with args|backlog is|sending an error|requirepass|masterauth';
 
 export const LEFT_OUT =
   'koi leaves out a line about ACLs, a login or a command: it may have a password';
