@@ -233,7 +233,7 @@ const RESTART_ROWS: Readonly<Record<string, Row>> = {
   },
   'an old dump does not count if a host that fell behind has more': {
     ...sealing(OLD, AHEAD, '0'),
-    say: /older data than b has: koi-admin promote --accept-loss /,
+    say: /older data than b has\. .*: koi-admin promote --accept-loss$/,
   },
   'the offsets show that without a point, too': sealing(OLD, AHEAD, '0', '7 + a -b'),
   'and after a failover': sealing(OLD, { ...AHEAD, history: 'two' }, '0', '7 + a -b'),

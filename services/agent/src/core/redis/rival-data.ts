@@ -108,14 +108,14 @@ export function askRivals(situation: RedisSituation<Answering>): RedisMove | und
 /** Why this server must not be promoted unless an administrator accepts a loss. It comes after `askRivals`. */
 export function whyOutdated(situation: RedisSituation<Answering>): string | undefined {
   if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
-  const remedy = 'koi-admin promote --accept-loss continues with the most data that koi can reach';
+  const command = 'koi-admin promote --accept-loss';
   const [fuller] = rivalsThatAre(situation, 'more');
   if (fuller !== undefined)
-    return `its server has restarted with older data than ${fuller} has: ${remedy}`;
+    return `its server has restarted with older data than ${fuller} has. To continue with the most data: ${command}`;
   const [awaited] = rivalsThatAre(situation, 'awaited');
+  const remedy = `Bring ${awaited} back, or lose its data by ${command}`;
   return (
-    awaited &&
-    `its server has restarted with data from before ${awaited} fell behind. Bring ${awaited} back: ${remedy}`
+    awaited && `its server has restarted with data from before ${awaited} fell behind. ${remedy}`
   );
 }
 
