@@ -236,6 +236,12 @@ const RESTART_ROWS: Readonly<Record<string, Row>> = {
     say: /older data than b has\. .*: koi-admin promote --accept-loss$/,
   },
   'the offsets show that without a point, too': sealing(OLD, AHEAD, '0', '7 + a -b'),
+  'and for a dump from before the first replica': sealing(
+    { ...OLD, server: { ...OLD_LOG.server, offset: 0n } },
+    AHEAD,
+    '0',
+    '7 + a -b',
+  ),
   'and after a failover': sealing(OLD, { ...AHEAD, history: 'two' }, '0', '7 + a -b'),
   'an old dump counts if that host has no more': sealing(OLD, ALONE, '0.500.1'),
   'or if it is empty': sealing(OLD, { ...AHEAD, hasKeys: false }, '0.500.1'),

@@ -41,10 +41,10 @@ function offsetOf({ offset }: Info): bigint | undefined {
   return offset > 1n ? offset : undefined;
 }
 
-/** An empty server has less than any offset. */
+/** An empty server has less than any offset. A dump without one may be from before the first replica: 0 is right. */
 function ownOffsetOf({ server, loaded }: RedisSituation<Answering>): bigint | undefined {
   if (!server.hasKeys) return -1n;
-  return loaded?.isFromLog ? undefined : offsetOf(server);
+  return loaded?.isFromLog ? undefined : server.offset;
 }
 
 function peerOf(situation: RedisSituation, host: string): Peer | undefined {
