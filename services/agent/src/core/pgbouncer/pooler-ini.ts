@@ -25,7 +25,7 @@ const REPLACED = ['server_login_retry', 'user'];
 const NO_PRIMARY = '/koi-knows-no-primary';
 
 /**
- * The statements in a line of a file: a heading may have more behind it. Only ASCII has white space for PgBouncer, but koi also
+ * The statements in a line: a heading may have more behind it. Only ASCII has white space for PgBouncer, but koi also
  * drops a byte-order mark.
  */
 export function statementsIn(line: string): readonly string[] {

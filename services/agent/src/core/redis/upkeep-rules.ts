@@ -97,7 +97,7 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     },
   },
   {
-    // Redis would keep those writes for ever, and a failover would make them count. The link proves that a copy is there.
+    // Redis would keep those writes for ever, and a failover would make them count. A link proves that it can copy.
     name: 'drop-own-writes',
     move: (situation) => {
       const { server, mayHaveOwnWrites } = situation;
