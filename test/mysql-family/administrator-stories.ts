@@ -1,7 +1,7 @@
 // What administrators, backups and applications do to a cluster. One cluster goes through all of it, and each test
 // leaves it with all hosts in sync.
 import { execFileSync, spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
@@ -33,6 +33,19 @@ function requireTls(): void {
     );
 }
 
+/** Returns the directory of a lease that lasts only while a host's server answers this question with 1. */
+function leaseWhile(t: ExecutionContext, host: Host, question: string): string {
+  const directory = join(trial.files.folder, 'lease');
+  const file = join(directory, 'lease');
+  mkdirSync(directory);
+  execFileSync('mkfifo', [file]);
+  const answer = `echo "${trial.epoch + 1} 0 $("$@")"`;
+  const script = `for _ in {1..9}; do { ${answer}; } >"$0"; sleep 0.05; done`;
+  const keeper = spawn('bash', ['-c', script, file, ...trial.files.clientOf(host, question)]);
+  t.teardown(() => keeper.kill());
+  return directory;
+}
+
 export function testActs(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
   const { replica } = kind;
@@ -57,6 +70,17 @@ export function testActs(kind: ServerKind): void {
     t.is(trial.rows('b'), trial.rows('a'));
     trial.sql('a', 'delete from shop.deed');
     for (const host of HOSTS) trial.enter(host);
+  });
+
+  test('A5: a lease that ends while a promotion changes accounts keeps the server read-only', async (t) => {
+    const [primary, standby] = await trial.untilFollowed();
+    t.is(trial.run(primary, 'demote', { KOI_REASON: 'planned' }).code, 0);
+    const isBefore = `select count(*) = 0 from mysql.user where user = 'koi-${primary}'`;
+    const { said } = trial.promote(standby, { KOI_LEASE: leaseWhile(t, standby, isBefore) });
+    t.regex(said, /its lease has ended/);
+    t.is(trial.sql(standby, 'select @@read_only'), '1');
+    t.is(trial.sql(standby, isBefore), '0');
+    trial.mustPromote(primary);
   });
 
   test('settings that somebody has changed are set back', async (t) => {

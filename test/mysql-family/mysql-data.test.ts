@@ -79,6 +79,22 @@ test('a commit that the standbys received before they confirmed any does not wai
   t.is(await answer, 0);
 });
 
+test('a primary keeps its role while a backup sets read_only', async (t) => {
+  const { trial, a, b } = await settledTrial(t, MYSQL);
+  const backup = 'flush tables with read lock; set global read_only = ON; do sleep(29)';
+  const client = trial.begin(t, a, backup);
+  await trial.untilAnswer(a, 'select @@read_only', '1');
+  const { code, said } = trial.run(a, 'status');
+  t.is(code, 90, said);
+  t.is(trial.sql(a, 'select @@read_only, @@rpl_semi_sync_source_enabled'), '0\t1');
+  const session = trial.sql(a, "select id from information_schema.processlist where info like 'do sl%'");
+  t.regex(session, /^\d+$/, 'the backup still has its lock');
+  client.kill();
+  trial.sql(a, `kill ${session}`);
+  trial.write(a, '1');
+  await trial.untilHas(b, a);
+});
+
 test('half a transaction does not delay a failover', async (t) => {
   const { trial, a, b, c } = await settledTrial(t, MYSQL);
   trial.sql(a, 'create table shop.bulk (number int primary key, text longtext)');

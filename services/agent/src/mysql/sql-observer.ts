@@ -6,6 +6,7 @@ import { isNamedReplica } from '../core/facts/read-replica.ts';
 import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/facts/snapshot.ts';
 import { MYSQL_TRAITS } from '../core/facts/traits.ts';
 import { markOf } from '../core/mysql/role-text.ts';
+import { staysPrimary } from '../core/mysql/write-access.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import { Refusal } from '../io/repeated-probe.ts';
@@ -19,6 +20,7 @@ import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
 import { StandbyWatch } from './standby-watch.ts';
 import { CONFIRMER_ACCOUNTS } from './steps/accounts.ts';
+import { allowWrites } from './steps/change-role.ts';
 import { confirmersInForce } from './steps/confirming-accounts.ts';
 import { sourceOf } from './steps/follow-source.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
@@ -136,7 +138,7 @@ export class SqlObserver {
         instance.crashes.noteAnswer();
         // The scripts of an earlier release may have started it.
         instance.run.write('up');
-        return look.isReadOnly
+        return look.isReadOnly && !staysPrimary(instance.run.read('writable'), instance.assignment)
           ? await this.#standbyOf(look, isTended)
           : await this.#primaryOf(look, isTended);
       } catch (error) {
@@ -167,7 +169,7 @@ export class SqlObserver {
 
   async #primaryOf(first: Look, isTended: boolean): Promise<Seen> {
     const instance = this.#instance;
-    const { isPromoted, state } = instance.assignment;
+    const { isPromoted, state, epoch } = instance.assignment;
     this.#received = 0n;
     instance.confirmers = undefined;
     const isMaster = isTended && isPromoted && state === 'master';
@@ -185,6 +187,15 @@ export class SqlObserver {
       confirmers: undefined,
     };
     if (!isMaster) return { server, look };
+    if (!first.isReadOnly) instance.run.write('writable', `${epoch}`);
+    if (look.isReadOnly) {
+      const work: Work = (task) => {
+        task.say('sets read_only to 0: koi decides this setting');
+        return allowWrites(instance, task);
+      };
+      this.chores = new Map([['takes-writes', work]]);
+      return { server, look };
+    }
     const session = await instance.looks.get();
     const followers = this.#standbys.followersOf(look);
     const replication = await replicationOf(session, instance.dialect);

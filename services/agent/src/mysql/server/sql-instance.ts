@@ -29,6 +29,8 @@ type RunFile =
   | 'up'
   /** It runs, but does not know yet what its relay log or its copy has. */
   | 'unprepared'
+  /** The epoch in which koi has made it writable, until koi ends that. */
+  | 'writable'
   /** The statements that the server executes when it starts. */
   | 'init.sql'
   /** The host that the standby shall follow, its address, and the master's epoch. */

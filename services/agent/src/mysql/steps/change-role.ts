@@ -8,6 +8,7 @@ import { newRole } from '../../core/mysql/role-text.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { wasReplica } from '../server/data-facts.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
 import { admitConfirmers, setWaiting } from './confirming-accounts.ts';
@@ -17,7 +18,16 @@ import type { SqlServer } from './sql-server.ts';
 
 async function checkLease(task: Task): Promise<void> {
   if (!(await task.asRoot('has-lease')))
-    throw new Declined('its lease has ended before the promotion');
+    throw new Declined('its lease has ended before the server became writable');
+}
+
+/** The only place that makes a server writable. Nothing that can block stands between the lease and that (A5). */
+export async function allowWrites(instance: SqlInstance, task: Task): Promise<void> {
+  const session = await instance.steps.get();
+  await checkLease(task);
+  task.signal.throwIfAborted();
+  await session.run('set global read_only = 0');
+  instance.run.write('writable', `${instance.assignment.epoch}`);
 }
 
 /** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
@@ -43,8 +53,7 @@ async function becomePrimary(
   // MySQL changes no account while it keeps administrators from writing.
   if (instance.dialect.name === 'MySQL') await instance.execute(['set global super_read_only = 0']);
   await admitConfirmers(instance, hosts);
-  task.signal.throwIfAborted();
-  await instance.execute(['set global read_only = 0']);
+  await allowWrites(instance, task);
 }
 
 export async function promoteServer(server: SqlServer, task: Task): Promise<void> {
@@ -87,6 +96,7 @@ export async function demoteServer(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
+  instance.run.remove('writable');
   const { channel, feeds } = await instance.look();
   if (feeds.length > 0)
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
