@@ -6,6 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
@@ -161,6 +162,26 @@ test('a standby that cannot read its relay log does not seal before it has fetch
   trial.network.plug(b);
   await trial.untilHas(b, a);
   t.is(trial.rows(b), 'first');
+});
+
+test('no role writes to a standby, even in a connection that is open already', async (t) => {
+  const { trial, a, b } = await settledTrial(t, MARIADB);
+  // As in a restored dump: only koi's user could grant this right.
+  const restore = `set binlog_format = statement; update mysql.global_priv
+    set priv = json_set(priv, '$.access', ${2 ** 33}) where user in ('inner', 'PUBLIC'); flush privileges`;
+  trial.sql(a, 'create role `inner`, `outer`; grant `inner` to `outer`; grant select on shop.* to public');
+  trial.sql(a, restore);
+  const write = (text: string) => `set role \`outer\`; insert into shop.deed values ('${text}')`;
+  await trial.untilAnswer(b, 'show grants for public', /READ_ONLY ADMIN/);
+  const client = trial.begin(t, b, 'set role `outer`; do sleep(29)');
+  const sleepers = "select count(*) from information_schema.processlist where info like 'do sl%'";
+  await trial.untilAnswer(b, sleepers, '1');
+  await trial.until('koi ends its connection', () => client.exitCode === 1);
+  t.regex(trial.said(b), /takes READ_ONLY ADMIN from `inner`/);
+  t.throws(() => trial.sql(b, write('stray')), { message: /read-only option/ });
+  const isRevoked = (host: Host) => trial.said(host).includes('from `PUBLIC`');
+  await trial.until('all hosts have taken the right', () => HOSTS.every(isRevoked));
+  trial.sql(a, write('wanted'));
 });
 
 test("users order neither copies nor commands of koi's client", async (t) => {

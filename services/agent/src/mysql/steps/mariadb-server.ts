@@ -26,14 +26,14 @@ import {
   Unreadable,
 } from '../server/binary-log.ts';
 import { relayLogsOf } from '../server/data-facts.ts';
-import { accountsOf, type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
+import { type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
 import { literal, type SqlSession, Text } from '../server/sql-session.ts';
-import { accountName } from './accounts.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
+import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 
 /** It changes nothing, but is logged. */
@@ -48,7 +48,7 @@ const stopMax: Duration = 8_000;
 
 export class MariadbServer implements SqlServer {
   readonly instance: SqlInstance;
-  /** The accounts that can write to a standby. */
+  /** The accounts and roles that can write to a standby. */
   #mighty: readonly string[] = [];
 
   constructor(instance: SqlInstance) {
@@ -269,12 +269,10 @@ export class MariadbServer implements SqlServer {
   ): Promise<ReadonlyMap<string, Work>> {
     const { instance } = this;
     const chores = new Map<string, Work>();
-    if (readsDetails) this.#mighty = await this.#findMighty();
+    if (readsDetails) this.#mighty = await readOnlyAdminsOf(await instance.looks.get());
     if (this.#mighty.length > 0) {
-      chores.set('only-koi-writes-to-standbys', async () => {
-        await instance.execute(
-          this.#mighty.map((name) => `revoke read_only admin on *.* from ${name}`),
-        );
+      chores.set('only-koi-writes-to-standbys', async (task) => {
+        await revokeReadOnlyAdmin(instance, this.#mighty, task);
         this.#mighty = [];
       });
     }
@@ -285,19 +283,5 @@ export class MariadbServer implements SqlServer {
       );
     }
     return chores;
-  }
-
-  async #findMighty(): Promise<readonly string[]> {
-    const session = await this.instance.looks.get();
-    const query =
-      "select grantee from information_schema.user_privileges where privilege_type = 'READ_ONLY ADMIN'";
-    const grantees = (await session.rows(query, v.object({ grantee: Text }))).map(
-      ({ grantee }) => grantee,
-    );
-    if (grantees.every((grantee) => grantee.startsWith("'koi'@"))) return [];
-    const accounts = await accountsOf(session, "user <> 'koi'");
-    return accounts
-      .filter(({ user, host }) => grantees.includes(`'${user}'@'${host}'`))
-      .map(accountName);
   }
 }

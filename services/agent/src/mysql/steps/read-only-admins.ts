@@ -1,0 +1,47 @@
+// MariaDB has no setting that keeps administrators from writing to a standby. So koi takes that right from all
+// accounts and roles except its own.
+import * as v from 'valibot';
+import { writesToStandbys } from '../../core/mysql/write-access.ts';
+import type { Task } from '../../io/database.ts';
+import { accountsOf } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { Count, quotedName, type SqlSession, Text } from '../server/sql-session.ts';
+import { accountName } from './accounts.ts';
+import { endClients } from './clients.ts';
+
+const GRANTEES =
+  "select grantee from information_schema.user_privileges where privilege_type = 'READ_ONLY ADMIN'";
+
+/** The list of grantees leaves out roles. PUBLIC is a role, too. */
+const ROLES = `select user name, json_value(priv, '$.access') rights, json_value(priv, '$.version_id') version
+  from mysql.global_priv where json_value(priv, '$.is_role') in ('1', 'true')`;
+
+async function mightyAccounts(session: SqlSession): Promise<readonly string[]> {
+  const rows = await session.rows(GRANTEES, v.object({ grantee: Text }));
+  const grantees = rows.map(({ grantee }) => grantee);
+  if (grantees.every((grantee) => grantee.startsWith("'koi'@"))) return [];
+  const accounts = await accountsOf(session, "user <> 'koi'");
+  return accounts
+    .filter(({ user, host }) => grantees.includes(`'${user}'@'${host}'`))
+    .map(accountName);
+}
+
+/** The accounts and roles with that right, as a statement names them. */
+export async function readOnlyAdminsOf(session: SqlSession): Promise<readonly string[]> {
+  const roles = await session.rows(ROLES, v.object({ name: Text, rights: Count, version: Count }));
+  const names = roles.filter(writesToStandbys).map(({ name }) => quotedName(name));
+  return [...(await mightyAccounts(session)), ...names];
+}
+
+export async function revokeReadOnlyAdmin(
+  instance: SqlInstance,
+  names: readonly string[],
+  task: Task,
+): Promise<void> {
+  for (const name of names) {
+    task.say(`takes READ_ONLY ADMIN from ${name}: only koi may write to a standby`);
+    await instance.execute([`revoke read_only admin on *.* from ${name}`]);
+  }
+  // A connection keeps its rights. Those of a primary end with its demotion.
+  if ((await instance.look()).isReadOnly) await endClients(instance);
+}
