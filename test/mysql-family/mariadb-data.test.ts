@@ -184,6 +184,25 @@ test('no role writes to a standby, even in a connection that is open already', a
   trial.sql(a, write('wanted'));
 });
 
+test('no error shows a password, and one that is too long is refused', async (t) => {
+  const { trial, a, b } = await settledTrial(t, MARIADB);
+  const long = join(trial.files.folder, 'long');
+  writeFileSync(long, 'hush'.repeat(25));
+  const settings = { KOI_SET_PASSWORD_FILE: long };
+  t.regex(trial.run(b, 'start', settings).said, /MariaDB's replication allows 96 bytes/);
+  // A server that runs already gets as far as the statement.
+  trial.sql(b, 'stop slave; reset slave all');
+  trial.run(b, 'status', { ...settings, KOI_SEAL: '1' });
+  t.regex(trial.run(b, 'status', settings).said, /cannot make .* its source: error 1470/);
+
+  await trial.untilFollowed();
+  trial.sql(a, 'set sql_log_bin = 0; create user lonely');
+  trial.sql(a, "alter user lonely identified by 'hush'");
+  await trial.untilAnswer(b, 'show slave status', /hush/);
+  await trial.until('b reports it', () => trial.said(b).includes('error 1396'), [b]);
+  t.notRegex(trial.said(b) + JSON.stringify(trial.health(b).checks), /hush/);
+});
+
 test("users order neither copies nor commands of koi's client", async (t) => {
   const { trial, a, b, c } = await settledTrial(t, MARIADB);
   trial.sql(a, "create user guest identified by 'guest'; grant all on shop.* to guest");

@@ -2,10 +2,9 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
 import { probeDisks } from '../io/disk-probe.ts';
-import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { lookAt } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
-import { ERRORS, numberOf } from './server/sql-session.ts';
 
 const diskEvery: Duration = 5_000;
 const loginEvery: Duration = 10_000;
@@ -52,13 +51,6 @@ export class SqlProbes {
 
   async #logIn(host: string): Promise<void> {
     const instance = this.#instance;
-    try {
-      await (await instance.openPeer(host)).use((session) => lookAt(session, instance.dialect));
-    } catch (error) {
-      if (!(error instanceof Refusal) || numberOf(error) !== ERRORS.denied) throw error;
-      throw new Refusal(
-        `${error.message}. Put the same password into ${instance.settings.passwordFile} on all hosts`,
-      );
-    }
+    await (await instance.openPeer(host)).use((session) => lookAt(session, instance.dialect));
   }
 }

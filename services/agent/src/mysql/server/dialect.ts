@@ -2,7 +2,7 @@
 import type { GtidForm } from '../../core/mysql/gtid-form.ts';
 import { MARIADB_GTIDS } from '../../core/mysql/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../../core/mysql/mysql-gtids.ts';
-import { literal } from './sql-session.ts';
+import { literal, type Statement } from './sql-session.ts';
 
 export interface Dialect {
   readonly name: 'MariaDB' | 'MySQL';
@@ -28,7 +28,11 @@ export interface Dialect {
   /** The rights of the account with which hosts look at each other. */
   readonly peerRights: string;
   /** Creates an account, or gives it this password and these rights. */
-  account(name: string, password: string, rights: string): readonly string[];
+  account(name: string, password: string, rights: string): readonly Statement[];
+}
+
+function settingPassword(name: string, secret: string): Statement {
+  return { purpose: `set the password of ${name}`, secret };
 }
 
 export const MARIADB: Dialect = {
@@ -50,7 +54,7 @@ export const MARIADB: Dialect = {
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   account: (name, password, rights) => [
-    `grant ${rights} on *.* to ${name} identified by ${literal(password)}`,
+    settingPassword(name, `grant ${rights} on *.* to ${name} identified by ${literal(password)}`),
   ],
 };
 
@@ -71,9 +75,12 @@ export const MYSQL: Dialect = {
   unlogged: ['set sql_log_bin = 0, max_execution_time = 0'],
   peerRights: 'replication slave, replication client, process, backup_admin',
   account: (name, password, rights) => [
-    `create user if not exists ${name} identified by ${literal(password)}`,
-    `alter user ${name} identified by ${literal(password)}
+    settingPassword(name, `create user if not exists ${name} identified by ${literal(password)}`),
+    settingPassword(
+      name,
+      `alter user ${name} identified by ${literal(password)}
       password expire never password history 0 password reuse interval 0 day account unlock`,
+    ),
     `grant ${rights} on *.* to ${name}`,
   ],
 };

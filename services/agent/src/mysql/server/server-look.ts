@@ -1,6 +1,7 @@
 // The questions that the agent asks its own server and those of other hosts.
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
+import { errorText } from '../../core/mysql/server-errors.ts';
 import type { Dialect } from './dialect.ts';
 import { Count, rowOf, type SqlSession, Text } from './sql-session.ts';
 
@@ -37,7 +38,6 @@ const ChannelRow = v.looseObject({
   Last_IO_Errno: Count,
   Last_IO_Error: Text,
   Last_SQL_Errno: Count,
-  Last_SQL_Error: Text,
   SQL_Delay: Count,
   Until_Condition: Text,
   Gtid_IO_Pos: Text,
@@ -65,6 +65,7 @@ export interface Channel {
   readonly readTo: LogPlace;
   readonly executedTo: LogPlace;
   readonly receiveError: { readonly number: number; readonly text: string } | undefined;
+  /** Without the server's text, which has the statement. */
   readonly executeError: string | undefined;
   readonly filters: readonly string[];
 }
@@ -100,7 +101,10 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
       row.Last_IO_Errno === 0n
         ? undefined
         : { number: Number(row.Last_IO_Errno), text: row.Last_IO_Error },
-    executeError: row.Last_SQL_Errno === 0n ? undefined : row.Last_SQL_Error,
+    executeError:
+      row.Last_SQL_Errno === 0n
+        ? undefined
+        : `${errorText(Number(row.Last_SQL_Errno))} (the server's log has the details)`,
     filters: filters.map(([name, value]) => `${name.toLowerCase()}=${value}`),
   };
 }

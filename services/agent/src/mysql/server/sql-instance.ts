@@ -8,6 +8,7 @@ import type { Position } from '../../core/facts/position.ts';
 import { isReadReplica, wantedDelay } from '../../core/facts/read-replica.ts';
 import type { Confirmers } from '../../core/facts/snapshot.ts';
 import { STANDBY_IDS } from '../../core/mysql/mariadb-gtids.ts';
+import { deniedRemedy } from '../../core/mysql/password-rules.ts';
 import { type Role, roleIn, roleText } from '../../core/mysql/role-text.ts';
 import { BackgroundJob } from '../../io/background-job.ts';
 import { BootFiles } from '../../io/boot-files.ts';
@@ -19,7 +20,7 @@ import { processesNamed, processText } from '../../io/server-processes.ts';
 import type { Dialect } from './dialect.ts';
 import { type Look, lookAt } from './server-look.ts';
 import { askPlaces, findProgram, type SqlPlaces, sqlPlacesIn } from './sql-places.ts';
-import { KeptSession, SqlSession } from './sql-session.ts';
+import { ERRORS, KeptSession, numberOf, SqlSession, type Statement } from './sql-session.ts';
 import type { SqlSettings } from './sql-settings.ts';
 
 type RunFile =
@@ -45,6 +46,8 @@ type RunFile =
   | 'changing'
   /** A line for each copy since the server last followed. */
   | 'copies'
+  /** The messages of the last mariadb-backup that has failed. */
+  | 'backup.log'
   /** The accounts of foreign replicas that koi has shut out. */
   | 'shut-out';
 
@@ -192,11 +195,21 @@ export class SqlInstance {
     return SqlSession.open({ ...options, connectTimeout: 3_000 }, this.dialect.unlogged);
   }
 
+  async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
+    try {
+      return await this.#connect(host, user);
+    } catch (error) {
+      if (!(error instanceof Refusal) || numberOf(error) !== ERRORS.denied) throw error;
+      const remedy = deniedRemedy(this.settings.password, this.settings.passwordFile);
+      throw new Refusal(`${error.message}. ${remedy}`, { cause: error });
+    }
+  }
+
   /**
    * With TLS once that server is known to have it: it logs each vain attempt. The servers do not check each other's
    * certificates either.
    */
-  async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
+  async #connect(host: string, user: string): Promise<SqlSession> {
     const { port, password } = this.settings;
     const { readReplicas, host: own } = this.assignment;
     const mayBeFar = readReplicas.includes(host) || readReplicas.includes(own);
@@ -235,7 +248,7 @@ export class SqlInstance {
   }
 
   /** Executes statements on this host's server, which it does not replicate. */
-  async execute(statements: readonly string[], limit?: Duration): Promise<void> {
+  async execute(statements: readonly Statement[], limit?: Duration): Promise<void> {
     const session = await this.steps.get();
     for (const statement of statements) await session.run(statement, limit);
   }

@@ -8,6 +8,7 @@ import {
   escape as quoted,
 } from 'mysql2/promise';
 import * as v from 'valibot';
+import { errorText, innerNumber } from '../../core/mysql/server-errors.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { NoAnswer, within } from '../../io/waiting.ts';
 
@@ -26,6 +27,7 @@ export const ERRORS = {
   noSuchQuery: 1957,
   offline: 3032,
   needsTls: 3159,
+  sendsAnotherCopy: 3634,
 } as const;
 
 const REFUSALS: readonly number[] = [
@@ -52,6 +54,19 @@ export function literal(text: string): string {
   return quoted(text);
 }
 
+/** A statement with a password. The server's error may repeat any part of it, so only its number is passed on. */
+interface SecretStatement {
+  /** Completes "cannot …". */
+  readonly purpose: string;
+  readonly secret: string;
+}
+
+export type Statement = string | SecretStatement;
+
+export function textOfStatement(statement: Statement): string {
+  return typeof statement === 'string' ? statement : statement.secret;
+}
+
 export function quotedName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
@@ -76,12 +91,10 @@ export function rowOf<Answer>(form: Row<Answer>, row: unknown): Answer {
 
 export class SqlSession {
   readonly #connection: Connection;
-  readonly #password: string;
   isClosed = false;
 
-  private constructor(connection: Connection, password: string) {
+  private constructor(connection: Connection) {
     this.#connection = connection;
-    this.#password = password;
     // The statement that an error concerns is rejected with it, and an idle connection just ends.
     for (const event of ['error', 'end']) connection.on(event, () => this.close());
   }
@@ -99,8 +112,8 @@ export class SqlSession {
       disableEval: true,
       typeCast: (field) => field.string('utf8'),
       ...options,
-    }).catch((error) => Promise.reject(classified(error, '')));
-    const session = new SqlSession(connection, options.password ?? '');
+    }).catch((error) => Promise.reject(classified(error)));
+    const session = new SqlSession(connection);
     const common = `set sql_mode = '', autocommit = 1, time_zone = '+00:00', sql_safe_updates = 0,
       sql_select_limit = 1000000, wait_timeout = 31536000, lock_wait_timeout = 2, long_query_time = 86400`;
     try {
@@ -117,13 +130,13 @@ export class SqlSession {
   }
 
   /** After the limit the connection is closed, but the server may still execute the statement. */
-  async run(statement: string, limit = answerMax): Promise<unknown> {
+  async run(statement: Statement, limit = answerMax): Promise<unknown> {
     try {
-      const [result] = await within(limit, this.#connection.query(statement));
+      const [result] = await within(limit, this.#connection.query(textOfStatement(statement)));
       return result;
     } catch (error) {
       if (error instanceof NoAnswer || (error instanceof Error && 'fatal' in error)) this.close();
-      throw classified(error, this.#password);
+      throw classified(typeof statement === 'string' ? error : withoutText(error, statement));
     }
   }
 
@@ -165,13 +178,19 @@ export class SqlSession {
   }
 }
 
-/** A server may repeat a part of the statement in its error. */
-function classified(error: unknown, password: string): unknown {
+/** It has no cause either, since the driver's error has the whole statement. */
+function withoutText(error: unknown, { purpose }: SecretStatement): Error {
   if (error instanceof NoAnswer) return error;
-  const text = messageOf(error);
-  const safe = password === '' ? text : text.replaceAll(literal(password), "'...'");
+  // The system's errors have negative numbers.
+  const errno = innerNumber(numberOf(error) ?? 0, messageOf(error));
+  const why = errno > 0 ? errorText(errno) : 'the connection has ended';
+  return Object.assign(new Error(`cannot ${purpose}: ${why}`), { errno });
+}
+
+function classified(error: unknown): unknown {
+  if (error instanceof NoAnswer) return error;
   const Kind = REFUSALS.includes(numberOf(error) ?? 0) ? Refusal : Error;
-  return new Kind(safe, { cause: error });
+  return new Kind(messageOf(error), { cause: error });
 }
 
 /** A connection that stays open: then koi can act even if others use all connections, or its password has changed. */

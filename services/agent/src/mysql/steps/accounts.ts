@@ -3,7 +3,7 @@
 import type { Task } from '../../io/database.ts';
 import { type Account, accountsOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
-import { literal } from '../server/sql-session.ts';
+import { literal, type Statement } from '../server/sql-session.ts';
 import type { SqlServer } from './sql-server.ts';
 
 /** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
@@ -15,7 +15,7 @@ export function accountName({ user, host }: Pick<Account, 'user' | 'host'>): str
   return `${literal(user)}@${literal(host)}`;
 }
 
-export function localAccountStatements({ dialect, settings }: SqlInstance): readonly string[] {
+export function localAccountStatements({ dialect, settings }: SqlInstance): readonly Statement[] {
   return [
     ...dialect.account('koi@localhost', settings.password, 'all'),
     'grant grant option on *.* to koi@localhost',
@@ -30,7 +30,7 @@ export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
 export function confirmerStatements(
   { dialect, settings }: SqlInstance,
   user: string,
-): readonly string[] {
+): readonly Statement[] {
   return dialect.account(accountName({ user, host: '%' }), settings.password, 'replication slave');
 }
 

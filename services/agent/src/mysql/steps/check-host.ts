@@ -1,5 +1,6 @@
 // Refuses a host on which no server of koi can work, before anything is changed there.
 import { resolve } from 'node:path';
+import { passwordFault } from '../../core/mysql/password-rules.ts';
 import { isHalfPlaced, realPathOf, whyUnmounted } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { ownDatabases, wasReplica } from '../server/data-facts.ts';
@@ -14,10 +15,8 @@ const FILTER =
 const INNODB_PLACE = /^--(innodb.(?:data.home.dir|log.group.home.dir|undo.directory))=(.*)$/;
 
 export function passwordFaultOf({ settings, dialect }: SqlInstance): string | undefined {
-  const { password, passwordFile } = settings;
-  if (password === '') return `${passwordFile} has no password in its first line`;
-  if (dialect.name !== 'MySQL' || Buffer.byteLength(password) <= 32) return undefined;
-  return `the password in ${passwordFile} is too long: MySQL's replication allows 32 bytes`;
+  const { password, passwordFile: file } = settings;
+  return passwordFault({ password, bytes: Buffer.byteLength(password), file, server: dialect.name });
 }
 
 /**

@@ -4,12 +4,14 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { harmlessLogLine } from '../../core/mysql/server-errors.ts';
 import type { Task } from '../../io/database.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { OWN_OPTION, type SqlInstance } from '../server/sql-instance.ts';
 import { configurationWords } from '../server/sql-places.ts';
+import { textOfStatement } from '../server/sql-session.ts';
 import { localAccountStatements, setAccounts } from './accounts.ts';
 import { endAllServers, waitPatiently } from './end-server.ts';
 import type { SqlServer } from './sql-server.ts';
@@ -54,7 +56,7 @@ async function writeInitFile(instance: SqlInstance): Promise<void> {
   const statements = [
     "set sql_mode = ''",
     ...dialect.unlogged,
-    ...localAccountStatements(instance),
+    ...localAccountStatements(instance).map(textOfStatement),
   ];
   const own =
     places.initFile === '' ? '' : textOf(resolve(instance.data, places.initFile), 'latin1');
@@ -70,7 +72,8 @@ export async function tellErrors({ places: { log } }: SqlInstance, task: Task): 
   const { out } = await runProgram('tail', ['-c', '200000', log], { signal: task.signal });
   const errors = out
     .split('\n')
-    .filter((line) => line.includes('[ERROR]') && !line.endsWith('Aborting'));
+    .filter((line) => line.includes('[ERROR]') && !line.endsWith('Aborting'))
+    .map(harmlessLogLine);
   for (const line of errors.slice(-5)) task.say(line);
   const last = errors.at(-1)?.replace(/^.*?\[ERROR\]\s*/, '');
   return last === undefined ? `${log} says why` : `${last}. ${log} says more`;

@@ -33,15 +33,14 @@ const silenceMax: Duration = 600_000;
 
 const REQUEST = /^do 'koi copy (\S+) (\d{1,5}) ([0-9a-f]{64})'/;
 
-/** Resolves with whether it has succeeded, and with its first and last complaint. */
+/** Resolves with whether it has succeeded, and with the end of its messages. */
 async function endOf(child: ChildProcess) {
   let text = '';
   child.stderr?.setEncoding('utf8').on('data', (more: string) => {
     text = `${text}${more}`.slice(-4_000);
   });
   const [code] = await once(child, 'close').catch((error) => [messageOf(error)]);
-  const lines = text.trim().split('\n');
-  return { succeeded: code === 0, first: lines[0] || `${code}`, last: lines.at(-1) || `${code}` };
+  return { succeeded: code === 0, text: text.trim() || `${code}` };
 }
 
 /** The file in which mariadb-backup has noted the binary log, the offset in it, and the GTIDs of a copy. */
@@ -88,7 +87,8 @@ async function unpack(
   // Whatever has ended the stream, the last file tells whether it is complete.
   await pipeline(socket, unpacker.stdin, { signal: task.signal }).catch(() => {});
   clearInterval(timer);
-  const { succeeded, first } = await end;
+  const { succeeded, text } = await end;
+  const [first = ''] = text.split('\n');
   if (existsSync(join(directory, COMPLETE))) return;
   if (succeeded || first.includes('xb_stream_read_chunk'))
     throw new Error(`the copy of ${host} is incomplete: the log of koi-runner there may say why`);
@@ -182,8 +182,12 @@ async function sendBackup(
       yieldsToClients: instance.assignment.readReplicas.includes(name),
       signal: task.signal,
     });
-    const { succeeded, last } = await end;
-    if (!succeeded) throw new Error(`mariadb-backup has failed: ${last}`);
+    const { succeeded, text } = await end;
+    if (!succeeded) {
+      // It had the password, so only the server's user may read its messages.
+      await writeFile(run.pathOf('backup.log'), `${text}\n`, { mode: 0o600 });
+      throw new Error(`mariadb-backup has failed: ${run.pathOf('backup.log')} says why`);
+    }
   } finally {
     clearInterval(timer);
     backup.kill('SIGKILL');

@@ -198,14 +198,16 @@ export class MariadbServer implements SqlServer {
     { delay, isPaused }: Pace,
   ): Promise<void> {
     const { port, password } = this.instance.settings;
+    const secret = `change master to master_host = ${literal(address)}, master_port = ${port},
+      master_user = ${literal(user)}, master_password = ${literal(password)}, master_ssl = ${Number(hasTls)},
+      master_ssl_verify_server_cert = 0, master_use_gtid = slave_pos, master_connect_retry = 1,
+      master_heartbeat_period = 1, master_delay = ${delay}`;
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,
-      `change master to master_host = ${literal(address)}, master_port = ${port}, master_user = ${literal(user)},
-        master_password = ${literal(password)}, master_ssl = ${Number(hasTls)}, master_ssl_verify_server_cert = 0,
-        master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 1, master_delay = ${delay}`,
+      { purpose: `make ${address} its source`, secret },
       isPaused ? 'start slave io_thread' : 'start slave',
     ]);
   }

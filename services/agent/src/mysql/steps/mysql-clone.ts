@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { JobTask } from '../../io/background-job.ts';
@@ -20,7 +19,7 @@ import {
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { askValues } from '../server/sql-places.ts';
-import { Count, literal, SqlSession } from '../server/sql-session.ts';
+import { Count, ERRORS, literal, numberOf, SqlSession } from '../server/sql-session.ts';
 import { withoutWriters } from './waiting-commits.ts';
 
 /** The plugin insists on the primary's values. */
@@ -101,15 +100,13 @@ async function clone(
   const { port, password } = instance.settings;
   const address = instance.addressOf(host);
   await helper.run(`set global clone_valid_donor_list = ${literal(`${address}:${port}`)}`);
-  const statement = `clone instance from koi@${literal(address)}:${port} identified by ${literal(password)}
+  const secret = `clone instance from koi@${literal(address)}:${port} identified by ${literal(password)}
     data directory = ${literal(directory)} require ssl`;
   for (;;) {
     try {
-      return void (await helper.run(statement, WEEK));
+      return void (await helper.run({ purpose: `copy ${host}`, secret }, WEEK));
     } catch (error) {
-      // A primary sends only one copy at a time. Its own error has no field in this one.
-      if (!messageOf(error).includes(': 3634 :'))
-        throw new Error(`cannot copy ${host}: ${messageOf(error)}`);
+      if (numberOf(error) !== ERRORS.sendsAnotherCopy) throw error;
       await removeTree(directory);
       await pause(1_000, task.signal);
     }

@@ -32,6 +32,15 @@ function emptyTransaction(gtid: string): readonly string[] {
   return [`set gtid_next = '${gtid}'`, 'begin', 'commit', 'set gtid_next = automatic'];
 }
 
+function persistedIn(file: string, text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's error quotes the text, which may have passwords.
+    throw new Error(`${file} is damaged: correct it, or remove it`);
+  }
+}
+
 export class MysqlServer implements SqlServer {
   readonly instance: SqlInstance;
 
@@ -101,10 +110,9 @@ export class MysqlServer implements SqlServer {
     if (!text) return;
     const names = options.map((option) => option.slice(2).replace(/=.*/s, '').replaceAll('-', '_'));
     const isDecided = (name: string) => names.includes(name) || ALIASES.test(name);
-    const rest = JSON.stringify(
-      JSON.parse(text, (name, value) => (isDecided(name) ? undefined : value)),
-    );
-    if (rest !== JSON.stringify(JSON.parse(text))) await replaceDurably(file, rest);
+    const persisted = persistedIn(file, text);
+    const rest = JSON.stringify(persisted, (name, value) => (isDecided(name) ? undefined : value));
+    if (rest !== JSON.stringify(persisted)) await replaceDurably(file, rest);
   }
 
   variables(isPrimary: boolean): Readonly<Record<string, string>> {
@@ -186,12 +194,13 @@ export class MysqlServer implements SqlServer {
   ): Promise<void> {
     const { instance } = this;
     const { port, password } = instance.settings;
+    const secret = `change replication source to source_host = ${literal(address)}, source_port = ${port},
+      source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1,
+      source_ssl = 1, source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1,
+      source_delay = ${delay}`;
     await instance.execute([
       `set global rpl_semi_sync_replica_enabled = ${Number(user !== 'koi')}`,
-      `change replication source to source_host = ${literal(address)}, source_port = ${port},
-        source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1,
-        source_ssl = 1, source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1,
-        source_delay = ${delay}`,
+      { purpose: `make ${address} its source`, secret },
       'start replica io_thread',
     ]);
     // An old primary would wait for confirmations of what it executes.

@@ -1,0 +1,32 @@
+// Which passwords the replication accepts. koi uses the first line of the file as it is, except for its line end.
+
+const BYTES_MAX = { MariaDB: 96, MySQL: 32 } as const;
+
+export interface PasswordFacts {
+  readonly password: string;
+  readonly bytes: number;
+  readonly file: string;
+  readonly server: keyof typeof BYTES_MAX;
+}
+
+export function passwordFault({ password, bytes, file, server }: PasswordFacts): string | undefined {
+  if (password === '') return `${file} has no password in its first line`;
+  if (bytes <= BYTES_MAX[server]) return undefined;
+  return `the password in ${file} is too long: ${server}'s replication allows ${BYTES_MAX[server]} bytes`;
+}
+
+const UNSEEN = [
+  [/^\uFEFF/, 'a byte order mark'],
+  [/\uFFFD/, 'bytes that are not UTF-8'],
+  [/^\s|\s$/, 'a blank at its start or end'],
+] as const;
+
+/** Two files may look the same, and yet differ in this. */
+export function deniedRemedy(password: string, file: string): string {
+  const unseen = UNSEEN.find(([form]) => form.test(password))?.[1];
+  const hint =
+    unseen === undefined
+      ? 'Blanks and a byte order mark are part of it'
+      : `On this host it has ${unseen}`;
+  return `Put the same password into ${file} on all hosts. ${hint}`;
+}

@@ -1,0 +1,49 @@
+// What koi passes on of a server's errors. Its text may repeat any part of a statement, and so a password or a user's
+// data, while everybody can read koi's checks. So of such an error only the number goes on, with koi's own words.
+
+const LOCKED = 'it has waited too long for a lock';
+const NO_ROOM = 'the disk is full';
+
+const WORDS: ReadonlyMap<number, string> = new Map([
+  [1021, NO_ROOM],
+  [1032, 'a row is missing'],
+  [1045, 'the login is refused'],
+  [1062, 'a key exists already'],
+  [1146, 'a table is missing'],
+  [1205, LOCKED],
+  [1290, 'an option of the server forbids it'],
+  [1470, 'a name or the password is too long'],
+  [1819, "the password does not satisfy the server's rules for passwords"],
+  [3864, 'the hosts have different versions of MySQL'],
+  [3865, 'the hosts have different operating systems'],
+  [3866, 'the hosts have different platforms'],
+  [3870, 'the primary has a plugin that the server for the copy lacks'],
+  [3872, 'the primary has encrypted tables'],
+  [3873, NO_ROOM],
+]);
+
+export function errorText(number: number): string {
+  const words = WORDS.get(number);
+  return words === undefined ? `error ${number}` : `error ${number}, ${words}`;
+}
+
+/** An error of the clone plugin that only wraps the primary's, whose number has no field of its own. */
+const DONOR_ERROR = 3862;
+
+export function innerNumber(number: number, text: string): number {
+  const inner = number === DONOR_ERROR ? /: (\d{4,5}) :/.exec(text)?.[1] : undefined;
+  return inner === undefined ? number : Number(inner);
+}
+
+/** Lines about a statement of the replication or of the init file. MySQL logs the latter as MY-000061. */
+const ABOUT_A_STATEMENT = /\b(Slave|Replica)\b|\[Repl\]|MY-000061|Bootstrap|Query:|\bnear '/i;
+
+/** A line of the server's log with `[ERROR]`, without any statement, and without the value of an unknown option. */
+export function harmlessLogLine(line: string): string {
+  const option = /^.*?unknown variable '[\w.-]*(?==)/.exec(line)?.[0];
+  if (option !== undefined) return `${option}'`;
+  if (!ABOUT_A_STATEMENT.test(line)) return line;
+  const number = /(?:code: (?:MY-0*)?|\[Server\] )(\d{4,5})\b/.exec(line)?.[1];
+  const subject = '[ERROR] the replication or a statement of the init file has failed';
+  return number === undefined ? subject : `${subject}: ${errorText(Number(number))}`;
+}
