@@ -1,4 +1,5 @@
 // The tests of data that the agents `mariadb` and `mysql` must both pass.
+import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   mkdirSync,
@@ -190,7 +191,8 @@ export function testData(kind: ServerKind): void {
     t.regex(trial.run('a', 'dry-run').said, /^kept: /);
     trial.configure('a', `${kind.replica}_skip_errors = 1062`);
     t.regex(trial.run('a', 'start').said, /remove \w+_skip_errors=1062/);
-    trial.configure('c', 'replicate_ignore_db = shop');
-    t.regex(trial.run('c', 'start').said, /remove replicate_ignore_db=shop/);
+    const version = /Ver (\d+\.\d+)/.exec(execFileSync(kind.server, ['--version']).toString())?.[1];
+    trial.configure('c', `[mysqld-${version}]\r\nloose-binlog_ignore_db = "shop"\r`);
+    t.regex(trial.run('c', 'start').said, /remove loose-binlog_ignore_db=shop from/);
   });
 }

@@ -25,7 +25,7 @@ function filesInIndex(instance: SqlInstance, index: string): readonly string[] {
 
 /** The server's own answer would have to wait as long as its commits do. */
 export function binaryLogsOf(instance: SqlInstance, { logIndex }: Look): readonly string[] {
-  return filesInIndex(instance, logIndex);
+  return filesInIndex(instance, instance.places.binaryIndex || logIndex);
 }
 
 export function relayLogsOf(instance: SqlInstance): readonly string[] {
@@ -35,10 +35,11 @@ export function relayLogsOf(instance: SqlInstance): readonly string[] {
 /** Whether the server has followed another one when it last ran. */
 export function wasReplica(instance: SqlInstance): boolean {
   if (instance.data === '') return false;
-  if (instance.dialect.name === 'MariaDB') return Boolean(textOf(instance.inData('master.info')));
+  const { relayLog, relayIndex, sourceFile } = instance.places;
+  if (instance.dialect.name === 'MariaDB') return Boolean(textOf(resolve(instance.data, sourceFile)));
   // Only a running MySQL can read its source. But without one, it has at most one relay log.
-  const { relayLog } = instance.places;
   const indexes = [
+    ...(relayIndex === '' ? [] : [relayIndex]),
     `${relayLog}.index`,
     `${relayLog.replace(/\.[^./]*$/, '')}.index`,
     'koi-relay.index',

@@ -7,8 +7,6 @@ import { literal, type Statement } from './sql-session.ts';
 export interface Dialect {
   readonly name: 'MariaDB' | 'MySQL';
   readonly program: string;
-  /** The arguments of my_print_defaults for the server's options. */
-  readonly groups: readonly string[];
   /** The command that creates a database. */
   readonly initialize: string;
   readonly gtids: GtidForm;
@@ -38,7 +36,6 @@ function settingPassword(name: string, secret: string): Statement {
 export const MARIADB: Dialect = {
   name: 'MariaDB',
   program: 'mariadbd',
-  groups: ['--mysqld'],
   initialize: 'mariadb-install-db --user=mysql',
   gtids: MARIADB_GTIDS,
   replica: 'slave',
@@ -61,7 +58,6 @@ export const MARIADB: Dialect = {
 export const MYSQL: Dialect = {
   name: 'MySQL',
   program: 'mysqld',
-  groups: ['mysqld', 'server'],
   initialize: 'mysqld --initialize-insecure --user=mysql',
   gtids: MYSQL_GTIDS,
   replica: 'replica',

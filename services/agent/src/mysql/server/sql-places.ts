@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { indexNamed, optionNamed, optionsIn, type ServerOption } from '../../core/mysql/server-options.ts';
 import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import type { Dialect } from './dialect.ts';
@@ -18,6 +19,9 @@ const OPTIONS = [
   'init-file',
 ];
 
+/** These follow. With --help, the server would show defaults for them that koi's own options change. */
+const CONFIGURED = ['log-bin-index', 'relay-log-index', 'master-info-file', 'relay-log-info-file'];
+
 /** The server follows included files to this depth. */
 const DEPTH_MAX = 10;
 
@@ -31,6 +35,11 @@ export interface SqlPlaces {
   readonly binaryLog: string;
   readonly relayLog: string;
   readonly initFile: string;
+  readonly binaryIndex: string;
+  readonly relayIndex: string;
+  /** The files in which MariaDB keeps its source, and its place in the relay log. */
+  readonly sourceFile: string;
+  readonly relayPlaceFile: string;
 }
 
 export function sqlPlacesIn(text: string): SqlPlaces {
@@ -45,6 +54,10 @@ export function sqlPlacesIn(text: string): SqlPlaces {
     binaryLog = '',
     relayLog = '',
     initFile = '',
+    binaryIndex = '',
+    relayIndex = '',
+    sourceFile = '',
+    relayPlaceFile = '',
   ] = values;
   const data = directory.replace(/\/+$/, '');
   const log = resolve('/', data, name || 'error.log');
@@ -56,6 +69,10 @@ export function sqlPlacesIn(text: string): SqlPlaces {
     binaryLog,
     relayLog,
     initFile,
+    binaryIndex: binaryIndex && indexNamed(binaryIndex),
+    relayIndex: relayIndex && indexNamed(relayIndex),
+    sourceFile: sourceFile || 'master.info',
+    relayPlaceFile: relayPlaceFile || 'relay-log.info',
   };
 }
 
@@ -81,12 +98,12 @@ async function ask(settings: SqlSettings, name: string, words: readonly string[]
   return (await runProgram(findProgram(settings, name) ?? name, all, { limit: 20_000 })).out;
 }
 
-/** The server's options in the configuration files, as --name=value. */
+/** Only the server knows all groups that it reads, such as [mysqld-8.4]. */
 export async function optionsOf(
   settings: SqlSettings,
   dialect: Dialect,
-): Promise<readonly string[]> {
-  return (await ask(settings, 'my_print_defaults', dialect.groups)).split('\n');
+): Promise<readonly ServerOption[]> {
+  return optionsIn(await ask(settings, dialect.program, ['--print-defaults']));
 }
 
 /** The values that the server would have with its configuration. */
@@ -102,14 +119,11 @@ export async function askValues(
 /** The text for `sqlPlacesIn`. */
 export async function askPlaces(settings: SqlSettings, dialect: Dialect): Promise<string> {
   const values = await askValues(settings, dialect, OPTIONS);
+  const options = await optionsOf(settings, dialect);
+  const configured = (name: string) => optionNamed(options, name)?.value ?? '';
   // With --help, MySQL ignores the configured log.
-  if (values[2] === 'stderr') {
-    const option = (await optionsOf(settings, dialect)).findLast((line) =>
-      /^--log.error=/.test(line),
-    );
-    values[2] = option?.slice('--log-error='.length) ?? '';
-  }
-  return `${values.join('\n')}\n`;
+  if (values[2] === 'stderr') values[2] = configured('log-error');
+  return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
 }
 
 function unreadableIn(path: string, depth: number): readonly string[] {

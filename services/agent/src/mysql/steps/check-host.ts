@@ -1,18 +1,13 @@
 // Refuses a host on which no server of koi can work, before anything is changed there.
 import { resolve } from 'node:path';
 import { passwordFault } from '../../core/mysql/password-rules.ts';
+import { filterIn, outsideOption } from '../../core/mysql/server-options.ts';
 import { isHalfPlaced, realPathOf, whyUnmounted } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { ownDatabases, wasReplica } from '../server/data-facts.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { optionsOf, unreadableFiles } from '../server/sql-places.ts';
 import type { SqlServer } from './sql-server.ts';
-
-const FILTER =
-  /^--(binlog|replicate)[-_].*[-_](db|table)=|^--(slave|replica)[-_]skip[-_]errors=(?!off$|$)/i;
-
-/** A copy puts all of these files into the data directory, and the server would not find them there. */
-const INNODB_PLACE = /^--(innodb.(?:data.home.dir|log.group.home.dir|undo.directory))=(.*)$/;
 
 export function passwordFaultOf({ settings, dialect }: SqlInstance): string | undefined {
   const { password, passwordFile: file } = settings;
@@ -45,14 +40,15 @@ export async function checkHost(server: SqlServer, task: Task): Promise<void> {
     throw new Error(`${dialect.name} refuses its configuration: "${command}" shows why`);
   }
   const options = await optionsOf(settings, dialect);
-  const filter = options.find((option) => FILTER.test(option));
-  if (filter !== undefined)
-    throw new Error(
-      `the standbys would not get all changes: remove ${filter.slice(2)} from the configuration`,
-    );
-  for (const [, name, place] of options.map((option) => INNODB_PLACE.exec(option) ?? [])) {
-    if (place === undefined || realPathOf(resolve(data, place)) === realPathOf(data)) continue;
-    const remedy = `move them there, and remove ${name} from the configuration`;
+  const filter = filterIn(options);
+  if (filter !== undefined) {
+    const remedy = `remove ${filter.written}=${filter.value} from the configuration`;
+    throw new Error(`the standbys would not get all changes: ${remedy}`);
+  }
+  const isData = (path: string) => realPathOf(resolve(data, path)) === realPathOf(data);
+  const outside = outsideOption(options, isData);
+  if (outside !== undefined) {
+    const remedy = `move them there, and remove ${outside.written} from the configuration`;
     throw new Error(`koi cannot copy files outside of ${data}: ${remedy}`);
   }
   const absence = await whyUnmounted(data);
