@@ -114,6 +114,30 @@ export function testData(kind: ServerKind): void {
     t.is(trial.sql(host, event), 'ENABLED\troot@localhost');
   });
 
+  test('a standby finds its relay log by the configured index, and does not seal if it cannot', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const restartBehind = async (row: string, lines: string) => {
+      trial.sql(b, `stop ${kind.replica} sql_thread`);
+      trial.write(a, row);
+      const hasRow = () => readFileSync(trial.lastRelayLog(b), 'latin1').includes(row);
+      await trial.until('b has the row', hasRow, [a]);
+      trial.kill(b);
+      trial.configure(b, lines);
+      return trial.run(b, 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
+    };
+    const index = join(trial.files.folder, b, 'relay.list');
+    const { code, said } = await restartBehind('first', `relay_log_index = ${index}`);
+    t.is(code, 0, said);
+    t.regex(said, /cannot execute its relay log, .*relay\.list does not list/);
+    trial.network.unplug(b);
+    t.regex(trial.run(b, 'status', { KOI_SEAL: '1' }).said, /may have lost commits/);
+    trial.network.plug(b);
+    await trial.untilFollowed();
+
+    t.is((await restartBehind('second', '')).code, 0);
+    await trial.untilAnswer(b, 'select count(*) from shop.deed', '2');
+  });
+
   test('a standby that does not follow at a switchover fetches the rest from the old primary', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
     trial.sql(b, `stop ${kind.replica} io_thread`);

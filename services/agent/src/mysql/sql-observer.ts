@@ -153,7 +153,6 @@ export class SqlObserver {
     instance.disconnect();
     instance.run.remove('source');
     this.upkeep.forget();
-    this.#received = 0n;
     return { server: { kind: 'stopped', hasRemains: false } };
   }
 
@@ -222,9 +221,11 @@ export class SqlObserver {
     const { channel } = look;
     const { executed, received } = instance.progressOf(look);
     const position = instance.positionOf(received);
-    // Somebody has made the server delete its relay log.
-    if (position.offset < this.#received) instance.run.remove('whole');
-    this.#received = position.offset;
+    if (!instance.run.has('unprepared')) {
+      // Somebody has deleted its relay log, perhaps while the server did not run.
+      if (position.offset < this.#received) instance.run.remove('whole');
+      this.#received = position.offset;
+    }
     const written = await this.#writes.judge(look);
     if (isTended) await this.#tend(look, undefined);
     if (isTended && written?.areHarmless) {

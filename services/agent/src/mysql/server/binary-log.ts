@@ -1,4 +1,5 @@
 // Reads the transactions in binary logs and relay logs. The servers' own tools print them as text, which changes bytes.
+import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import type { Gtid } from '../../core/mysql/mariadb-gtids.ts';
@@ -20,7 +21,7 @@ const COMPRESSED_QUERY = 165;
 /** Stop, rotate, format, earlier GTIDs, and checkpoint: they are about the log itself, and may lack a checksum. */
 const ABOUT_THE_LOG = [3, 4, 15, 35, 161, 163];
 
-/** The log is encrypted or damaged. */
+/** The log is encrypted, damaged or gone. */
 export class Unreadable extends Error {}
 
 export interface LoggedTransaction {
@@ -41,6 +42,7 @@ interface LogEvent {
 
 /** Ends silently where the file ends within an event, as after a crash. */
 async function* eventsIn(file: string): AsyncGenerator<LogEvent> {
+  if (!existsSync(file)) throw new Unreadable(`${file} is gone`);
   await using handle = await open(file);
   const { size } = await handle.stat();
   let [chunk, start] = [Buffer.alloc(0), 0];

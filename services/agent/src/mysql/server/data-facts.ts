@@ -1,11 +1,15 @@
 // What the files in a data directory tell, without a server.
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
+import { relayLogGap } from '../../core/mysql/relay-log-fate.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import type { Look } from './server-look.ts';
 import type { SqlInstance } from './sql-instance.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
+
+/** The server's default for the relay log that koi names. */
+const OWN_RELAY_INDEX = 'koi-relay.index';
 
 /** The databases that users have made. Some installations create an empty one named `test`. */
 export function ownDatabases(instance: SqlInstance): readonly string[] {
@@ -28,8 +32,23 @@ export function binaryLogsOf(instance: SqlInstance, { logIndex }: Look): readonl
   return filesInIndex(instance, instance.places.binaryIndex || logIndex);
 }
 
-export function relayLogsOf(instance: SqlInstance): readonly string[] {
-  return filesInIndex(instance, 'koi-relay.index');
+/** `look`: at the server, if it runs. Earlier releases have not noted the index among its places. */
+export function relayIndexOf({ places }: Pick<SqlInstance, 'places'>, look?: Look): string {
+  return places.relayIndex || look?.relayIndex || OWN_RELAY_INDEX;
+}
+
+export function relayLogsOf(instance: SqlInstance, look?: Look): readonly string[] {
+  return filesInIndex(instance, relayIndexOf(instance, look));
+}
+
+/** Why koi cannot find all of the server's relay log. Its threads must be stopped. */
+export function relayLogGapOf(instance: SqlInstance, look: Look): string | undefined {
+  const files = relayLogsOf(instance, look).map((path) => ({
+    name: basename(path),
+    bytes: statSync(path, { bigint: true, throwIfNoEntry: false })?.size,
+  }));
+  const index = relayIndexOf(instance, look);
+  return relayLogGap({ index, files, place: look.channel?.relayPlace });
 }
 
 /** Whether the server has followed another one when it last ran. */
@@ -42,7 +61,7 @@ export function wasReplica(instance: SqlInstance): boolean {
     ...(relayIndex === '' ? [] : [relayIndex]),
     `${relayLog}.index`,
     `${relayLog.replace(/\.[^./]*$/, '')}.index`,
-    'koi-relay.index',
+    OWN_RELAY_INDEX,
   ];
   return new Set(indexes.flatMap((index) => filesInIndex(instance, index))).size > 1;
 }

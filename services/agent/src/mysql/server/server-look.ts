@@ -20,8 +20,9 @@ const State = v.object({
   hasTls: Flag,
   /** It admits only administrators. */
   isOffline: Flag,
-  /** The file that lists its binary logs. */
+  /** The files that list its binary logs and its relay logs. */
   logIndex: Text,
+  relayIndex: Text,
 });
 
 /** In MariaDB's words. */
@@ -35,6 +36,8 @@ const ChannelRow = v.looseObject({
   Read_Master_Log_Pos: Count,
   Relay_Master_Log_File: Text,
   Exec_Master_Log_Pos: Count,
+  Relay_Log_File: Text,
+  Relay_Log_Pos: Count,
   Last_IO_Errno: Count,
   Last_IO_Error: Text,
   Last_SQL_Errno: Count,
@@ -64,6 +67,8 @@ export interface Channel {
   readonly retrieved: string;
   readonly readTo: LogPlace;
   readonly executedTo: LogPlace;
+  /** The same in its relay log. */
+  readonly relayPlace: LogPlace;
   readonly receiveError: { readonly number: number; readonly text: string } | undefined;
   /** Without the server's text, which has the statement. */
   readonly executeError: string | undefined;
@@ -97,6 +102,7 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
     retrieved: row.Gtid_IO_Pos || row.Retrieved_Gtid_Set,
     readTo: { file: row.Master_Log_File, offset: row.Read_Master_Log_Pos },
     executedTo: { file: row.Relay_Master_Log_File, offset: row.Exec_Master_Log_Pos },
+    relayPlace: { file: row.Relay_Log_File, offset: row.Relay_Log_Pos },
     receiveError:
       row.Last_IO_Errno === 0n
         ? undefined
@@ -121,7 +127,8 @@ export async function lookAt(
   );
   const own = channels.find((row) => !row['Channel_Name'] && !row['Connection_name']);
   const state = await session.row(
-    `select @@global.read_only isReadOnly, @@log_bin_index logIndex, ${dialect.columns}`,
+    `select @@global.read_only isReadOnly, @@log_bin_index logIndex, @@relay_log_index relayIndex,
+      ${dialect.columns}`,
     State,
     limit,
   );

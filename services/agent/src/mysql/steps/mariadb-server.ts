@@ -15,6 +15,7 @@ import {
   positionList,
   primaryId,
 } from '../../core/mysql/mariadb-gtids.ts';
+import { relayLogFate } from '../../core/mysql/relay-log-fate.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
@@ -25,7 +26,7 @@ import {
   transactionsIn,
   Unreadable,
 } from '../server/binary-log.ts';
-import { relayLogsOf } from '../server/data-facts.ts';
+import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
 import { type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
@@ -34,6 +35,7 @@ import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
+import { distrustRelayLog, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 
 /** It changes nothing, but is logged. */
@@ -121,17 +123,20 @@ export class MariadbServer implements SqlServer {
   }
 
   /** The first transaction that is not executed, and all that can be executed from there on. */
-  async #restOfRelayLog(executed: string, task: Task) {
+  async #readRelayLog(look: Look, task: Task) {
     const { instance } = this;
+    const { executed, received } = instance.progressOf(look);
+    let gap = relayLogGapOf(instance, look);
     const isExecuted = hasPassed(executed);
     const last = new Map<string, string>();
     let first: LoggedTransaction | undefined;
-    const files = relayLogsOf(instance);
+    const files = relayLogsOf(instance, look);
     const transactions = isNamedReplica(instance.assignment)
       ? transactionsAtEnds(files, () => first !== undefined)
       : transactionsIn(files);
     try {
-      for await (const transaction of transactions) {
+      // After a gap, the next transaction may not be the first that it lacks.
+      for await (const transaction of gap === undefined ? transactions : []) {
         task.signal.throwIfAborted();
         const { gtid } = transaction;
         if (isExecuted(gtid) && first === undefined) continue;
@@ -144,37 +149,41 @@ export class MariadbServer implements SqlServer {
       }
     } catch (error) {
       if (!(error instanceof Unreadable)) throw error;
-      task.say(
-        `cannot execute its relay log, and fetches it from the primary again: ${error.message}`,
-      );
-      instance.run.remove('whole');
+      gap = error.message;
     }
-    return first && { ...first, list: [...last.values()].join() };
+    const list = [...last.values()].join();
+    if (!hasPassedAll(`${executed},${list}`, received))
+      gap ??= 'it lacks transactions that the server has received';
+    if (gap !== undefined) distrustRelayLog(instance, gap, task);
+    return { rest: first && { ...first, list }, isComplete: gap === undefined };
   }
 
   /** With GTIDs the server would delete the relay log first. By file and offset it does not. */
-  async #pointAtRelayLog(look: Look, task: Task): Promise<boolean> {
+  async #pointAt(rest: LoggedTransaction & { readonly list: string }): Promise<void> {
     const { instance } = this;
-    const rest = await this.#restOfRelayLog(instance.progressOf(look).executed, task);
-    if (rest === undefined) return false;
     instance.run.write('received', rest.list);
     // If somebody lets it receive now, it would get transactions twice. So it has no login.
     await instance.execute([
       `change master to master_use_gtid = no, master_user = 'nobody', master_delay = ${instance.delay},
         relay_log_file = ${literal(basename(rest.file))}, relay_log_pos = ${rest.offset}`,
     ]);
-    return true;
   }
 
   async executeRelayLog(look: Look, task: Task): Promise<void> {
-    if (await this.#pointAtRelayLog(look, task))
-      await this.instance.execute(['start slave sql_thread']);
-    else await this.forgetSource();
+    const { instance } = this;
+    const { rest, isComplete } = await this.#readRelayLog(look, task);
+    const blocksFetch = relayLogBlocksFetch(instance, look);
+    if (relayLogFate({ hasRest: rest !== undefined, isComplete, blocksFetch }) === 'delete')
+      await this.forgetSource();
+    if (rest === undefined) return;
+    await this.#pointAt(rest);
+    await instance.execute(['start slave sql_thread']);
   }
 
   async keepRelayLog(task: Task): Promise<void> {
     await this.instance.execute(['stop slave'], stopMax);
-    await this.#pointAtRelayLog(await this.instance.look(), task);
+    const { rest } = await this.#readRelayLog(await this.instance.look(), task);
+    if (rest !== undefined) await this.#pointAt(rest);
   }
 
   async endDelay(task: Task): Promise<void> {

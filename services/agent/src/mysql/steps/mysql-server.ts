@@ -2,13 +2,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Duration } from '@koi/lib/base/time';
 import { ANCHOR_START, MYSQL_GTIDS } from '../../core/mysql/mysql-gtids.ts';
+import { relayLogFate } from '../../core/mysql/relay-log-fate.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { transactionsIn, Unreadable } from '../server/binary-log.ts';
-import { relayLogsOf } from '../server/data-facts.ts';
+import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
 import { type Connection, connectionsOf, type Look, variablesOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
@@ -16,6 +17,7 @@ import { literal, type SqlSession } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { LoggedWrites, writeLogged } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
+import { distrustRelayLog, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 import { waitsInVain } from './waiting-commits.ts';
 
@@ -96,10 +98,7 @@ export class MysqlServer implements SqlServer {
           task.signal.throwIfAborted();
     } catch (error) {
       if (!(error instanceof Unreadable)) throw error;
-      task.say(
-        `cannot check its relay log, and fetches it from the primary again: ${error.message}`,
-      );
-      run.remove('whole');
+      distrustRelayLog(this.instance, error.message, task);
     }
   }
 
@@ -149,8 +148,15 @@ export class MysqlServer implements SqlServer {
 
   async keepRelayLog(): Promise<void> {}
 
-  async executeRelayLog({ channel }: Look): Promise<void> {
-    if (channel !== undefined) await this.instance.execute(['start replica sql_thread'], stopMax);
+  async executeRelayLog(look: Look, task: Task): Promise<void> {
+    const { instance } = this;
+    if (look.channel === undefined) return;
+    const gap = relayLogGapOf(instance, look);
+    if (gap === undefined) return await instance.execute(['start replica sql_thread'], stopMax);
+    distrustRelayLog(instance, gap, task);
+    const blocksFetch = relayLogBlocksFetch(instance, look);
+    if (relayLogFate({ hasRest: false, isComplete: false, blocksFetch }) === 'delete')
+      await this.forgetSource(task);
   }
 
   /** The change keeps the relay log only while the other thread runs. */

@@ -19,6 +19,17 @@ export function hasExecutedAll(instance: SqlInstance, look: Look): boolean {
   return instance.contains(executed, received);
 }
 
+/** The standby may lack commits that it has confirmed. So it does not seal until it has fetched them again (D3). */
+export function distrustRelayLog({ run }: SqlInstance, why: string, task: Task): void {
+  task.say(`cannot execute its relay log, and fetches it from the primary again: ${why}`);
+  run.remove('whole');
+}
+
+/** With stopped threads a read replica would count as paused, and a delay would never end. */
+export function relayLogBlocksFetch(instance: SqlInstance, look: Look): boolean {
+  return instance.isReplica || Boolean(look.channel?.delay) || !hasExecutedAll(instance, look);
+}
+
 /** Execution continues, even if somebody has stopped it. */
 export async function stopReceiving(server: SqlServer, task: Task): Promise<void> {
   const { instance } = server;
