@@ -2,10 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -136,6 +139,27 @@ export function testData(kind: ServerKind): void {
 
     t.is((await restartBehind('second', '')).code, 0);
     await trial.untilAnswer(b, 'select count(*) from shop.deed', '2');
+  });
+
+  test("a copy replaces only the server's own files, wherever they are", async (t) => {
+    const { trial, a, c } = await settledTrial(t, kind);
+    const [data, outside] = [join(trial.files.folder, c, 'data'), join(trial.files.folder, c, 'logs')];
+    trial.write(a, '1');
+    trial.kill(c);
+    for (const directory of [outside, join(data, 'backups')]) mkdirSync(directory);
+    const foreign = ['dump.sql', 'shop/export.csv', 'backups/monday.tar', '../logs/bin.000001'];
+    for (const name of [...foreign, '../logs/bin.000002']) writeFileSync(join(data, name), 'kept');
+    writeFileSync(join(outside, 'list.index'), `${outside}/bin.000002\n`);
+    execFileSync('chown', ['-R', 'mysql', outside]);
+    symlinkSync(outside, join(data, 'linked'));
+    trial.configure(c, 'log_bin = linked/new\nlog_bin_index = linked/list');
+    writeFileSync(join(data, 'koi.role'), `${trial.value} broken \n`);
+    await trial.untilFollowed();
+    t.is(trial.rows(c), '1');
+    for (const name of foreign) t.is(readFileSync(join(data, name), 'utf8'), 'kept', name);
+    t.false(existsSync(join(outside, 'bin.000002')));
+    t.regex(trial.said(c), /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/);
+    rmSync(join(data, 'shop/export.csv'));
   });
 
   test('a standby that does not follow at a switchover fetches the rest from the old primary', async (t) => {

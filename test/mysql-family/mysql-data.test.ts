@@ -59,6 +59,8 @@ test('an old primary is copied only if it has commits that nobody has confirmed'
   t.regex(trial.run('b', 'status').said, /written to this server without koi/);
   await trial.untilHas('b', 'c');
   t.is(trial.rows('b'), '1 2 3');
+  const saved = /only this host has in the binary log (\S+)/.exec(trial.said('b'))?.[1] ?? '';
+  t.regex(readFileSync(saved, 'latin1'), /stray/);
 });
 
 test('a commit that the standbys received before they confirmed any does not wait forever', async (t) => {

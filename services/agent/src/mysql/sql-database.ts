@@ -23,6 +23,7 @@ import { catchUp, fetchFrom, follow } from './steps/follow-source.ts';
 import { tellErrors } from './steps/launch-server.ts';
 import { MariadbServer } from './steps/mariadb-server.ts';
 import { MysqlServer } from './steps/mysql-server.ts';
+import { checkReplaceable, layoutOf } from './steps/replace-data.ts';
 import type { SqlServer } from './steps/sql-server.ts';
 import { startStandby, takeOverReplica } from './steps/start-standby.ts';
 
@@ -86,7 +87,8 @@ class SqlDatabase implements Database {
         `kept: the replica in ${data} continues, if the primary has all its transactions`,
       );
     checkNothingIsLost(instance);
-    task.say(`copied: a copy of the primary replaces the data in ${data}`);
+    checkReplaceable(await layoutOf(instance));
+    task.say(`copied: a copy of the primary replaces the server's files in ${data}`);
   }
 
   async perform(step: Step, task: Task): Promise<Findings | undefined> {

@@ -22,7 +22,7 @@ export function ownDatabases(instance: SqlInstance): readonly string[] {
   });
 }
 
-function filesInIndex(instance: SqlInstance, index: string): readonly string[] {
+export function filesInIndex(instance: SqlInstance, index: string): readonly string[] {
   const lines = (textOf(resolve(instance.inData(), index)) ?? '').split('\n');
   return lines.filter((line) => line !== '').map((line) => resolve(instance.inData(), line));
 }

@@ -9,6 +9,20 @@ import type { SqlInstance } from './sql-instance.ts';
 /** A file's time may lag behind the clock. */
 const CLOCK_SLACK = 5_000;
 
+/** Whether a standby's binary log may have changes that it has made itself. */
+export async function hasLocalWrites({ role, hostId }: SqlInstance, file: string): Promise<boolean> {
+  try {
+    for await (const { gtid, statements } of transactionsIn([file])) {
+      const isOwn = gtid.writer === hostId && gtid.number > (role?.harmless ?? 0n);
+      if (isOwn && !statements?.every(isHarmless)) return true;
+    }
+    return false;
+  } catch (error) {
+    if (error instanceof Unreadable) return true;
+    throw error;
+  }
+}
+
 export class LocalWrites {
   readonly #instance: SqlInstance;
   /** When there was last nothing new, by the wall clock. Older logs need not be read. */

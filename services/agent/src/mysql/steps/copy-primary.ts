@@ -5,12 +5,12 @@ import type { JobTask } from '../../io/background-job.ts';
 import {
   isHalfPlaced,
   newCopyIn,
-  placeCopy,
   removeTree,
   syncFileSystems,
 } from '../../io/data-directory.ts';
 import { writeSynced } from '../../io/owned-files.ts';
 import { askPrimary } from './ask-primary.ts';
+import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';
 import type { SqlServer } from './sql-server.ts';
 
 /** A copy may take hours. After so many that did not help, an administrator has to order the next. */
@@ -22,7 +22,9 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
   const { data, run, places } = instance;
   const { master, host, value } = instance.assignment;
   const name = master?.name ?? '';
-  if (!isHalfPlaced(data)) {
+  const layout = await layoutOf(instance);
+  const isNew = !isHalfPlaced(data);
+  if (isNew) {
     const { primary, detail = 'koi waits for that' } = await askPrimary(instance, 3_000, task);
     if (primary === undefined) throw new Error(`${name} does not accept writes yet: ${detail}`);
     if (run.lines('copies').length >= COPIES_MAX) {
@@ -32,19 +34,23 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
       );
     }
     const copy = newCopyIn(data);
+    await removeTree(copy);
+    checkReplaceable(layout);
     task.say(`copies all data of ${name} to ${copy}`);
     task.progress(`copies the data of ${name}`);
-    await removeTree(copy);
     await server.fetchCopy(name, copy, task).catch(async (error) => {
       // It may have filled the disk.
       await removeTree(copy);
       throw error;
     });
     await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
+    await saveLocalWrites(instance, layout, task);
     await syncFileSystems([copy]);
   }
   task.progress('puts the copy in its place');
   run.write('copies', `${run.read('copies')}complete\n`);
+  // Only now are the names in the copy known.
+  if (isNew) checkReplaceable(layout);
   run.remove('whole', 'refetched');
-  await placeCopy(data, 'ibdata1');
+  await replaceData(layout, task);
 }

@@ -13,7 +13,7 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { MARIADB_GTIDS } from '../../core/mysql/mariadb-gtids.ts';
 import type { JobTask } from '../../io/background-job.ts';
-import { namesIn, textOf } from '../../io/owned-files.ts';
+import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { pause, unlessAborted } from '../../io/waiting.ts';
 import { type Connection, connectionsOf, replicationOf } from '../server/server-look.ts';
@@ -45,10 +45,8 @@ async function endOf(child: ChildProcess) {
 
 /** The file in which mariadb-backup has noted the binary log, the offset in it, and the GTIDs of a copy. */
 export function positionFileIn(directory: string): string {
-  return join(
-    directory,
-    namesIn(directory).find((name) => name.endsWith('_binlog_info')) ?? 'binlog_info',
-  );
+  const newer = join(directory, 'mariadb_backup_binlog_info');
+  return existsSync(newer) ? newer : join(directory, 'xtrabackup_binlog_info');
 }
 
 /** The GTIDs there lack each domain in which the primary has written nothing itself. */

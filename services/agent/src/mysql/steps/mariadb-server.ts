@@ -110,7 +110,7 @@ export class MariadbServer implements SqlServer {
     await this.#beginBinaryLog(
       MARIADB_GTIDS.merge(from === 'copy' && noted ? [noted] : [logged, applied]),
     );
-    await rm(file, { force: true });
+    if (from === 'copy') await rm(file, { force: true });
   }
 
   async #beginBinaryLog(list: string): Promise<void> {

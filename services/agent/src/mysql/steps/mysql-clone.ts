@@ -1,13 +1,11 @@
 // Copies a MySQL primary with the clone plugin. That runs in a server, so an empty one is made for it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { mkdir } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { JobTask } from '../../io/background-job.ts';
 import { removeTree } from '../../io/data-directory.ts';
-import { namesIn, removeDurably } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import {
@@ -113,20 +111,6 @@ async function clone(
   }
 }
 
-/** Keys and persisted settings belong to this host. Old binary logs would add their transactions to the copy's. */
-async function keepOwnFiles(instance: SqlInstance, directory: string): Promise<void> {
-  for (const name of namesIn(instance.data).filter(
-    (one) => one.endsWith('.pem') || one === 'mysqld-auto.cnf',
-  ))
-    await cp(instance.inData(name), join(directory, name), { verbatimSymlinks: true });
-  const { binaryLog } = instance.places;
-  if (!binaryLog.startsWith('/')) return;
-  const start = basename(binaryLog).replace(/\.[^.]*$/, '');
-  for (const name of namesIn(dirname(binaryLog)))
-    if (name.replace(/\.(index|\d{2,})$/, '/') === `${start}/`)
-      await removeDurably(join(dirname(binaryLog), name));
-}
-
 export async function cloneFrom(
   instance: SqlInstance,
   host: string,
@@ -165,7 +149,6 @@ export async function cloneFrom(
     server.kill('SIGKILL');
     await end;
   }
-  await keepOwnFiles(instance, directory);
 }
 
 export function isClone({ user, command }: Connection): boolean {

@@ -1,0 +1,86 @@
+// Lists the files of data that a copy shall replace. No server runs, so its configuration and its indexes tell which
+// logs are its own.
+import { existsSync, lstatSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { logsInIndex, type OldEntry, planReplacement } from '../../core/mysql/old-data.ts';
+import { type ServerOption, systemFilesIn } from '../../core/mysql/server-options.ts';
+import { oldNamesIn, realPathOf } from '../../io/data-directory.ts';
+import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
+import { relayIndexOf } from './data-facts.ts';
+import type { SqlPlaces } from './sql-places.ts';
+
+export interface Layout {
+  readonly places: SqlPlaces;
+  readonly options: readonly ServerOption[];
+}
+
+function entriesIn(directory: string): readonly OldEntry[] {
+  return oldNamesIn(directory).map((name) => {
+    const path = join(directory, name);
+    const status = lstatSync(path);
+    if (!status.isDirectory())
+      return { name, kind: status.isSymbolicLink() ? 'link' : 'file', inner: [] };
+    if (!mayAccess(path, 'write')) return { name, kind: 'closed', inner: [] };
+    const kind = status.dev === statSync(directory).dev ? 'directory' : 'mount';
+    return { name, kind, inner: namesIn(path) };
+  });
+}
+
+/** With the links in its directory resolved, as the server would find it. */
+function pathOf(data: string, name: string): string {
+  const path = resolve(realPathOf(data), name);
+  return join(realPathOf(dirname(path)), basename(path));
+}
+
+/** The path of the binary logs without their numbers. */
+function binaryLogStart({ binaryLog }: SqlPlaces): string {
+  return (binaryLog || 'koi-bin').replace(/\.[^./]*$/, '');
+}
+
+export function binaryIndexOf(places: SqlPlaces): string {
+  return places.binaryIndex || `${binaryLogStart(places)}.index`;
+}
+
+/** The logs that an index lists, and then the index: an interrupted removal needs it to continue. */
+function filesOfIndex(data: string, index: string): readonly string[] {
+  const logs = logsInIndex(textOf(pathOf(data, index)) ?? '');
+  if (logs === undefined) return [];
+  return [...logs.flatMap((log) => [`${log}.idx`, log]), index].map((name) => pathOf(data, name));
+}
+
+/** Also those outside the data directory. Old binary logs would add their transactions to those of the copy. */
+function logFilesOf(places: SqlPlaces): readonly string[] {
+  const { data, sourceFile, relayPlaceFile } = places;
+  const present = [binaryIndexOf(places), relayIndexOf({ places })];
+  // The server has had these with other options. What they list elsewhere may be another server's by now.
+  const earlier = namesIn(data)
+    .filter((name) => name.endsWith('.index') && lstatSync(join(data, name)).isFile())
+    .filter((name) => mayAccess(join(data, name), 'write'))
+    .flatMap((index) => filesOfIndex(data, index))
+    .filter((path) => dirname(path) === realPathOf(data));
+  const states = [sourceFile, relayPlaceFile, `${binaryLogStart(places)}.state`];
+  const all = [
+    ...present.flatMap((index) => filesOfIndex(data, index)),
+    ...earlier,
+    ...states.map((name) => pathOf(data, name)),
+  ];
+  return [...new Set(all)].filter((path) => existsSync(path));
+}
+
+/** `logs` has whole paths, and the other lists are relative to the data directory. */
+export function replacementBy(copy: string, { places, options }: Layout) {
+  const { data } = places;
+  const logs = logFilesOf(places);
+  const inData = (path: string) => relative(realPathOf(data), path);
+  const firstNamesOf = ({ value }: ServerOption) =>
+    [relative(data, resolve(data, value)), inData(pathOf(data, value))].map(
+      (path) => path.split('/')[0] ?? '',
+    );
+  const plan = planReplacement({
+    entries: entriesIn(data),
+    named: new Set([...logs.map(inData), ...systemFilesIn(options).map((file) => basename(file))]),
+    configured: new Set(options.flatMap(firstNamesOf)),
+    copy: entriesIn(copy),
+  });
+  return { ...plan, logs };
+}

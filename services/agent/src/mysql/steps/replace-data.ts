@@ -1,0 +1,101 @@
+// Puts a complete copy in the place of the server's old files, and leaves all other files where they are. It
+// continues after a crash at any point.
+import { existsSync, lstatSync, readlinkSync } from 'node:fs';
+import { copyFile, rename, rmdir } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import { systemFilesIn } from '../../core/mysql/server-options.ts';
+import { newCopyIn, placeCopy, removeTree } from '../../io/data-directory.ts';
+import type { Task } from '../../io/database.ts';
+import { namesIn, removeDurably, syncPath, writtenAt } from '../../io/owned-files.ts';
+import { filesInIndex } from '../server/data-facts.ts';
+import { hasLocalWrites } from '../server/local-writes.ts';
+import { binaryIndexOf, type Layout, replacementBy } from '../server/old-files.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
+import { askPlaces, optionsOf, sqlPlacesIn } from '../server/sql-places.ts';
+
+/** The names that `placeCopy` gives a copy while the old files are removed, and while its own are moved up. */
+const COPY = 'koi.copy';
+const REST = 'koi.rest';
+
+/** koi notices a write to a standby within seconds, but each restart since then has begun another log. */
+const RECENT_LOGS = 10;
+
+/** As the next server will have it. The last one may have run with an older configuration. */
+export async function layoutOf({ settings, dialect, data }: SqlInstance): Promise<Layout> {
+  const places = sqlPlacesIn(await askPlaces(settings, dialect));
+  if (places.data !== data)
+    throw new Error(`the configuration no longer has the data in ${data}: koi starts anew`);
+  return { places, options: await optionsOf(settings, dialect) };
+}
+
+export function checkReplaceable(layout: Layout): void {
+  const { data } = layout.places;
+  const { obstacles } = replacementBy(newCopyIn(data), layout);
+  if (obstacles.length === 0) return;
+  const kinds = "a mount point, another user's directory, or not the server's";
+  throw new Error(`a copy cannot replace ${obstacles.join(', ')} in ${data}, which is ${kinds}: move it away`);
+}
+
+/** Clients may have got a confirmation for these changes, and no other host has them. */
+export async function saveLocalWrites(instance: SqlInstance, { places }: Layout, task: Task) {
+  if (instance.role?.astray !== 'by-hand') return;
+  for (const log of filesInIndex(instance, binaryIndexOf(places)).slice(-RECENT_LOGS)) {
+    if (!existsSync(log) || !(await hasLocalWrites(instance, log))) continue;
+    const saved = instance.inData(`koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`);
+    await copyFile(log, saved);
+    task.say(`saves the changes that only this host has in the binary log ${saved}`);
+  }
+}
+
+function bytesOf(path: string): number {
+  const status = lstatSync(path);
+  if (!status.isDirectory()) return status.size;
+  return namesIn(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0);
+}
+
+function listed(names: readonly string[]): string {
+  const more = names.length > 20 ? ` and ${names.length - 20} more` : '';
+  return `${names.slice(0, 20).join(', ')}${more}`;
+}
+
+async function removeSpare(layout: Layout, lastFile: string, task: Task): Promise<void> {
+  const { data } = layout.places;
+  const { spare, staying, logs } = replacementBy(join(data, COPY), layout);
+  const paths = spare.map((name) => join(data, name));
+  const all = [...new Set([...paths, ...logs])];
+  const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
+  const names = all.map((path) => path.replace(`${data}/`, ''));
+  if (all.length > 0) task.say(`removes ${megabytes} MB of old data from ${data}: ${listed(names)}`);
+  const links = paths.filter((path) => lstatSync(path).isSymbolicLink());
+  const kept = [...staying, ...links.map((link) => resolve(data, readlinkSync(link)))];
+  if (kept.length > 0) task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept)}`);
+  await removeTree(join(data, lastFile));
+  // They may be on another disk.
+  for (const log of logs) await removeDurably(log);
+  for (const path of paths) await removeTree(path);
+}
+
+/** A directory that has stayed gets the files that the copy has under its name. */
+async function fillDirectories(data: string): Promise<void> {
+  for (const name of namesIn(join(data, REST))) {
+    const [from, to] = [join(data, REST, name), join(data, name)];
+    if (!lstatSync(from).isDirectory() || !lstatSync(to, { throwIfNoEntry: false })) continue;
+    for (const file of namesIn(from)) await rename(join(from, file), join(to, file));
+    await rmdir(from);
+  }
+}
+
+export async function replaceData(layout: Layout, task: Task): Promise<void> {
+  const { data } = layout.places;
+  // No server starts without it.
+  const lastFile = basename(systemFilesIn(layout.options)[0] ?? '');
+  if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), join(data, COPY));
+  if (existsSync(join(data, COPY))) {
+    await syncPath(data);
+    await removeSpare(layout, lastFile, task);
+    await rename(join(data, COPY), join(data, REST));
+  }
+  await fillDirectories(data);
+  // It finds nothing more to remove.
+  await placeCopy(data, lastFile);
+}
