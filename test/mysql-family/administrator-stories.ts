@@ -241,6 +241,30 @@ export function testActs(kind: ServerKind): void {
     }
   });
 
+  test('a table past the binary log fails a check, and a standby with a filter is copied', async (t) => {
+    const [primary, standby] = await trial.untilFollowed();
+    trial.sql(primary, 'set sql_log_bin = 0; create table shop.unlogged (number int)');
+    t.regex(await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'), /shop\.unlogged on/);
+    trial.sql(primary, 'drop table if exists shop.unlogged');
+
+    await trial.untilFollowed();
+    const filter = (names: string) => {
+      const change = {
+        mariadb: `stop slave; set global replicate_ignore_table = '${names}'; start slave`,
+        mysql: `stop replica; change replication filter replicate_ignore_table = (${names}); start replica`,
+      };
+      trial.sql(standby, change[kind.agent]);
+    };
+    filter('shop.deed');
+    await trial.untilCheck(standby, 'replicates-everything', 'failed');
+    trial.write(primary, 'filtered');
+    await trial.until('it is noticed', () => trial.said(standby).includes('needs a new copy'));
+    await trial.until('it is copied', () => trial.run(standby, 'status').code === 92, []);
+    await trial.untilFollowed();
+    t.regex(trial.rows(standby), /filtered/);
+    await trial.untilCheck(primary, 'standbys-have-all-tables', 'passed');
+  });
+
   test('the primary continues alone although waiting commits have used all connections', async (t) => {
     const [primary, ...standbys] = await trial.untilFollowed();
     for (const host of standbys) trial.kill(host);

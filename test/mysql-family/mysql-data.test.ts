@@ -1,5 +1,7 @@
 // Tests what the agent `mysql` does with the data of hosts, and MySQL's own ways to lose or delay commits.
 
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -95,6 +97,25 @@ test('a primary keeps its role while a backup sets read_only', async (t) => {
   trial.sql(a, `kill ${session}`);
   trial.write(a, '1');
   await trial.untilHas(b, a);
+});
+
+test('the standbys get a dump with GTIDs by copies, also the rows at its end', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t, MYSQL);
+  const dump = `set sql_log_bin = 0; set global gtid_purged = '+${randomUUID()}:1-3';
+    insert into shop.deed values ('early'); do sleep(300); insert into shop.deed values ('late')`;
+  const [, , command = '', ...words] = trial.files.clientOf(a, dump);
+  const client = spawn(command, words, { stdio: 'ignore' });
+  t.teardown(() => client.kill());
+  await trial.untilAnswer(a, 'select text from shop.deed', 'early');
+  const text = await trial.untilCheck(a, 'logs-everything', 'failed');
+  // b gets a copy in the middle of the import, and c is still connected at its end.
+  await trial.until('a is alone', () => trial.leader.set?.members.length === 1, [a]);
+  await trial.until('b is copied', () => COPIES.test(trial.said(b)), [a, b]);
+  await trial.until('b follows', () => trial.run(b, 'status').code === 91, [a, b]);
+  t.deepEqual(trial.leader.set?.members, [a]);
+  trial.sql(a, `kill query ${/connection (\d+) of root/.exec(text)?.[1]}`);
+  await trial.untilFollowed();
+  for (const host of [b, c]) t.is(trial.rows(host), 'early late');
 });
 
 test('half a transaction does not delay a failover', async (t) => {

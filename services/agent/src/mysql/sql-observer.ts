@@ -5,16 +5,18 @@ import type { Duration } from '@koi/lib/base/time';
 import { isNamedReplica } from '../core/facts/read-replica.ts';
 import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/facts/snapshot.ts';
 import { MYSQL_TRAITS } from '../core/facts/traits.ts';
+import { type Filtering, nextFiltering } from '../core/mysql/missed-changes.ts';
 import { markOf } from '../core/mysql/role-text.ts';
 import { staysPrimary } from '../core/mysql/write-access.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
+import { ImportWatch } from './import-watch.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
 import { isPaused } from './server/replay-pause.ts';
-import { accountsOf, type Look, replicationOf, variablesOf } from './server/server-look.ts';
+import { accountsOf, filtersOf, type Look, replicationOf, variablesOf } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
@@ -45,11 +47,13 @@ export class SqlObserver {
   readonly #probes: SqlProbes;
   readonly #standbys: StandbyWatch;
   readonly #writes: LocalWrites;
+  readonly #imports: ImportWatch;
   readonly upkeep: SqlUpkeep;
   /** The accounts of confirmers, as last read. */
   #confirming: readonly string[] = [];
   /** How much the standby had received at the last look. */
   #received = 0n;
+  #filtering: Filtering = { kind: 'unknown' };
   /** The work of the chores that the last snapshot has named. */
   chores: ReadonlyMap<string, Work> = new Map();
 
@@ -59,6 +63,7 @@ export class SqlObserver {
     this.#probes = new SqlProbes(instance);
     this.#standbys = new StandbyWatch(instance);
     this.#writes = new LocalWrites(instance);
+    this.#imports = new ImportWatch(instance);
     this.upkeep = new SqlUpkeep(server);
   }
 
@@ -153,6 +158,8 @@ export class SqlObserver {
     instance.disconnect();
     instance.run.remove('source');
     this.upkeep.forget();
+    this.#imports.forget();
+    this.#filtering = { kind: 'unknown' };
     return { server: { kind: 'stopped', hasRemains: false } };
   }
 
@@ -170,9 +177,10 @@ export class SqlObserver {
     const instance = this.#instance;
     const { isPromoted, state, epoch } = instance.assignment;
     this.#received = 0n;
+    this.#filtering = { kind: 'unknown' };
     instance.confirmers = undefined;
     const isMaster = isTended && isPromoted && state === 'master';
-    if (isMaster) await this.#standbys.refresh();
+    if (isMaster) await this.#standbys.refresh(first);
     const look = isMaster ? await instance.look() : first;
     const position = instance.positionOf(look.logged);
     if (position.offset > instance.highest) instance.highest = position.offset;
@@ -196,7 +204,9 @@ export class SqlObserver {
       return { server, look };
     }
     const session = await instance.looks.get();
-    const followers = this.#standbys.followersOf(look);
+    const running = await this.#imports.find(look, session);
+    // No copy is complete before the import is, so this host alone has all commits.
+    const followers = running === undefined ? this.#standbys.followersOf(look) : [];
     const replication = await replicationOf(session, instance.dialect);
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variablesOf(session, [name])).get(name) === '1';
@@ -205,7 +215,7 @@ export class SqlObserver {
       (accounts) => accounts.map(({ user }) => user),
       () => this.#confirming,
     );
-    await this.#tend(look, { ...replication, followers });
+    await this.#tend(look, { ...replication, followers, running, hasDeadEnd: this.#standbys.hasDeadEnd });
     return {
       server: {
         ...server,
@@ -226,6 +236,7 @@ export class SqlObserver {
       if (position.offset < this.#received) instance.run.remove('whole');
       this.#received = position.offset;
     }
+    this.#imports.forget();
     const written = await this.#writes.judge(look);
     if (isTended) await this.#tend(look, undefined);
     if (isTended && written?.areHarmless) {
@@ -256,7 +267,20 @@ export class SqlObserver {
       archive: 'none',
       ...(!instance.isWhole && { mayLackFrom: instance.role?.source ?? '' }),
     };
-    return { server, look, isWrittenTo: written?.areHarmless === false };
+    return { server, look, isWrittenTo: this.#hasSkipped(look, executed) || written?.areHarmless === false };
+  }
+
+  /** Then its data count as changed by hand. No commit depends on a read replica, whose filter only fails a check. */
+  #hasSkipped(look: Look, executed: string): boolean {
+    const { isReplica, agent } = this.#instance;
+    const before = this.#filtering;
+    this.#filtering = isReplica
+      ? { kind: 'unknown' }
+      : nextFiltering(before, filtersOf(look).length > 0, executed);
+    const hasSkipped = this.#filtering.kind === 'skipped';
+    if (hasSkipped && before.kind !== 'skipped')
+      agent.log('a filter or a skip counter may have kept changes from this standby: it needs a new copy');
+    return hasSkipped;
   }
 
   async #probe(answers: boolean): Promise<void> {

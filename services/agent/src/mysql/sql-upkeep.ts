@@ -5,11 +5,16 @@ import * as v from 'valibot';
 import type { Check, Follower } from '../core/facts/snapshot.ts';
 import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
 import { sqlChecks } from '../core/mysql/sql-checks.ts';
+import type { Task } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
+import type { Import } from './import-watch.ts';
 import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
 import {
   accountsOf,
+  filtersOf,
   hasTemporaryTables,
+  isConfirmer,
+  isReplica,
   type Look,
   type Replication,
   variablesOf,
@@ -29,6 +34,7 @@ import { LoggedWrites } from './steps/logged-writes.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import type { SqlServer, Work } from './steps/sql-server.ts';
 import { setVariables, wantedVariables } from './steps/variables.ts';
+import { TableWatch } from './table-watch.ts';
 
 /** Accounts and events are read less often, and the definition of every table rarely. */
 const detailsEvery: Duration = 4_500;
@@ -44,11 +50,15 @@ const UNSAFE_TABLES = `select concat(table_schema, '.', table_name) name from in
 /** What a look at a primary has shown. */
 export interface PrimaryFacts extends Replication {
   readonly followers: readonly Follower[];
+  readonly running: Import | undefined;
+  /** Whether a host that follows it can never get all its transactions. */
+  readonly hasDeadEnd: boolean;
 }
 
 export class SqlUpkeep {
   readonly #server: SqlServer;
   readonly #writes: LoggedWrites;
+  readonly #tableWatch: TableWatch;
   #details = { at: Number.NEGATIVE_INFINITY, of: '', accounts: '', events: planEvents([], []) };
   #tables = { at: Number.NEGATIVE_INFINITY, names: [] as readonly string[] };
   #hasTemporaryTables = false;
@@ -60,6 +70,7 @@ export class SqlUpkeep {
   constructor(server: SqlServer) {
     this.#server = server;
     this.#writes = new LoggedWrites(server.instance);
+    this.#tableWatch = new TableWatch(server.instance);
   }
 
   /** The next comparison reads everything. */
@@ -117,7 +128,7 @@ export class SqlUpkeep {
       feeds: look.feeds,
       hasTemporaryTables: this.#hasTemporaryTables,
       filters: [
-        ...(channel?.filters ?? []),
+        ...filtersOf(look),
         ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
       ],
       applier: channel && {
@@ -132,9 +143,25 @@ export class SqlUpkeep {
       shutOut: primary ? run.lines('shut-out') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? this.#tables.names : [],
+      importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
+      missingTables: primary ? this.#missingTables(primary) : [],
       unread: this.#trouble,
     };
     this.checks = sqlChecks(facts, now());
+  }
+
+  #missingTables({ followers, tableChanges }: PrimaryFacts): readonly string[] {
+    const { readReplicas } = this.#server.instance.assignment;
+    const hosts = followers.map(({ host }) => host).filter((host) => !readReplicas.includes(host));
+    return this.#tableWatch.lacking(hosts, tableChanges);
+  }
+
+  /** The primary refuses those that it cannot serve when they log in again. Their agents then order copies. */
+  async #disconnectStandbys({ connections }: PrimaryFacts, task: Task): Promise<void> {
+    task.say('makes the standbys log in again: one lacks transactions that no binary log has');
+    const session = await this.#server.instance.steps.get();
+    for (const one of connections.filter(isReplica))
+      if (one.user === 'koi' || isConfirmer(one)) await session.kill(`${one.id}`);
   }
 
   /** Resolves with the chores that only this kind of server has. A restore of a dump may lock or drop these tables. */
@@ -212,7 +239,16 @@ export class SqlUpkeep {
     // A standby may have received a commit before it confirmed any. The primary would wait for that for ever.
     if (hasAll && connections.some((one) => waitsForStandby(one) && one.time > 1n))
       chores.set('releases-commits', () => server.releaseCommits(connections));
+    const { running, hasDeadEnd } = primary;
+    if (hasDeadEnd && running === undefined)
+      chores.set('refuses-standbys-with-gaps', (task) => this.#disconnectStandbys(primary, task));
     if (this.#writes.isBusy) return chores;
+    if (running?.connections.length === 0) {
+      // The import may have followed a reset.
+      const count = offset < instance.highest ? instance.highest + RESET_MARGIN : 1n;
+      const statement = `set global gtid_purged = '+${running.mark}:1-${count}'`;
+      chores.set('ends-the-import', () => this.#writes.begin([statement]));
+    }
     const events = eventStatements(this.#details.events);
     if (!instance.dialect.gtids.hasAnchor(look.logged)) {
       const isReset = offset < instance.highest || instance.positionOf(look.logged).history === 0;

@@ -22,7 +22,8 @@ const BEHIND_MAX = 1_000n;
 
 interface Peer {
   asking?: Promise<void> | undefined;
-  answer?: { readonly look: Look; readonly at: Instant } | undefined;
+  /** `purged`: what the primary's binary logs lacked before the question. */
+  answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
   hasFailed?: boolean;
 }
 
@@ -44,7 +45,7 @@ export class StandbyWatch {
     this.#instance = instance;
   }
 
-  async refresh(): Promise<void> {
+  async refresh({ purged }: Look): Promise<void> {
     const { members, host, readReplicas } = this.#instance.assignment;
     const names = members.flatMap(({ name, address }) =>
       name === host || address === '' ? [] : [name],
@@ -53,7 +54,7 @@ export class StandbyWatch {
     const expected = names.map((name) => {
       const peer = this.#peers.get(name) ?? {};
       this.#peers.set(name, peer);
-      peer.asking ??= this.#ask(name, peer);
+      peer.asking ??= this.#ask(name, peer, purged);
       if (peer.hasFailed) return undefined;
       return within(readReplicas.includes(name) ? replicaWaitMax : waitMax, peer.asking);
     });
@@ -62,13 +63,24 @@ export class StandbyWatch {
   }
 
   /** Why a host does not answer is the matter of the check `logs-in-to-peers`. */
-  async #ask(name: string, peer: Peer): Promise<void> {
+  async #ask(name: string, peer: Peer, purged: string): Promise<void> {
     const look = await this.#instance.lookAtPeer(name).catch(() => undefined);
     Object.assign(peer, {
       asking: undefined,
-      answer: look && { look, at: now() },
+      answer: look && { look, at: now(), purged },
       hasFailed: look === undefined,
     });
+  }
+
+  /** Whether a host is connected, but lacks transactions that no log has. The server checks that only at a login. */
+  get hasDeadEnd(): boolean {
+    return [...this.#peers.values()].some((peer) => this.#isInDeadEnd(peer));
+  }
+
+  #isInDeadEnd({ answer }: Peer): boolean {
+    if (answer?.look.channel?.receives !== 'yes' || now() - answer.at > ageMax) return false;
+    const { received } = this.#instance.progressOfPeer(answer.look);
+    return !this.#instance.contains(received, answer.purged);
   }
 
   /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
@@ -92,6 +104,7 @@ export class StandbyWatch {
       const isConnected =
         channel.receives === 'yes' || (channel.receives === 'connecting' && next.includes(host));
       const works = isConnected && channel.executeError === undefined && answer.look.isReadOnly;
+      if (this.#isInDeadEnd({ answer })) return [];
       if (!works || !instance.contains(own.logged, received, own.writer)) return [];
       const keepsUp =
         members.includes(host) || (channel.executes && flushed - replayed < BEHIND_MAX);

@@ -20,6 +20,10 @@ export interface SqlFacts {
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
+  /** Of a primary during an import past its binary log: the connections that may be importing. */
+  readonly importers: readonly string[] | undefined;
+  /** Of a primary: its tables that standbys lack, as "crm.customer on b". */
+  readonly missingTables: readonly string[];
   /** Why the server's accounts and events cannot be read. */
   readonly unread: string | undefined;
 }
@@ -75,6 +79,25 @@ const SQL_CHECKS: readonly SqlCheck[] = [
       ifAny(
         filters,
         (names) => `with ${names} a standby would not get all changes: remove that setting`,
+      ),
+  },
+  {
+    name: 'logs-everything',
+    result: 'failed',
+    failure: ({ importers }) =>
+      importers &&
+      'an import with GTIDs goes past the binary log: make dumps with --set-gtid-purged=OFF. koi copies the standbys ' +
+        (ifAny(importers, (names) => `when the connection ${names} has ended`) ?? 'now'),
+  },
+  {
+    name: 'standbys-have-all-tables',
+    result: 'failed',
+    failure: ({ missingTables }) =>
+      ifAny(
+        missingTables,
+        (names) =>
+          `the table ${names} is missing, as after sql_log_bin = 0. Stop koi on that standby, and move its data ` +
+          'away to get a copy',
       ),
   },
   {

@@ -15,8 +15,10 @@ export interface Dialect {
   readonly semiSync: string;
   /** Shows its connections to all sources. */
   readonly showChannels: string;
-  /** The columns `logged`, `applied`, `writer`, `hasTls` and `isOffline` of a look. */
+  /** The columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `isOffline` and `marked` of a look. */
   readonly columns: string;
+  /** Lists InnoDB's tables, also to an account without rights on them. */
+  readonly innodbTables: string;
   /** What `kill` needs to cancel exactly one statement. */
   readonly queryColumn: string;
   /** The error of a standby whose primary lacks the log for it. */
@@ -42,7 +44,8 @@ export const MARIADB: Dialect = {
   semiSync: 'rpl_semi_sync_master',
   showChannels: 'show all slaves status',
   columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
-    @@have_ssl = 'YES' hasTls, 0 isOffline`,
+    '' purged, @@have_ssl = 'YES' hasTls, 0 isOffline, @@replicate_events_marked_for_skip marked`,
+  innodbTables: 'information_schema.innodb_sys_tables',
   queryColumn: 'query_id',
   lacksLog: 1236,
   unlogged: [
@@ -63,8 +66,9 @@ export const MYSQL: Dialect = {
   replica: 'replica',
   semiSync: 'rpl_semi_sync_source',
   showChannels: 'show replica status',
-  columns:
-    "@@global.gtid_executed logged, '' applied, @@server_uuid writer, 1 hasTls, @@offline_mode isOffline",
+  columns: `@@global.gtid_executed logged, '' applied, @@global.gtid_purged purged, @@server_uuid writer,
+    1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,
+  innodbTables: 'information_schema.innodb_tables',
   queryColumn: 'id',
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.

@@ -15,6 +15,10 @@ const State = v.object({
   /** The GTIDs in its binary log, and those that MariaDB notes apart as replicated. */
   logged: Text,
   applied: Text,
+  /** Those of MySQL that no binary log has. */
+  purged: Text,
+  /** What it does with the changes of a session with `skip_replication`. */
+  marked: Text,
   /** Its own name in GTIDs. */
   writer: v.pipe(v.string(), v.regex(/^[0-9a-f-]{1,36}$/)),
   hasTls: Flag,
@@ -89,7 +93,7 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
   ]);
   const row = rowOf(ChannelRow, Object.fromEntries(renamed));
   const filters = entries.filter(
-    ([name, value]) => /^Replicate_.*_(DB|Table|Ids)$/.test(name) && value,
+    ([name, value]) => name === 'Skip_Counter' ? value !== '0' : /^Replicate_.*_(DB|Table|Ids)$/.test(name) && value,
   );
   return {
     address: row.Master_Host,
@@ -135,6 +139,12 @@ export async function lookAt(
   const foreign = channels.filter((row) => row !== own || !state.isReadOnly).map(channelIn);
   const feeds = foreign.filter(({ receives }) => receives !== 'no').map(({ address }) => address);
   return { ...state, channel: own && channelIn(own), feeds };
+}
+
+/** The settings in force with which a standby leaves out changes, as NAME=value. */
+export function filtersOf({ channel, marked }: Look): readonly string[] {
+  const ofMarks = marked === 'REPLICATE' ? [] : [`replicate_events_marked_for_skip=${marked}`];
+  return [...(channel?.filters ?? []), ...ofMarks];
 }
 
 const Connection = v.object({
@@ -187,6 +197,8 @@ export interface Replication {
   readonly clients: number;
   /** It changes when somebody creates, alters or drops an event. */
   readonly eventChanges: string;
+  /** The same for new tables. */
+  readonly tableChanges: string;
 }
 
 export async function replicationOf(session: SqlSession, dialect: Dialect): Promise<Replication> {
@@ -195,7 +207,8 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
   const connections = await connectionsOf(session, dialect, condition);
   const Variable = v.object({ Variable_name: Text, Value: Text });
   const status = await session.rows(
-    `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'`,
+    `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'
+      or variable_name = 'Com_create_table'`,
     Variable,
   );
   const statusOf = (name: string) =>
@@ -207,9 +220,10 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
     waits: statusOf('status') === 'ON',
     clients: Number(statusOf('clients') ?? 0),
     eventChanges: status
-      .filter(({ Variable_name }) => /^Com_(?!show)/.test(Variable_name))
+      .filter(({ Variable_name }) => /^Com_(?!show).*event$/.test(Variable_name))
       .map(({ Value }) => Value)
       .join(),
+    tableChanges: status.find(({ Variable_name }) => Variable_name === 'Com_create_table')?.Value ?? '',
   };
 }
 

@@ -6,10 +6,17 @@ import {
   waitsForStandby,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
+import type { SqlSession } from '../server/sql-session.ts';
 
 /** The other hosts' agents can only look. */
 const CLIENTS = `command <> 'Daemon' and user not in ('system user', 'event_scheduler')
   and (user <> 'koi' or host like 'localhost%')`;
+
+export async function clientsOf(instance: SqlInstance, session: SqlSession) {
+  const own = [instance.steps.id, instance.looks.id];
+  const connections = await connectionsOf(session, instance.dialect, CLIENTS);
+  return connections.filter((one) => !own.includes(one.id) && !isReplica(one));
+}
 
 /**
  * Also those that an interrupted step has left. One that waits for a standby stays: other commits wait with it, and
@@ -20,11 +27,8 @@ export async function endClients(
   stays?: (connection: Connection) => boolean,
 ): Promise<void> {
   const session = await instance.steps.get();
-  for (const one of await connectionsOf(session, instance.dialect, CLIENTS)) {
-    const isOwn = one.id === session.id || one.id === instance.looks.id;
-    if (!isOwn && !isReplica(one) && !waitsForStandby(one) && !stays?.(one))
-      await session.kill(`${one.id}`);
-  }
+  for (const one of await clientsOf(instance, session))
+    if (!waitsForStandby(one) && !stays?.(one)) await session.kill(`${one.id}`);
 }
 
 /** Ends them if the standby waits for a lock, as during a dump. Resolves with whether it does. */

@@ -76,6 +76,7 @@ export class MariadbServer implements SqlServer {
     return [
       `--init-rpl-role=${takesBack ? 'SLAVE' : 'MASTER'}`,
       `--rpl-semi-sync-slave-enabled=${Number(takesBack)}`,
+      '--replicate-events-marked-for-skip=REPLICATE',
     ];
   }
 

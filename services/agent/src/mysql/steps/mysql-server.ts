@@ -34,6 +34,10 @@ function emptyTransaction(gtid: string): readonly string[] {
   return [`set gtid_next = '${gtid}'`, 'begin', 'commit', 'set gtid_next = automatic'];
 }
 
+export function newAnchor(): string {
+  return `${ANCHOR_START}${randomUUID().slice(ANCHOR_START.length)}`;
+}
+
 function persistedIn(file: string, text: string): unknown {
   try {
     return JSON.parse(text);
@@ -223,7 +227,7 @@ export class MysqlServer implements SqlServer {
     const { instance } = this;
     const anchor = MYSQL_GTIDS.hasAnchor(executed)
       ? []
-      : emptyTransaction(`${this.#newAnchor()}:1`);
+      : emptyTransaction(`${newAnchor()}:1`);
     await writeLogged(instance, [...emptyTransaction(this.#epochMark), ...anchor]);
   }
 
@@ -231,13 +235,9 @@ export class MysqlServer implements SqlServer {
     return `${this.instance.role?.cluster}:${this.instance.assignment.epoch}`;
   }
 
-  #newAnchor(): string {
-    return `${ANCHOR_START}${randomUUID().slice(ANCHOR_START.length)}`;
-  }
-
   /** Only a reset removes the epochs. */
   anchorStatements({ logged }: Look, offset: bigint | undefined): readonly string[] {
-    const anchor = this.#newAnchor();
+    const anchor = newAnchor();
     if (offset === undefined || this.instance.positionOf(logged).history > 0)
       return emptyTransaction(`${anchor}:1`);
     return [`set global gtid_purged = '+${this.#epochMark},${anchor}:1-${offset}'`];

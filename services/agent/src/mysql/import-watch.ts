@@ -1,0 +1,62 @@
+// A dump with GTIDs adds to MySQL's `gtid_purged`, and then writes its rows past the binary log. Only a copy brings
+// them to a standby, and one that is made during the import would lack the rest. So when the import has ended, koi
+// adds one more GTID, for which the primary refuses every standby with older data.
+import * as v from 'valibot';
+import { isImport } from '../core/mysql/missed-changes.ts';
+import type { Connection, Look } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { type SqlSession, Text } from './server/sql-session.ts';
+import { clientsOf } from './steps/clients.ts';
+import { newAnchor } from './steps/mysql-server.ts';
+
+/** The users who can set `gtid_purged`, also by a role. */
+const ADMINISTRATORS = `with recursive admins (name) as (
+    select user from mysql.user where super_priv = 'Y'
+    union select user from mysql.global_grants where priv = 'SYSTEM_VARIABLES_ADMIN'
+    union select to_user from mysql.role_edges join admins on from_user = name
+  ) select name from admins`;
+
+export interface Import {
+  /** The name in the GTID that marks its end. */
+  readonly mark: string;
+  /** The connections that may still be importing. The server does not tell which one has turned its log off. */
+  readonly connections: readonly Connection[];
+}
+
+export class ImportWatch {
+  readonly #instance: SqlInstance;
+  /** The primary's transactions at the last look. */
+  #logged: string | undefined;
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  /** The server is no primary now. */
+  forget(): void {
+    this.#logged = undefined;
+  }
+
+  /** Undefined unless an import has begun, and its end is not marked yet. */
+  async find(look: Look, session: SqlSession): Promise<Import | undefined> {
+    const instance = this.#instance;
+    const { run, role, dialect, agent } = instance;
+    if (dialect.name !== 'MySQL' || role === undefined) return undefined;
+    if (this.#logged !== undefined && isImport(this.#logged, look, role.cluster)) {
+      const ids = (await clientsOf(instance, session)).map(({ id }) => id);
+      run.write('import', [newAnchor(), ...ids].join('\n'));
+      agent.log('somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies');
+    }
+    this.#logged = look.logged;
+    const [mark, ...ids] = run.lines('import');
+    if (mark === undefined || look.logged.includes(mark)) {
+      run.remove('import');
+      return undefined;
+    }
+    const open = (await clientsOf(instance, session)).filter(({ id }) => ids.includes(`${id}`));
+    // The import may lock these tables. Then every one of the connections counts.
+    const names = await session.rows(ADMINISTRATORS, v.object({ name: Text })).catch(() => undefined);
+    const connections = open.filter(({ user }) => names?.some(({ name }) => name === user) ?? true);
+    return { mark, connections };
+  }
+}

@@ -1,0 +1,95 @@
+// No server tells what a session has written with `sql_log_bin = 0`. But if it has created a table, the standbys lack
+// that. So after new tables the primary's agent compares the lists, in the background: they may be long.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import { missingTables } from '../core/mysql/missed-changes.ts';
+import { becomesTrue, now } from '../io/waiting.ts';
+import { lookAt } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { type SqlSession, Text } from './server/sql-session.ts';
+
+const pauseMin: Duration = 3_000;
+const pauseMax: Duration = 600_000;
+const listMax: Duration = 60_000;
+
+/** A standby that is further behind is compared the next time. */
+const executionMax: Duration = 2_000;
+
+/** The server counts a statement when it begins, so the first comparison may come too early. */
+const ROUNDS = 2;
+
+export class TableWatch {
+  readonly #instance: SqlInstance;
+  #circumstances = '';
+  #roundsDue = 0;
+  #last = { end: Number.NEGATIVE_INFINITY, duration: 0 };
+  #isComparing = false;
+  /** What the last two comparisons have missed. A table may be dropped and created again during one. */
+  #missed: readonly [readonly string[], readonly string[]] = [[], []];
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  /** The tables that these standbys are known to lack, as "crm.customer on b". It waits for no comparison. */
+  lacking(hosts: readonly string[], tableChanges: string): readonly string[] {
+    const circumstances = `${tableChanges} ${hosts}`;
+    if (circumstances !== this.#circumstances) this.#roundsDue = ROUNDS;
+    this.#circumstances = circumstances;
+    const [earlier, latest] = this.#missed;
+    const isDue = this.#roundsDue > 0 || latest.length > 0;
+    // With very many tables, the servers spend at most a fiftieth of their time on this.
+    const pause = isDue ? Math.max(pauseMin, 50 * this.#last.duration) : pauseMax;
+    if (hosts.length > 0 && !this.#isComparing && now() - this.#last.end >= pause)
+      void this.#compare(hosts);
+    const before = new Set(earlier);
+    return latest.filter(
+      (one) => before.has(one) && hosts.some((host) => one.endsWith(` on ${host}`)),
+    );
+  }
+
+  async #compare(hosts: readonly string[]): Promise<void> {
+    const instance = this.#instance;
+    this.#isComparing = true;
+    this.#roundsDue -= 1;
+    this.#last.duration = 0;
+    try {
+      const missed = await (await instance.openLocal()).use((own) => this.#missedBy(hosts, own));
+      this.#missed = [this.#missed[1], missed];
+    } catch (error) {
+      instance.agent.log(`cannot compare its tables with those of the standbys: ${messageOf(error)}`);
+    }
+    this.#last.end = now();
+    this.#isComparing = false;
+  }
+
+  async #missedBy(hosts: readonly string[], own: SqlSession): Promise<readonly string[]> {
+    const instance = this.#instance;
+    const before = await this.#tablesOf(own);
+    const { logged } = await lookAt(own, instance.dialect);
+    const missed: string[][] = [];
+    for (const host of hosts) {
+      const hasExecuted = async () =>
+        instance.contains(instance.progressOfPeer(await instance.lookAtPeer(host)).executed, logged);
+      const signal = new AbortController().signal;
+      if (await becomesTrue(hasExecuted, { limit: executionMax, signal, every: 200 })) {
+        const theirs = await (await instance.openPeer(host)).use((peer) => this.#tablesOf(peer));
+        const names = missingTables(before, theirs, await this.#tablesOf(own));
+        missed.push(names.map((name) => `${name.replace('/', '.')} on ${host}`));
+      } else {
+        missed.push(this.#missed[1].filter((one) => one.endsWith(` on ${host}`)));
+        this.#roundsDue = ROUNDS;
+      }
+    }
+    return missed.flat();
+  }
+
+  async #tablesOf(session: SqlSession): Promise<ReadonlySet<string>> {
+    const start = now();
+    const query = `select name \`name\` from ${this.#instance.dialect.innodbTables}`;
+    const rows = await session.rows(query, v.object({ name: Text }), listMax);
+    this.#last.duration = Math.max(this.#last.duration, now() - start);
+    return new Set(rows.map(({ name }) => name));
+  }
+}
