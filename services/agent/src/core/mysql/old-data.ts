@@ -34,7 +34,7 @@ const OF_THE_SERVER = [
   /^((multi-)?master|relay-log)(-.+)?\.info$/,
   /^((mysql|mariadb)_upgrade_(info|history)|backup-my\.cnf)$/,
   /^(xtrabackup|mariadb_backup)_(binlog_pos_innodb|checkpoints|(binlog_|slave_)?info)$/,
-  /^koi\.(role|paused|probe|helper)(\.new)?$/,
+  /^koi\.(role|paused|probe|helper)(\.(koi-)?new)?$/,
 ];
 
 /** The server encodes all other characters in the name of a database. */
