@@ -25,6 +25,7 @@ export class TableWatch {
   #roundsDue = 0;
   #last = { end: Number.NEGATIVE_INFINITY, duration: 0 };
   #isComparing = false;
+  #failures = 0;
   /** What the last two comparisons have missed. A table may be dropped and created again during one. */
   #missed: readonly [readonly string[], readonly string[]] = [[], []];
 
@@ -57,8 +58,12 @@ export class TableWatch {
     try {
       const missed = await (await instance.openLocal()).use((own) => this.#missedBy(hosts, own));
       this.#missed = [this.#missed[1], missed];
+      this.#failures = 0;
     } catch (error) {
-      instance.agent.log(`cannot compare its tables with those of the standbys: ${messageOf(error)}`);
+      this.#roundsDue = ROUNDS;
+      this.#failures += 1;
+      // A single failure is normal when a host leaves, or the roles change.
+      if (this.#failures === 3) instance.agent.log(`cannot compare its tables with those of the standbys: ${messageOf(error)}`);
     }
     this.#last.end = now();
     this.#isComparing = false;

@@ -51,6 +51,6 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
   run.write('copies', `${run.read('copies')}complete\n`);
   // Only now are the names in the copy known.
   if (isNew) checkReplaceable(layout);
-  run.remove('whole', 'refetched');
+  run.remove('whole', 'refetched', 'import');
   await replaceData(layout, task);
 }

@@ -136,8 +136,7 @@ export class MariadbServer implements SqlServer {
       ? transactionsAtEnds(files, () => first !== undefined)
       : transactionsIn(files);
     try {
-      // After a gap, the next transaction may not be the first that it lacks.
-      for await (const transaction of gap === undefined ? transactions : []) {
+      for await (const transaction of transactions) {
         task.signal.throwIfAborted();
         const { gtid } = transaction;
         if (isExecuted(gtid) && first === undefined) continue;
@@ -145,6 +144,9 @@ export class MariadbServer implements SqlServer {
           first = undefined;
           throw new Unreadable('its domains were executed out of order');
         }
+        const isNext = first !== undefined || isExecuted({ ...gtid, number: gtid.number - 1n });
+        // Transactions before this one may be missing.
+        if (gap !== undefined && !isNext) break;
         first ??= transaction;
         last.set(`${gtid.domain}-${gtid.writer}`, gtidText(gtid));
       }

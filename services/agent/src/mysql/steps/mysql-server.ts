@@ -17,7 +17,7 @@ import { literal, type SqlSession } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { LoggedWrites, writeLogged } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
-import { distrustRelayLog, relayLogBlocksFetch } from './relay-log.ts';
+import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
 import { waitsInVain } from './waiting-commits.ts';
 
@@ -156,11 +156,13 @@ export class MysqlServer implements SqlServer {
     const { instance } = this;
     if (look.channel === undefined) return;
     const gap = relayLogGapOf(instance, look);
-    if (gap === undefined) return await instance.execute(['start replica sql_thread'], stopMax);
-    distrustRelayLog(instance, gap, task);
+    if (gap !== undefined) distrustRelayLog(instance, gap, task);
+    // The server has read its relay log itself. Without a gap it may as well look for more.
+    const hasRest = gap === undefined || !hasExecutedAll(instance, look);
     const blocksFetch = relayLogBlocksFetch(instance, look);
-    if (relayLogFate({ hasRest: false, isComplete: false, blocksFetch }) === 'delete')
-      await this.forgetSource(task);
+    const fate = relayLogFate({ hasRest, isComplete: gap === undefined, blocksFetch });
+    if (fate === 'execute') await instance.execute(['start replica sql_thread'], stopMax);
+    if (fate === 'delete') await this.forgetSource(task);
   }
 
   /** The change keeps the relay log only while the other thread runs. */
