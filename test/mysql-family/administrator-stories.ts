@@ -245,7 +245,11 @@ export function testActs(kind: ServerKind): void {
     const [primary, standby] = await trial.untilFollowed();
     trial.sql(primary, 'set sql_log_bin = 0; create table shop.unlogged (number int)');
     t.regex(await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'), /shop\.unlogged on/);
-    trial.sql(primary, 'drop table if exists shop.unlogged');
+    const restore = 'drop table shop.deed; create table shop.deed (text varchar(100) primary key)';
+    trial.sql(primary, `set sql_log_bin = 0; drop table shop.unlogged; ${restore}`);
+    const isOutdated = () => JSON.stringify(trial.health(primary).checks).includes('shop.deed on');
+    await trial.until('the restored table is named', isOutdated, [primary]);
+    trial.sql(primary, restore);
 
     await trial.untilFollowed();
     const filter = (names: string) => {

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -151,12 +152,15 @@ export function testData(kind: ServerKind): void {
     for (const name of [...foreign, '../logs/bin.000002']) writeFileSync(join(data, name), 'kept');
     writeFileSync(join(outside, 'list.index'), `${outside}/bin.000002\n`);
     execFileSync('chown', ['-R', 'mysql', outside]);
+    cpSync(join(data, 'shop/deed.ibd'), join(data, 'saved/deed.ibd'));
     symlinkSync(outside, join(data, 'linked'));
     trial.configure(c, 'log_bin = linked/new\nlog_bin_index = linked/list');
     writeFileSync(join(data, 'koi.role'), `${trial.value} broken \n`);
     await trial.untilFollowed();
     t.is(trial.rows(c), '1');
     for (const name of foreign) t.is(readFileSync(join(data, name), 'utf8'), 'kept', name);
+    const saved = readdirSync(data).find((name) => name.includes('saved'));
+    t.true(existsSync(join(data, `${saved}/deed.ibd`)));
     t.false(existsSync(join(outside, 'bin.000002')));
     t.regex(trial.said(c), /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/);
     rmSync(join(data, 'shop/export.csv'));

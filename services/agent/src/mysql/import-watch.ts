@@ -2,12 +2,21 @@
 // them to a standby, and one that is made during the import would lack the rest. So when the import has ended, koi
 // adds one more GTID, for which the primary refuses every standby with older data.
 import * as v from 'valibot';
-import { isImport } from '../core/mysql/missed-changes.ts';
+import { isImport, mayBeImporting } from '../core/mysql/missed-changes.ts';
+import { removeDurably, replaceDurably, textOf } from '../io/owned-files.ts';
 import type { Connection, Look } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
-import { type SqlSession, Text } from './server/sql-session.ts';
+import { Count, type SqlSession, Text } from './server/sql-session.ts';
 import { clientsOf } from './steps/clients.ts';
 import { newAnchor } from './steps/mysql-server.ts';
+
+/** The name that will mark the end of an import, and the connections that were open at its start. */
+const NOTE = 'koi.import';
+
+/** None if the performance schema is off. */
+const LOGGING = `select processlist_id id from performance_schema.threads
+  join performance_schema.variables_by_thread using (thread_id)
+  where variable_name = 'sql_log_bin' and variable_value = 'ON'`;
 
 /** The users who can set `gtid_purged`, also by a role. */
 const ADMINISTRATORS = `with recursive admins (name) as (
@@ -19,7 +28,7 @@ const ADMINISTRATORS = `with recursive admins (name) as (
 export interface Import {
   /** The name in the GTID that marks its end. */
   readonly mark: string;
-  /** The connections that may still be importing. The server does not tell which one has turned its log off. */
+  /** The connections that may still be importing. */
   readonly connections: readonly Connection[];
 }
 
@@ -40,23 +49,24 @@ export class ImportWatch {
   /** Undefined unless an import has begun, and its end is not marked yet. */
   async find(look: Look, session: SqlSession): Promise<Import | undefined> {
     const instance = this.#instance;
-    const { run, role, dialect, agent } = instance;
+    const { role, dialect, agent } = instance;
     if (dialect.name !== 'MySQL' || role === undefined) return undefined;
+    const file = instance.inData(NOTE);
     if (this.#logged !== undefined && isImport(this.#logged, look, role.cluster)) {
       const ids = (await clientsOf(instance, session)).map(({ id }) => id);
-      run.write('import', [newAnchor(), ...ids].join('\n'));
+      await replaceDurably(file, [newAnchor(), ...ids].join(' '));
       agent.log('somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies');
     }
     this.#logged = look.logged;
-    const [mark, ...ids] = run.lines('import');
-    if (mark === undefined || look.logged.includes(mark)) {
-      run.remove('import');
-      return undefined;
-    }
+    const [mark, ...ids] = textOf(file)?.split(' ') ?? [];
+    if (mark === undefined) return undefined;
+    if (look.logged.includes(mark)) return void (await removeDurably(file));
     const open = (await clientsOf(instance, session)).filter(({ id }) => ids.includes(`${id}`));
-    // The import may lock these tables. Then every one of the connections counts.
+    const logging = (await session.rows(LOGGING, v.object({ id: Count }))).map(({ id }) => id);
+    // The import may lock the tables of accounts. Then every user counts.
     const names = await session.rows(ADMINISTRATORS, v.object({ name: Text })).catch(() => undefined);
-    const connections = open.filter(({ user }) => names?.some(({ name }) => name === user) ?? true);
+    const administrators = names?.map(({ name }) => name);
+    const connections = open.filter((one) => mayBeImporting(one, logging, administrators));
     return { mark, connections };
   }
 }

@@ -215,7 +215,7 @@ export class SqlObserver {
       (accounts) => accounts.map(({ user }) => user),
       () => this.#confirming,
     );
-    await this.#tend(look, { ...replication, followers, running, hasDeadEnd: this.#standbys.hasDeadEnd });
+    await this.#tend(look, { ...replication, followers, running, deadEnds: this.#standbys.deadEnds });
     return {
       server: {
         ...server,

@@ -13,7 +13,6 @@ import {
   accountsOf,
   filtersOf,
   hasTemporaryTables,
-  isConfirmer,
   isReplica,
   type Look,
   type Replication,
@@ -51,8 +50,8 @@ const UNSAFE_TABLES = `select concat(table_schema, '.', table_name) name from in
 export interface PrimaryFacts extends Replication {
   readonly followers: readonly Follower[];
   readonly running: Import | undefined;
-  /** Whether a host that follows it can never get all its transactions. */
-  readonly hasDeadEnd: boolean;
+  /** The accounts of hosts that follow it, but can never get all its transactions. */
+  readonly deadEnds: readonly string[];
 }
 
 export class SqlUpkeep {
@@ -121,6 +120,7 @@ export class SqlUpkeep {
       ? this.#choresOfPrimary(look, primary)
       : this.#choresOfStandby(look, values.get(confirms));
     this.chores = new Map([...chores, ...ofRole, ...own]);
+    if (primary === undefined) this.#tableWatch.forget();
     const { channel } = look;
     const facts = {
       passwordFault: passwordFaultOf(instance),
@@ -157,11 +157,11 @@ export class SqlUpkeep {
   }
 
   /** The primary refuses those that it cannot serve when they log in again. Their agents then order copies. */
-  async #disconnectStandbys({ connections }: PrimaryFacts, task: Task): Promise<void> {
-    task.say('makes the standbys log in again: one lacks transactions that no binary log has');
+  async #disconnectStandbys({ connections, deadEnds }: PrimaryFacts, task: Task): Promise<void> {
+    task.say('disconnects the standbys that lack transactions which no binary log has');
     const session = await this.#server.instance.steps.get();
     for (const one of connections.filter(isReplica))
-      if (one.user === 'koi' || isConfirmer(one)) await session.kill(`${one.id}`);
+      if (deadEnds.includes(one.user)) await session.kill(`${one.id}`);
   }
 
   /** Resolves with the chores that only this kind of server has. A restore of a dump may lock or drop these tables. */
@@ -239,14 +239,14 @@ export class SqlUpkeep {
     // A standby may have received a commit before it confirmed any. The primary would wait for that for ever.
     if (hasAll && connections.some((one) => waitsForStandby(one) && one.time > 1n))
       chores.set('releases-commits', () => server.releaseCommits(connections));
-    const { running, hasDeadEnd } = primary;
-    if (hasDeadEnd && running === undefined)
+    const { running, deadEnds } = primary;
+    if (deadEnds.length > 0 && running === undefined)
       chores.set('refuses-standbys-with-gaps', (task) => this.#disconnectStandbys(primary, task));
     if (this.#writes.isBusy) return chores;
     if (running?.connections.length === 0) {
       // The import may have followed a reset.
       const count = offset < instance.highest ? instance.highest + RESET_MARGIN : 1n;
-      const statement = `set global gtid_purged = '+${running.mark}:1-${count}'`;
+      const statement = `set global gtid_purged = ${literal(`+${running.mark}:1-${count}`)}`;
       chores.set('ends-the-import', () => this.#writes.begin([statement]));
     }
     const events = eventStatements(this.#details.events);

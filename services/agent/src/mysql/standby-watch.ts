@@ -72,9 +72,10 @@ export class StandbyWatch {
     });
   }
 
-  /** Whether a host is connected, but lacks transactions that no log has. The server checks that only at a login. */
-  get hasDeadEnd(): boolean {
-    return [...this.#peers.values()].some((peer) => this.#isInDeadEnd(peer));
+  /** The accounts of connected hosts that lack transactions which no log has. MySQL checks that only at a login. */
+  get deadEnds(): readonly string[] {
+    const peers = [...this.#peers.values()].filter((peer) => this.#isInDeadEnd(peer));
+    return peers.flatMap(({ answer }) => answer?.look.channel?.user ?? []);
   }
 
   #isInDeadEnd({ answer }: Peer): boolean {

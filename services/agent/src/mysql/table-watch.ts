@@ -1,9 +1,9 @@
-// No server tells what a session has written with `sql_log_bin = 0`. But if it has created a table, the standbys lack
-// that. So after new tables the primary's agent compares the lists, in the background: they may be long.
+// No server tells what a session has written with `sql_log_bin = 0`. But if it has created or replaced a table, the standbys
+// lack that. So after new tables the primary's agent compares the lists, in the background: they may be long.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
-import { missingTables } from '../core/mysql/missed-changes.ts';
+import { compareTables, type TableIds, type TablePairs } from '../core/mysql/missed-changes.ts';
 import { becomesTrue, now } from '../io/waiting.ts';
 import { lookAt } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
@@ -28,9 +28,17 @@ export class TableWatch {
   #failures = 0;
   /** What the last two comparisons have missed. A table may be dropped and created again during one. */
   #missed: readonly [readonly string[], readonly string[]] = [[], []];
+  readonly #pairs = new Map<string, TablePairs>();
 
   constructor(instance: SqlInstance) {
     this.#instance = instance;
+  }
+
+  /** The server is no primary now. */
+  forget(): void {
+    this.#circumstances = '';
+    this.#missed = [[], []];
+    this.#pairs.clear();
   }
 
   /** The tables that these standbys are known to lack, as "crm.customer on b". It waits for no comparison. */
@@ -42,8 +50,11 @@ export class TableWatch {
     const isDue = this.#roundsDue > 0 || latest.length > 0;
     // With very many tables, the servers spend at most a fiftieth of their time on this.
     const pause = isDue ? Math.max(pauseMin, 50 * this.#last.duration) : pauseMax;
-    if (hosts.length > 0 && !this.#isComparing && now() - this.#last.end >= pause)
+    if (hosts.length > 0 && !this.#isComparing && now() - this.#last.end >= pause) {
+      // No table was created, so any other id comes from a rebuild.
+      if (!isDue) this.#pairs.clear();
       void this.#compare(hosts);
+    }
     const before = new Set(earlier);
     return latest.filter(
       (one) => before.has(one) && hosts.some((host) => one.endsWith(` on ${host}`)),
@@ -80,7 +91,9 @@ export class TableWatch {
       const signal = new AbortController().signal;
       if (await becomesTrue(hasExecuted, { limit: executionMax, signal, every: 200 })) {
         const theirs = await (await instance.openPeer(host)).use((peer) => this.#tablesOf(peer));
-        const names = missingTables(before, theirs, await this.#tablesOf(own));
+        const lists = { before, standby: theirs, after: await this.#tablesOf(own) };
+        const { missed: names, pairs } = compareTables(this.#pairs.get(host) ?? new Map(), lists);
+        this.#pairs.set(host, pairs);
         missed.push(names.map((name) => `${name.replace('/', '.')} on ${host}`));
       } else {
         missed.push(this.#missed[1].filter((one) => one.endsWith(` on ${host}`)));
@@ -90,11 +103,11 @@ export class TableWatch {
     return missed.flat();
   }
 
-  async #tablesOf(session: SqlSession): Promise<ReadonlySet<string>> {
+  async #tablesOf(session: SqlSession): Promise<TableIds> {
     const start = now();
-    const query = `select name \`name\` from ${this.#instance.dialect.innodbTables}`;
-    const rows = await session.rows(query, v.object({ name: Text }), listMax);
+    const query = `select name \`name\`, table_id id from ${this.#instance.dialect.innodbTables}`;
+    const rows = await session.rows(query, v.object({ name: Text, id: Text }), listMax);
     this.#last.duration = Math.max(this.#last.duration, now() - start);
-    return new Set(rows.map(({ name }) => name));
+    return new Map(rows.map(({ name, id }) => [name, id]));
   }
 }

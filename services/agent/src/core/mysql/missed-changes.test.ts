@@ -1,6 +1,6 @@
 // Tables for the changes that go past the binary log, or past a standby.
 import test from 'ava';
-import { type Filtering, isImport, missingTables, nextFiltering } from './missed-changes.ts';
+import { compareTables, type Filtering, isImport, mayBeImporting, nextFiltering } from './missed-changes.ts';
 import { ANCHOR_START } from './mysql-gtids.ts';
 
 const [OWN = '', OTHER, CLUSTER = '', ANCHOR] = ['11111111', '22222222', 'cccccccc', ANCHOR_START].map(
@@ -36,8 +36,34 @@ for (const [looks, kind] of [
   });
 }
 
-test("a standby has to have each table of users that the primary keeps", (t) => {
-  const kept = ['shop/both', 'crm/new', 'mysql/own', 'SYS_TABLES', 'shop/FTS_0000000000000012_CONFIG'];
-  const before = new Set([...kept, 'shop/dropped']);
-  t.deepEqual(missingTables(before, new Set(['shop/both']), new Set(kept)), ['crm/new']);
-});
+for (const [title, changes, isSo] of [
+  ["an administrator's", {}, true],
+  ['a briefly idle', { command: 'Sleep', time: 29n }, true],
+  ['a long idle', { command: 'Sleep' }, false],
+  ["another user's", { user: 'shop' }, false],
+  ['a logging', { id: 8n }, false],
+] as const) {
+  test(`${title} connection ${isSo ? 'may be' : 'is not'} importing`, (t) => {
+    const connection = { id: 7n, user: 'root', command: 'Query', time: 30n, ...changes };
+    t.is(mayBeImporting(connection, [8n], ['root']), isSo);
+  });
+}
+
+// The table last had the id 1 on the primary, and 2 on the standby.
+for (const [title, name, ids, isMissed] of [
+  ['that is as before', 'shop/deed', ['1', '2', '1'], false],
+  ['that the standby lacks', 'crm/new', ['5', '', '5'], true],
+  ['that was dropped meanwhile', 'crm/new', ['5', '', ''], false],
+  ['of the system', 'mysql/own', ['5', '', '5'], false],
+  ['of an index for words', 'shop/FTS_0000000000000012_CONFIG', ['5', '', '5'], false],
+  ['that both have replaced', 'shop/deed', ['5', '6', '5'], false],
+  ['that only the primary has replaced', 'shop/deed', ['5', '2', '5'], true],
+  ['that the standby has from a copy', 'shop/deed', ['2', '2', '2'], false],
+] as const) {
+  test(`a table ${title} is ${isMissed ? '' : 'not '}missed`, (t) => {
+    const listOf = (id: string) => new Map(id === '' ? [] : [[name, id]]);
+    const lists = { before: listOf(ids[0]), standby: listOf(ids[1]), after: listOf(ids[2]) };
+    const { missed } = compareTables(new Map([['shop/deed', ['1', '2']]]), lists);
+    t.deepEqual(missed, isMissed ? [name] : []);
+  });
+}

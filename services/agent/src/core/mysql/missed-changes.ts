@@ -22,6 +22,22 @@ export function isImport(before: string, now: PurgedFacts, cluster: string): boo
   return wasReset ? purged !== '' : !contains(before, purged, now.writer);
 }
 
+/** In seconds. The shell in which somebody has imported a dump may stay open. */
+const IDLE_MAX = 30n;
+
+/**
+ * About a connection that was open when an import began. `logging`: those that are known to use the binary log.
+ * `administrators`: the users who can set `gtid_purged`, if they are known.
+ */
+export function mayBeImporting(
+  { id, user, command, time }: { id: bigint; user: string; command: string; time: bigint },
+  logging: readonly bigint[],
+  administrators: readonly string[] | undefined,
+): boolean {
+  const isIdle = command === 'Sleep' && time >= IDLE_MAX;
+  return !isIdle && !logging.includes(id) && (administrators?.includes(user) ?? true);
+}
+
 /** What a standby has done while a filter or a skip counter was set. */
 export type Filtering =
   /** `unknown`: koi has not seen it without them, and only a check names them. */
@@ -41,16 +57,32 @@ export function nextFiltering(before: Filtering, hasFilters: boolean, executed: 
 /** InnoDB's own tables have other names on each host, and koi changes the system's tables without the log. */
 const NOT_COMPARED = /^(mysql|sys)\/|^[^/]*$|\/(fts_[0-9a-f]{16}|#sql)|#tmp/i;
 
-/**
- * The tables that a standby lacks, although it has executed everything up to the primary's list `before`. `after` is
- * the primary's list again, so that a table that was dropped meanwhile does not count.
- */
-export function missingTables(
-  before: ReadonlySet<string>,
-  standby: ReadonlySet<string>,
-  after: ReadonlySet<string>,
-): readonly string[] {
-  return [...before].filter(
-    (name) => after.has(name) && !standby.has(name) && !NOT_COMPARED.test(name),
-  );
+/** InnoDB's id for each table. It changes when the table is created anew or rebuilt. */
+export type TableIds = ReadonlyMap<string, string>;
+
+/** The ids that each table had when the standby last had it in the same state. */
+export type TablePairs = ReadonlyMap<string, readonly [primary: string, standby: string]>;
+
+export interface TableLists {
+  /** The primary's list. The standby has executed everything up to it. */
+  readonly before: TableIds;
+  readonly standby: TableIds;
+  /** The primary's list again: a table that has changed meanwhile proves nothing. */
+  readonly after: TableIds;
+}
+
+/** `missed`: the tables that the standby lacks, or that only the primary has replaced, as a restore does. */
+export function compareTables(known: TablePairs, { before, standby, after }: TableLists) {
+  const pairs = new Map([...known].filter(([name]) => after.has(name)));
+  const missed: string[] = [];
+  for (const [name, id] of before) {
+    if (after.get(name) !== id || NOT_COMPARED.test(name)) continue;
+    const theirs = standby.get(name);
+    const [earlier, theirEarlier] = known.get(name) ?? [id, theirs];
+    // A copy has the primary's ids.
+    const isOutdated = earlier !== id && theirs === theirEarlier && theirs !== id;
+    if (theirs === undefined || isOutdated) missed.push(name);
+    else pairs.set(name, [id, theirs]);
+  }
+  return { missed, pairs };
 }

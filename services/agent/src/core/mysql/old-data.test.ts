@@ -14,6 +14,7 @@ const KNOWN = {
     entry('logs', 'directory'),
     entry('newer_file'),
   ],
+  hasTablespaces: (path: string) => path === 'scanned',
 };
 
 const ROWS: readonly (readonly [OldEntry, spare: string, staying: string, obstacles?: string])[] = [
@@ -29,7 +30,8 @@ const ROWS: readonly (readonly [OldEntry, spare: string, staying: string, obstac
   [entry('dropped', 'directory', 'db.opt', 't.MYD'), 'dropped', ''],
   [entry('shop', 'directory', 'odd.engine', 'export.csv'), 'shop/odd.engine', 'shop/export.csv'],
   [entry('shop.old', 'directory', 'deed.ibd'), '', 'shop.old'],
-  [entry('backup', 'directory', 'ibdata1', 'shop'), '', 'backup'],
+  [entry('backup', 'directory', 'mysql.ibd', 'shop'), '', 'backup'],
+  [entry('scanned', 'mount'), '', '', 'scanned'],
   [entry('backup', 'closed'), '', 'backup'],
   [entry('tmp', 'directory'), '', 'tmp'],
   [entry('logs', 'directory', 'relay.000001'), '', 'logs'],
@@ -46,6 +48,11 @@ for (const [old, spare, staying, obstacles = ''] of ROWS) {
     t.deepEqual([plan.spare, plan.staying, plan.obstacles].map(String), [spare, staying, obstacles]);
   });
 }
+
+test('tablespaces that are not known to be spare are hidden from MySQL', (t) => {
+  const plan = planReplacement({ ...KNOWN, entries: [entry('scanned', 'directory', 'deed.ibd')] });
+  t.deepEqual(plan, { spare: [], staying: [], hidden: ['scanned'], obstacles: [] });
+});
 
 test('only a list of logs is an index', (t) => {
   t.deepEqual(logsInIndex('./bin.000001\n/logs/bin.1000000\n'), ['./bin.000001', '/logs/bin.1000000']);

@@ -17,11 +17,15 @@ export interface OldData {
   /** The entries that any option of the server points at or into. */
   readonly configured: ReadonlySet<string>;
   readonly copy: readonly OldEntry[];
+  /** Whether MySQL would find tablespaces there. It searches all directories that are not hidden. */
+  readonly hasTablespaces: (path: string) => boolean;
 }
 
 export interface Replacement {
   readonly spare: readonly string[];
   readonly staying: readonly string[];
+  /** These stay under a hidden name. */
+  readonly hidden: readonly string[];
   /** These keep the copy from taking its place. */
   readonly obstacles: readonly string[];
 }
@@ -34,11 +38,14 @@ const OF_THE_SERVER = [
   /^((multi-)?master|relay-log)(-.+)?\.info$/,
   /^((mysql|mariadb)_upgrade_(info|history)|backup-my\.cnf)$/,
   /^(xtrabackup|mariadb_backup)_(binlog_pos_innodb|checkpoints|(binlog_|slave_)?info)$/,
-  /^koi\.(role|paused|probe|helper)(\.(koi-)?new)?$/,
+  /^koi\.(role|paused|probe|helper|import)(\.(koi-)?new)?$/,
 ];
 
 /** The server encodes all other characters in the name of a database. */
 const DATABASE = /^[\w@$]+$/;
+
+/** A file of InnoDB alone proves no database: it may be an export, or a part of a backup. */
+const OF_A_DATABASE = /^db\.opt$|\.(frm|sdi)$/;
 
 const OF_A_TABLE = /\.(frm|ibd|isl|sdi|opt|par|MY[DI]|MA[DI]|MRG|TR[GN]|AR[MZ]|CS[MV])$/;
 
@@ -51,8 +58,10 @@ function replacementOf({ name, kind, inner }: OldEntry, old: OldData): Partial<R
   if (kind === 'link') return isFilled || copied?.kind === 'file' ? spare : staying;
   if (copied !== undefined && (copied.kind === 'file') !== (kind === 'file')) return obstacles;
   if (kind === 'file') return copied === undefined ? staying : spare;
+  const isDatabase =
+    DATABASE.test(name) && (isFilled || name === 'mysql' || inner.some((one) => OF_A_DATABASE.test(one)));
   const isTable = (one: string) =>
-    (DATABASE.test(name) && OF_A_TABLE.test(one)) || copied?.inner.includes(one) === true;
+    (isDatabase && OF_A_TABLE.test(one)) || copied?.inner.includes(one) === true;
   // A file cannot be moved into another file system.
   if (kind !== 'directory') return isFilled || inner.some(isTable) ? obstacles : staying;
   const paths = (names: readonly string[]) => names.map((one) => `${name}/${one}`);
@@ -64,10 +73,15 @@ function replacementOf({ name, kind, inner }: OldEntry, old: OldData): Partial<R
 
 export function planReplacement(old: OldData): Replacement {
   const parts = old.entries.map((entry) => replacementOf(entry, old));
+  const rest = parts.flatMap(({ staying = [] }) => staying);
+  const scanned = rest.filter((path) => !old.configured.has(path) && old.hasTablespaces(path));
+  const isMount = (path: string) =>
+    old.entries.some(({ name, kind }) => name === path && kind === 'mount');
   return {
     spare: parts.flatMap(({ spare = [] }) => spare),
-    staying: parts.flatMap(({ staying = [] }) => staying),
-    obstacles: parts.flatMap(({ obstacles = [] }) => obstacles),
+    staying: rest.filter((path) => !scanned.includes(path)),
+    hidden: scanned.filter((path) => !isMount(path)),
+    obstacles: [...parts.flatMap(({ obstacles = [] }) => obstacles), ...scanned.filter(isMount)],
   };
 }
 

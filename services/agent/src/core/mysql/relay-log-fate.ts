@@ -10,12 +10,12 @@ export interface RelayLogFiles {
 
 /** Why these files are not the relay log of which the server speaks. Having found no transaction then proves nothing. */
 export function relayLogGap({ index, files, place }: RelayLogFiles): string | undefined {
-  const missing = files.find(({ bytes }) => bytes === undefined);
-  if (missing !== undefined) return `${missing.name} is gone`;
   if (place === undefined) return undefined;
-  const bytes = files.find(({ name }) => name === place.file)?.bytes;
-  if (bytes === undefined) return `${index} does not list ${place.file || 'its last file'}`;
-  return bytes < place.offset ? `${place.file} has lost its end` : undefined;
+  const start = files.findIndex(({ name }) => name === place.file);
+  if (start < 0) return `${index} does not list ${place.file || 'its last file'}`;
+  const missing = files.slice(start).find(({ bytes }) => bytes === undefined);
+  if (missing !== undefined) return `${missing.name} is gone`;
+  return (files[start]?.bytes ?? 0n) < place.offset ? `${place.file} has lost its end` : undefined;
 }
 
 export interface RelayLogFacts {

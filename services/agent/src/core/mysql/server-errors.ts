@@ -36,7 +36,7 @@ export function innerNumber(number: number, text: string): number {
 }
 
 /** Lines about a statement of the replication or of the init file. MySQL logs the latter as MY-000061. */
-const ABOUT_A_STATEMENT = /\b(Slave|Replica)\b|\[Repl\]|MY-000061|Bootstrap|Query:|\bnear '/i;
+const ABOUT_A_STATEMENT = /\b(Slave|Replica)( SQL|:)|MY-000061|Bootstrap|Query:|\bnear '/;
 
 /** A line of the server's log with `[ERROR]`, without any statement, and without the value of an unknown option. */
 export function harmlessLogLine(line: string): string {

@@ -87,7 +87,7 @@ const SQL_CHECKS: readonly SqlCheck[] = [
     failure: ({ importers }) =>
       importers &&
       'an import with GTIDs goes past the binary log: make dumps with --set-gtid-purged=OFF. koi copies the standbys ' +
-        (ifAny(importers, (names) => `when the connection ${names} has ended`) ?? 'now'),
+        (ifAny(importers, (names) => `when the connection ${names} has ended: KILL it if it imports nothing`) ?? 'now'),
   },
   {
     name: 'standbys-have-all-tables',
@@ -96,8 +96,8 @@ const SQL_CHECKS: readonly SqlCheck[] = [
       ifAny(
         missingTables,
         (names) =>
-          `the table ${names} is missing, as after sql_log_bin = 0. Stop koi on that standby, and move its data ` +
-          'away to get a copy',
+          `the table ${names} is missing or outdated, as after sql_log_bin = 0: import it again with the binary log, ` +
+          "or move that standby's data away to get a copy. If it was only rebuilt, repeat that with the log",
       ),
   },
   {

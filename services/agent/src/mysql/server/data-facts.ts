@@ -1,5 +1,5 @@
 // What the files in a data directory tell, without a server.
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { relayLogGap } from '../../core/mysql/relay-log-fate.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
@@ -37,17 +37,20 @@ export function relayIndexOf({ places }: Pick<SqlInstance, 'places'>, look?: Loo
   return places.relayIndex || look?.relayIndex || OWN_RELAY_INDEX;
 }
 
+/** Somebody may have removed the oldest ones. `relayLogGapOf` tells whether they were executed. */
 export function relayLogsOf(instance: SqlInstance, look?: Look): readonly string[] {
-  return filesInIndex(instance, relayIndexOf(instance, look));
+  const files = filesInIndex(instance, relayIndexOf(instance, look));
+  const first = files.findIndex((file) => existsSync(file));
+  return first < 0 ? [] : files.slice(first);
 }
 
 /** Why koi cannot find all of the server's relay log. Its threads must be stopped. */
 export function relayLogGapOf(instance: SqlInstance, look: Look): string | undefined {
-  const files = relayLogsOf(instance, look).map((path) => ({
+  const index = relayIndexOf(instance, look);
+  const files = filesInIndex(instance, index).map((path) => ({
     name: basename(path),
     bytes: statSync(path, { bigint: true, throwIfNoEntry: false })?.size,
   }));
-  const index = relayIndexOf(instance, look);
   return relayLogGap({ index, files, place: look.channel?.relayPlace });
 }
 

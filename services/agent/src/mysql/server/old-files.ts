@@ -12,6 +12,17 @@ import type { SqlPlaces } from './sql-places.ts';
 export interface Layout {
   readonly places: SqlPlaces;
   readonly options: readonly ServerOption[];
+  /** Whether the server looks for tablespaces in all directories below its data, as MySQL does. */
+  readonly scansDirectories: boolean;
+}
+
+/** Links may form a circle. */
+const DEPTH_MAX = 5;
+
+function hasTablespaces(path: string, depth = 0): boolean {
+  if (basename(path).startsWith('.') || depth > DEPTH_MAX || !mayAccess(path, 'read')) return false;
+  if (!statSync(path).isDirectory()) return /\.ib[du]$|\/undo_\d+$/.test(path);
+  return namesIn(path).some((name) => hasTablespaces(join(path, name), depth + 1));
 }
 
 function entriesIn(directory: string): readonly OldEntry[] {
@@ -68,7 +79,7 @@ function logFilesOf(places: SqlPlaces): readonly string[] {
 }
 
 /** `logs` has whole paths, and the other lists are relative to the data directory. */
-export function replacementBy(copy: string, { places, options }: Layout) {
+export function replacementBy(copy: string, { places, options, scansDirectories }: Layout) {
   const { data } = places;
   const logs = logFilesOf(places);
   const inData = (path: string) => relative(realPathOf(data), path);
@@ -81,6 +92,7 @@ export function replacementBy(copy: string, { places, options }: Layout) {
     named: new Set([...logs.map(inData), ...systemFilesIn(options).map((file) => basename(file))]),
     configured: new Set(options.flatMap(firstNamesOf)),
     copy: entriesIn(copy),
+    hasTablespaces: (path) => scansDirectories && hasTablespaces(join(data, path)),
   });
   return { ...plan, logs };
 }

@@ -46,8 +46,6 @@ type RunFile =
   | 'changing'
   /** A line for each copy since the server last followed. */
   | 'copies'
-  /** The GTID that will mark the end of an import, and the connections that may be importing. */
-  | 'import'
   /** The messages of the last mariadb-backup that has failed. */
   | 'backup.log'
   /** The accounts of foreign replicas that koi has shut out. */

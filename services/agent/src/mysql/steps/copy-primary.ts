@@ -36,6 +36,7 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
     const copy = newCopyIn(data);
     await removeTree(copy);
     checkReplaceable(layout);
+    await saveLocalWrites(instance, layout, task);
     task.say(`copies all data of ${name} to ${copy}`);
     task.progress(`copies the data of ${name}`);
     await server.fetchCopy(name, copy, task).catch(async (error) => {
@@ -44,13 +45,12 @@ export async function copyPrimary(server: SqlServer, task: JobTask): Promise<voi
       throw error;
     });
     await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
-    await saveLocalWrites(instance, layout, task);
     await syncFileSystems([copy]);
   }
   task.progress('puts the copy in its place');
   run.write('copies', `${run.read('copies')}complete\n`);
   // Only now are the names in the copy known.
   if (isNew) checkReplaceable(layout);
-  run.remove('whole', 'refetched', 'import');
+  run.remove('whole', 'refetched');
   await replaceData(layout, task);
 }

@@ -1,8 +1,9 @@
 // Puts a complete copy in the place of the server's old files, and leaves all other files where they are. It
 // continues after a crash at any point.
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
-import { copyFile, rename, rmdir } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
+import { copyFile, link, rename, rmdir } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
 import { systemFilesIn } from '../../core/mysql/server-options.ts';
 import { newCopyIn, placeCopy, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
@@ -25,7 +26,8 @@ export async function layoutOf({ settings, dialect, data }: SqlInstance): Promis
   const places = sqlPlacesIn(await askPlaces(settings, dialect));
   if (places.data !== data)
     throw new Error(`the configuration no longer has the data in ${data}: koi starts anew`);
-  return { places, options: await optionsOf(settings, dialect) };
+  const options = await optionsOf(settings, dialect);
+  return { places, options, scansDirectories: dialect.name === 'MySQL' };
 }
 
 export function checkReplaceable(layout: Layout): void {
@@ -42,7 +44,11 @@ export async function saveLocalWrites(instance: SqlInstance, { places }: Layout,
   for (const log of filesInIndex(instance, binaryIndexOf(places)).slice(-RECENT_LOGS)) {
     if (!existsSync(log) || !(await hasLocalWrites(instance, log))) continue;
     const saved = instance.inData(`koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`);
-    await copyFile(log, saved);
+    if (existsSync(saved)) continue;
+    // A second name needs no room.
+    await link(log, saved).catch((error) =>
+      hasCode(error, 'EXDEV') ? copyFile(log, saved) : Promise.reject(error),
+    );
     task.say(`saves the changes that only this host has in the binary log ${saved}`);
   }
 }
@@ -60,19 +66,24 @@ function listed(names: readonly string[]): string {
 
 async function removeSpare(layout: Layout, lastFile: string, task: Task): Promise<void> {
   const { data } = layout.places;
-  const { spare, staying, logs } = replacementBy(join(data, COPY), layout);
+  const { spare, staying, hidden, logs } = replacementBy(join(data, COPY), layout);
   const paths = spare.map((name) => join(data, name));
   const all = [...new Set([...paths, ...logs])];
   const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
   const names = all.map((path) => path.replace(`${data}/`, ''));
   if (all.length > 0) task.say(`removes ${megabytes} MB of old data from ${data}: ${listed(names)}`);
   const links = paths.filter((path) => lstatSync(path).isSymbolicLink());
-  const kept = [...staying, ...links.map((link) => resolve(data, readlinkSync(link)))];
+  const kept = [...staying, ...links.map((path) => resolve(data, readlinkSync(path)))];
   if (kept.length > 0) task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept)}`);
   await removeTree(join(data, lastFile));
   // They may be on another disk.
   for (const log of logs) await removeDurably(log);
   for (const path of paths) await removeTree(path);
+  for (const path of hidden.map((name) => join(data, name))) {
+    const next = join(dirname(path), `.${basename(path)}.${Date.now()}`);
+    task.say(`renames ${path} to ${next}: MySQL would not start with its tablespaces`);
+    await rename(path, next);
+  }
 }
 
 /** A directory that has stayed gets the files that the copy has under its name. */
