@@ -244,7 +244,10 @@ export function testActs(kind: ServerKind): void {
   test('a table past the binary log fails a check, and a standby with a filter is copied', async (t) => {
     const [primary, standby] = await trial.untilFollowed();
     trial.sql(primary, 'set sql_log_bin = 0; create table shop.unlogged (number int)');
-    t.regex(await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'), /shop\.unlogged on/);
+    t.regex(
+      await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'),
+      /shop\.unlogged on/,
+    );
     const restore = 'drop table shop.deed; create table shop.deed (text varchar(100) primary key)';
     trial.sql(primary, `set sql_log_bin = 0; drop table shop.unlogged; ${restore}`);
     const isOutdated = () => JSON.stringify(trial.health(primary).checks).includes('shop.deed on');

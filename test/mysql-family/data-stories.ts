@@ -144,7 +144,10 @@ export function testData(kind: ServerKind): void {
 
   test("a copy replaces only the server's own files, wherever they are", async (t) => {
     const { trial, a, c } = await settledTrial(t, kind);
-    const [data, outside] = [join(trial.files.folder, c, 'data'), join(trial.files.folder, c, 'logs')];
+    const [data, outside] = [
+      join(trial.files.folder, c, 'data'),
+      join(trial.files.folder, c, 'logs'),
+    ];
     trial.write(a, '1');
     trial.kill(c);
     for (const directory of [outside, join(data, 'backups')]) mkdirSync(directory);
@@ -162,7 +165,10 @@ export function testData(kind: ServerKind): void {
     const saved = readdirSync(data).find((name) => name.includes('saved'));
     t.true(existsSync(join(data, `${saved}/deed.ibd`)));
     t.false(existsSync(join(outside, 'bin.000002')));
-    t.regex(trial.said(c), /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/);
+    t.regex(
+      trial.said(c),
+      /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/,
+    );
     rmSync(join(data, 'shop/export.csv'));
   });
 

@@ -169,7 +169,10 @@ test('no role writes to a standby, even in a connection that is open already', a
   // As in a restored dump: only koi's user could grant this right.
   const restore = `set binlog_format = statement; update mysql.global_priv
     set priv = json_set(priv, '$.access', ${2 ** 33}) where user in ('inner', 'PUBLIC'); flush privileges`;
-  trial.sql(a, 'create role `inner`, `outer`; grant `inner` to `outer`; grant select on shop.* to public');
+  trial.sql(
+    a,
+    'create role `inner`, `outer`; grant `inner` to `outer`; grant select on shop.* to public',
+  );
   trial.sql(a, restore);
   const write = (text: string) => `set role \`outer\`; insert into shop.deed values ('${text}')`;
   await trial.untilAnswer(b, 'show grants for public', /READ_ONLY ADMIN/);

@@ -91,7 +91,10 @@ test('a primary keeps its role while a backup sets read_only', async (t) => {
   const { code, said } = trial.run(a, 'status');
   t.is(code, 90, said);
   t.is(trial.sql(a, 'select @@read_only, @@rpl_semi_sync_source_enabled'), '0\t1');
-  const session = trial.sql(a, "select id from information_schema.processlist where info like 'do sl%'");
+  const session = trial.sql(
+    a,
+    "select id from information_schema.processlist where info like 'do sl%'",
+  );
   t.regex(session, /^\d+$/, 'the backup still has its lock');
   client.kill();
   trial.sql(a, `kill ${session}`);

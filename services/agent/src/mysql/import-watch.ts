@@ -55,7 +55,9 @@ export class ImportWatch {
     if (this.#logged !== undefined && isImport(this.#logged, look, role.cluster)) {
       const ids = (await clientsOf(instance, session)).map(({ id }) => id);
       await replaceDurably(file, [newAnchor(), ...ids].join(' '));
-      agent.log('somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies');
+      agent.log(
+        'somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies',
+      );
     }
     this.#logged = look.logged;
     const [mark, ...ids] = textOf(file)?.split(' ') ?? [];
@@ -64,7 +66,9 @@ export class ImportWatch {
     const open = (await clientsOf(instance, session)).filter(({ id }) => ids.includes(`${id}`));
     const logging = (await session.rows(LOGGING, v.object({ id: Count }))).map(({ id }) => id);
     // The import may lock the tables of accounts. Then every user counts.
-    const names = await session.rows(ADMINISTRATORS, v.object({ name: Text })).catch(() => undefined);
+    const names = await session
+      .rows(ADMINISTRATORS, v.object({ name: Text }))
+      .catch(() => undefined);
     const administrators = names?.map(({ name }) => name);
     const connections = open.filter((one) => mayBeImporting(one, logging, administrators));
     return { mark, connections };

@@ -16,7 +16,13 @@ import { ImportWatch } from './import-watch.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
 import { isPaused } from './server/replay-pause.ts';
-import { accountsOf, filtersOf, type Look, replicationOf, variablesOf } from './server/server-look.ts';
+import {
+  accountsOf,
+  filtersOf,
+  type Look,
+  replicationOf,
+  variablesOf,
+} from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
@@ -215,7 +221,12 @@ export class SqlObserver {
       (accounts) => accounts.map(({ user }) => user),
       () => this.#confirming,
     );
-    await this.#tend(look, { ...replication, followers, running, deadEnds: this.#standbys.deadEnds });
+    await this.#tend(look, {
+      ...replication,
+      followers,
+      running,
+      deadEnds: this.#standbys.deadEnds,
+    });
     return {
       server: {
         ...server,
@@ -267,7 +278,11 @@ export class SqlObserver {
       archive: 'none',
       ...(!instance.isWhole && { mayLackFrom: instance.role?.source ?? '' }),
     };
-    return { server, look, isWrittenTo: this.#hasSkipped(look, executed) || written?.areHarmless === false };
+    return {
+      server,
+      look,
+      isWrittenTo: this.#hasSkipped(look, executed) || written?.areHarmless === false,
+    };
   }
 
   /** Then its data count as changed by hand. No commit depends on a read replica, whose filter only fails a check. */
@@ -279,7 +294,9 @@ export class SqlObserver {
       : nextFiltering(before, filtersOf(look).length > 0, executed);
     const hasSkipped = this.#filtering.kind === 'skipped';
     if (hasSkipped && before.kind !== 'skipped')
-      agent.log('a filter or a skip counter may have kept changes from this standby: it needs a new copy');
+      agent.log(
+        'a filter or a skip counter may have kept changes from this standby: it needs a new copy',
+      );
     return hasSkipped;
   }
 

@@ -127,10 +127,7 @@ export class SqlUpkeep {
       isOffline: look.isOffline,
       feeds: look.feeds,
       hasTemporaryTables: this.#hasTemporaryTables,
-      filters: [
-        ...filtersOf(look),
-        ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
-      ],
+      filters: [...filtersOf(look), ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips])],
       applier: channel && {
         error: channel.executeError,
         isStopped:

@@ -74,7 +74,10 @@ export class TableWatch {
       this.#roundsDue = ROUNDS;
       this.#failures += 1;
       // A single failure is normal when a host leaves, or the roles change.
-      if (this.#failures === 3) instance.agent.log(`cannot compare its tables with those of the standbys: ${messageOf(error)}`);
+      if (this.#failures === 3)
+        instance.agent.log(
+          `cannot compare its tables with those of the standbys: ${messageOf(error)}`,
+        );
     }
     this.#last.end = now();
     this.#isComparing = false;
@@ -87,7 +90,10 @@ export class TableWatch {
     const missed: string[][] = [];
     for (const host of hosts) {
       const hasExecuted = async () =>
-        instance.contains(instance.progressOfPeer(await instance.lookAtPeer(host)).executed, logged);
+        instance.contains(
+          instance.progressOfPeer(await instance.lookAtPeer(host)).executed,
+          logged,
+        );
       const signal = new AbortController().signal;
       if (await becomesTrue(hasExecuted, { limit: executionMax, signal, every: 200 })) {
         const theirs = await (await instance.openPeer(host)).use((peer) => this.#tablesOf(peer));

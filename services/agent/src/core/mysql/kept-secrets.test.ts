@@ -33,7 +33,10 @@ test("no statement gets from a server's log into koi's", (t) => {
       "[ERROR] Slave SQL: Error 'failed' on query. Query: 'create user x identified by 'hush'', error code: 1396",
       'failed: error 1396',
     ],
-    ["[ERROR] [MY-010584] [Repl] Replica SQL: Duplicate entry 'hush', Error_code: MY-001062", 'exists already'],
+    [
+      "[ERROR] [MY-010584] [Repl] Replica SQL: Duplicate entry 'hush', Error_code: MY-001062",
+      'exists already',
+    ],
     ["[ERROR] [MY-000061] [Server] 1064  You have an error near 'hush'", 'failed: error 1064'],
     ["[ERROR] Bootstrap file error, return code (2). Nearest query: 'hush'", 'has failed'],
     ["[ERROR] mariadbd: unknown variable 'pasword=hush'", "unknown variable 'pasword'"],

@@ -1,16 +1,31 @@
 // Tables for the changes that go past the binary log, or past a standby.
 import test from 'ava';
-import { compareTables, type Filtering, isImport, mayBeImporting, nextFiltering } from './missed-changes.ts';
+import {
+  compareTables,
+  type Filtering,
+  isImport,
+  mayBeImporting,
+  nextFiltering,
+} from './missed-changes.ts';
 import { ANCHOR_START } from './mysql-gtids.ts';
 
-const [OWN = '', OTHER, CLUSTER = '', ANCHOR] = ['11111111', '22222222', 'cccccccc', ANCHOR_START].map(
-  (start) => `${start}-1111-1111-1111-111111111111`,
-);
+const [OWN = '', OTHER, CLUSTER = '', ANCHOR] = [
+  '11111111',
+  '22222222',
+  'cccccccc',
+  ANCHOR_START,
+].map((start) => `${start}-1111-1111-1111-111111111111`);
 
 for (const [title, before, logged, purged, isSo] of [
   ['a dump of another server', `${OWN}:1-5`, `${OWN}:1-5,${OTHER}:1-3`, `${OTHER}:1-3`, true],
   ['a dump after a reset', `${OWN}:1-5`, `${OWN}:1-2`, `${OWN}:1-2`, true],
-  ["a purge of an earlier primary's commits", `${OTHER}:1-3`, `${OTHER}:1-3`, `${OTHER}:1-2`, false],
+  [
+    "a purge of an earlier primary's commits",
+    `${OTHER}:1-3`,
+    `${OTHER}:1-3`,
+    `${OTHER}:1-2`,
+    false,
+  ],
   ['a purge of the latest commits', `${OWN}:1-5`, `${OWN}:1-9`, `${OWN}:1-8`, false],
   ['a reset', `${OWN}:1-5`, '', '', false],
   ["koi's marks", '', `${CLUSTER}:4,${ANCHOR}:1-9`, `${CLUSTER}:4,${ANCHOR}:1-9`, false],

@@ -45,7 +45,11 @@ const ROWS: readonly (readonly [OldEntry, spare: string, staying: string, obstac
 for (const [old, spare, staying, obstacles = ''] of ROWS) {
   test(`a copy meets the ${old.kind} ${old.name} with [${old.inner}]`, (t) => {
     const plan = planReplacement({ ...KNOWN, entries: [old] });
-    t.deepEqual([plan.spare, plan.staying, plan.obstacles].map(String), [spare, staying, obstacles]);
+    t.deepEqual([plan.spare, plan.staying, plan.obstacles].map(String), [
+      spare,
+      staying,
+      obstacles,
+    ]);
   });
 }
 
@@ -55,6 +59,9 @@ test('tablespaces that are not known to be spare are hidden from MySQL', (t) => 
 });
 
 test('only a list of logs is an index', (t) => {
-  t.deepEqual(logsInIndex('./bin.000001\n/logs/bin.1000000\n'), ['./bin.000001', '/logs/bin.1000000']);
+  t.deepEqual(logsInIndex('./bin.000001\n/logs/bin.1000000\n'), [
+    './bin.000001',
+    '/logs/bin.1000000',
+  ]);
   t.is(logsInIndex('./bin.000001\n/home/notes\n'), undefined);
 });

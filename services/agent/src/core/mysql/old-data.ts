@@ -52,14 +52,19 @@ const OF_A_TABLE = /\.(frm|ibd|isl|sdi|opt|par|MY[DI]|MA[DI]|MRG|TR[GN]|AR[MZ]|C
 function replacementOf({ name, kind, inner }: OldEntry, old: OldData): Partial<Replacement> {
   const copied = old.copy.find((entry) => entry.name === name);
   const isFilled = copied !== undefined && copied.inner.length > 0;
-  const [spare, staying, obstacles] = [{ spare: [name] }, { staying: [name] }, { obstacles: [name] }];
+  const [spare, staying, obstacles] = [
+    { spare: [name] },
+    { staying: [name] },
+    { obstacles: [name] },
+  ];
   if (old.named.has(name) || OF_THE_SERVER.some((form) => form.test(name)))
     return kind === 'mount' || kind === 'closed' ? obstacles : spare;
   if (kind === 'link') return isFilled || copied?.kind === 'file' ? spare : staying;
   if (copied !== undefined && (copied.kind === 'file') !== (kind === 'file')) return obstacles;
   if (kind === 'file') return copied === undefined ? staying : spare;
   const isDatabase =
-    DATABASE.test(name) && (isFilled || name === 'mysql' || inner.some((one) => OF_A_DATABASE.test(one)));
+    DATABASE.test(name) &&
+    (isFilled || name === 'mysql' || inner.some((one) => OF_A_DATABASE.test(one)));
   const isTable = (one: string) =>
     (isDatabase && OF_A_TABLE.test(one)) || copied?.inner.includes(one) === true;
   // A file cannot be moved into another file system.

@@ -9,7 +9,12 @@ export interface PasswordFacts {
   readonly server: keyof typeof BYTES_MAX;
 }
 
-export function passwordFault({ password, bytes, file, server }: PasswordFacts): string | undefined {
+export function passwordFault({
+  password,
+  bytes,
+  file,
+  server,
+}: PasswordFacts): string | undefined {
   if (password === '') return `${file} has no password in its first line`;
   if (bytes <= BYTES_MAX[server]) return undefined;
   return `the password in ${file} is too long: ${server}'s replication allows ${BYTES_MAX[server]} bytes`;

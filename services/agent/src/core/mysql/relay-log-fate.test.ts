@@ -6,7 +6,14 @@ const place = { file: 'r.2', offset: 50n };
 
 for (const [title, files, gap] of [
   ['that the server speaks of', [{ name: 'r.2', bytes: 50n }], undefined],
-  ['without an executed file', [{ name: 'r.1', bytes: undefined }, { name: 'r.2', bytes: 50n }], undefined],
+  [
+    'without an executed file',
+    [
+      { name: 'r.1', bytes: undefined },
+      { name: 'r.2', bytes: 50n },
+    ],
+    undefined,
+  ],
   ['with an empty index', [], 'r.index does not list r.2'],
   ['with a new index', [{ name: 'r.3', bytes: 90n }], 'r.index does not list r.2'],
   ['with a shorter file', [{ name: 'r.2', bytes: 4n }], 'r.2 has lost its end'],

@@ -11,10 +11,16 @@ export interface ServerOption {
 
 /** From the output of `--print-defaults`, whose first line is a title. */
 export function optionsIn(output: string): readonly ServerOption[] {
-  const words = output.slice(output.indexOf('\n')).replace(/ ?\n$/, '').split(/\s--(?=\w)/);
+  const words = output
+    .slice(output.indexOf('\n'))
+    .replace(/ ?\n$/, '')
+    .split(/\s--(?=\w)/);
   return words.slice(1).map((word) => {
     const [written = '', ...rest] = word.split('=');
-    const name = written.toLowerCase().replaceAll('_', '-').replace(/^loose-/, '');
+    const name = written
+      .toLowerCase()
+      .replaceAll('_', '-')
+      .replace(/^loose-/, '');
     return { written, name, value: rest.join('=') };
   });
 }

@@ -87,7 +87,10 @@ const SQL_CHECKS: readonly SqlCheck[] = [
     failure: ({ importers }) =>
       importers &&
       'an import with GTIDs goes past the binary log: make dumps with --set-gtid-purged=OFF. koi copies the standbys ' +
-        (ifAny(importers, (names) => `when the connection ${names} has ended: KILL it if it imports nothing`) ?? 'now'),
+        (ifAny(
+          importers,
+          (names) => `when the connection ${names} has ended: KILL it if it imports nothing`,
+        ) ?? 'now'),
   },
   {
     name: 'standbys-have-all-tables',

@@ -18,7 +18,10 @@ const READ_ONLY_ADMIN = 1n << 33n;
 const SEPARATE_SINCE = 101_100n;
 
 /** Whether a role of MariaDB has the right itself. A role that only inherits the right loses it with the other one. */
-export function writesToStandbys(role: { readonly rights: bigint; readonly version: bigint }): boolean {
+export function writesToStandbys(role: {
+  readonly rights: bigint;
+  readonly version: bigint;
+}): boolean {
   const bits = role.version < SEPARATE_SINCE ? SUPER | READ_ONLY_ADMIN : READ_ONLY_ADMIN;
   return (role.rights & bits) !== 0n;
 }

@@ -58,7 +58,8 @@ export function relayLogGapOf(instance: SqlInstance, look: Look): string | undef
 export function wasReplica(instance: SqlInstance): boolean {
   if (instance.data === '') return false;
   const { relayLog, relayIndex, sourceFile } = instance.places;
-  if (instance.dialect.name === 'MariaDB') return Boolean(textOf(resolve(instance.data, sourceFile)));
+  if (instance.dialect.name === 'MariaDB')
+    return Boolean(textOf(resolve(instance.data, sourceFile)));
   // Only a running MySQL can read its source. But without one, it has at most one relay log.
   const indexes = [
     ...(relayIndex === '' ? [] : [relayIndex]),

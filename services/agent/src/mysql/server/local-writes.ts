@@ -10,7 +10,10 @@ import type { SqlInstance } from './sql-instance.ts';
 const CLOCK_SLACK = 5_000;
 
 /** Whether a standby's binary log may have changes that it has made itself. */
-export async function hasLocalWrites({ role, hostId }: SqlInstance, file: string): Promise<boolean> {
+export async function hasLocalWrites(
+  { role, hostId }: SqlInstance,
+  file: string,
+): Promise<boolean> {
   try {
     for await (const { gtid, statements } of transactionsIn([file])) {
       const isOwn = gtid.writer === hostId && gtid.number > (role?.harmless ?? 0n);

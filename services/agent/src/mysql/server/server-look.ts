@@ -92,8 +92,8 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
     value,
   ]);
   const row = rowOf(ChannelRow, Object.fromEntries(renamed));
-  const filters = entries.filter(
-    ([name, value]) => name === 'Skip_Counter' ? value !== '0' : /^Replicate_.*_(DB|Table|Ids)$/.test(name) && value,
+  const filters = entries.filter(([name, value]) =>
+    name === 'Skip_Counter' ? value !== '0' : /^Replicate_.*_(DB|Table|Ids)$/.test(name) && value,
   );
   return {
     address: row.Master_Host,
@@ -223,7 +223,8 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
       .filter(({ Variable_name }) => /^Com_(?!show).*event$/.test(Variable_name))
       .map(({ Value }) => Value)
       .join(),
-    tableChanges: status.find(({ Variable_name }) => Variable_name === 'Com_create_table')?.Value ?? '',
+    tableChanges:
+      status.find(({ Variable_name }) => Variable_name === 'Com_create_table')?.Value ?? '',
   };
 }
 

@@ -2,7 +2,12 @@
 import { statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { indexNamed, optionNamed, optionsIn, type ServerOption } from '../../core/mysql/server-options.ts';
+import {
+  indexNamed,
+  optionNamed,
+  optionsIn,
+  type ServerOption,
+} from '../../core/mysql/server-options.ts';
 import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import type { Dialect } from './dialect.ts';

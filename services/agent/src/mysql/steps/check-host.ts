@@ -11,7 +11,12 @@ import type { SqlServer } from './sql-server.ts';
 
 export function passwordFaultOf({ settings, dialect }: SqlInstance): string | undefined {
   const { password, passwordFile: file } = settings;
-  return passwordFault({ password, bytes: Buffer.byteLength(password), file, server: dialect.name });
+  return passwordFault({
+    password,
+    bytes: Buffer.byteLength(password),
+    file,
+    server: dialect.name,
+  });
 }
 
 /**

@@ -2,12 +2,7 @@
 import { join } from 'node:path';
 import { newRole, roleText } from '../../core/mysql/role-text.ts';
 import type { JobTask } from '../../io/background-job.ts';
-import {
-  isHalfPlaced,
-  newCopyIn,
-  removeTree,
-  syncFileSystems,
-} from '../../io/data-directory.ts';
+import { isHalfPlaced, newCopyIn, removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import { writeSynced } from '../../io/owned-files.ts';
 import { askPrimary } from './ask-primary.ts';
 import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';

@@ -227,9 +227,7 @@ export class MysqlServer implements SqlServer {
 
   async beginHistory(executed: string): Promise<void> {
     const { instance } = this;
-    const anchor = MYSQL_GTIDS.hasAnchor(executed)
-      ? []
-      : emptyTransaction(`${newAnchor()}:1`);
+    const anchor = MYSQL_GTIDS.hasAnchor(executed) ? [] : emptyTransaction(`${newAnchor()}:1`);
     await writeLogged(instance, [...emptyTransaction(this.#epochMark), ...anchor]);
   }
 

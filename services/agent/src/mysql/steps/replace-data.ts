@@ -35,7 +35,9 @@ export function checkReplaceable(layout: Layout): void {
   const { obstacles } = replacementBy(newCopyIn(data), layout);
   if (obstacles.length === 0) return;
   const kinds = "a mount point, another user's directory, or not the server's";
-  throw new Error(`a copy cannot replace ${obstacles.join(', ')} in ${data}, which is ${kinds}: move it away`);
+  throw new Error(
+    `a copy cannot replace ${obstacles.join(', ')} in ${data}, which is ${kinds}: move it away`,
+  );
 }
 
 /** Clients may have got a confirmation for these changes, and no other host has them. */
@@ -43,7 +45,9 @@ export async function saveLocalWrites(instance: SqlInstance, { places }: Layout,
   if (instance.role?.astray !== 'by-hand') return;
   for (const log of filesInIndex(instance, binaryIndexOf(places)).slice(-RECENT_LOGS)) {
     if (!existsSync(log) || !(await hasLocalWrites(instance, log))) continue;
-    const saved = instance.inData(`koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`);
+    const saved = instance.inData(
+      `koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`,
+    );
     if (existsSync(saved)) continue;
     // A second name needs no room.
     await link(log, saved).catch((error) =>
@@ -71,10 +75,12 @@ async function removeSpare(layout: Layout, lastFile: string, task: Task): Promis
   const all = [...new Set([...paths, ...logs])];
   const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
   const names = all.map((path) => path.replace(`${data}/`, ''));
-  if (all.length > 0) task.say(`removes ${megabytes} MB of old data from ${data}: ${listed(names)}`);
+  if (all.length > 0)
+    task.say(`removes ${megabytes} MB of old data from ${data}: ${listed(names)}`);
   const links = paths.filter((path) => lstatSync(path).isSymbolicLink());
   const kept = [...staying, ...links.map((path) => resolve(data, readlinkSync(path)))];
-  if (kept.length > 0) task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept)}`);
+  if (kept.length > 0)
+    task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept)}`);
   await removeTree(join(data, lastFile));
   // They may be on another disk.
   for (const log of logs) await removeDurably(log);
