@@ -205,7 +205,7 @@ export function testData(kind: ServerKind): void {
     const included = join(directory, 'own.cnf');
     mkdirSync(directory);
     writeFileSync(included, '[mysqld]\nmax_connections = 77\n');
-    trial.configure('a', `!includedir ${directory}/`);
+    trial.configure('a', `skip-log-bin\n!includedir ${directory}/\r`);
     await trial.startByHand('a');
     const old = trial.files.serverOf('a');
     for (const file of [main, directory, included]) {
@@ -220,7 +220,7 @@ export function testData(kind: ServerKind): void {
     }
     t.is(trial.files.serverOf('a'), old);
     trial.mustPromote('a');
-    t.is(trial.sql('a', 'select @@max_connections'), '77');
+    t.is(trial.sql('a', 'select @@max_connections, @@log_bin'), '77\t1');
 
     chmodSync(included, 0o600);
     trial.cutPower('a');

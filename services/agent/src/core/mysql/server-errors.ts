@@ -18,7 +18,6 @@ const WORDS: ReadonlyMap<number, string> = new Map([
   [3865, 'the hosts have different operating systems'],
   [3866, 'the hosts have different platforms'],
   [3870, 'the primary has a plugin that the server for the copy lacks'],
-  [3872, 'the primary has encrypted tables'],
   [3873, NO_ROOM],
 ]);
 

@@ -1,6 +1,13 @@
 // Tables for the spellings of options that MariaDB and MySQL accept.
 import test from 'ava';
-import { filterIn, indexNamed, optionNamed, optionsIn, outsideOption } from './server-options.ts';
+import {
+  filterIn,
+  indexNamed,
+  optionNamed,
+  optionsIn,
+  outsideOption,
+  turnsLogOff,
+} from './server-options.ts';
 
 const options = (words: string) =>
   optionsIn(`mysqld would have been started with the following arguments:\n${words} \n`);
@@ -38,4 +45,13 @@ for (const [words, found] of [
 
 test('an index gets an extension only if it has none', (t) => {
   t.deepEqual(['/a.d/relay', 'relay.idx'].map(indexNamed), ['/a.d/relay.index', 'relay.idx']);
+});
+
+test('the last option about the binary log tells whether it is off', (t) => {
+  const lines = [
+    '--log-bin=a --disable_log_bin',
+    '--skip-log-bin --log_bin=0',
+    '--log-bin-index=a',
+  ];
+  t.deepEqual(lines.map(options).map(turnsLogOff), [true, false, false]);
 });

@@ -49,6 +49,12 @@ export function filterIn(options: readonly ServerOption[]): ServerOption | undef
   );
 }
 
+/** With --help, MariaDB then shows a log named 0, which it would not write. */
+export function turnsLogOff(options: readonly ServerOption[]): boolean {
+  const last = options.findLast(({ name }) => /^((skip|disable)-)?log-bin$/.test(name));
+  return last !== undefined && last.name !== 'log-bin';
+}
+
 /** The files of InnoDB's system tablespace. */
 export function systemFilesIn(options: readonly ServerOption[]): readonly string[] {
   const list = optionNamed(options, 'innodb-data-file-path')?.value || 'ibdata1';

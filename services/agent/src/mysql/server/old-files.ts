@@ -43,13 +43,11 @@ function pathOf(data: string, name: string): string {
   return join(realPathOf(dirname(path)), basename(path));
 }
 
-/** The path of the binary logs without their numbers. */
-function binaryLogStart({ binaryLog }: SqlPlaces): string {
-  return (binaryLog || 'koi-bin').replace(/\.[^./]*$/, '');
-}
-
-export function binaryIndexOf(places: SqlPlaces): string {
-  return places.binaryIndex || `${binaryLogStart(places)}.index`;
+/** The server may cut an extension from the name of its logs. Only a list of logs counts as an index in any case. */
+export function binaryIndexesOf({ binaryIndex, binaryLog }: SqlPlaces): readonly string[] {
+  const start = binaryLog || 'koi-bin';
+  const defaults = [start, start.replace(/\.[^./]*$/, '')].map((name) => `${name}.index`);
+  return binaryIndex === '' ? [...new Set(defaults)] : [binaryIndex];
 }
 
 /** The logs that an index lists, and then the index: an interrupted removal needs it to continue. */
@@ -62,14 +60,14 @@ function filesOfIndex(data: string, index: string): readonly string[] {
 /** Also those outside the data directory. Old binary logs would add their transactions to those of the copy. */
 function logFilesOf(places: SqlPlaces): readonly string[] {
   const { data, sourceFile, relayPlaceFile } = places;
-  const present = [binaryIndexOf(places), relayIndexOf({ places })];
+  const present = [...binaryIndexesOf(places), relayIndexOf({ places })];
   // The server has had these with other options. What they list elsewhere may be another server's by now.
   const earlier = namesIn(data)
     .filter((name) => name.endsWith('.index') && lstatSync(join(data, name)).isFile())
     .filter((name) => mayAccess(join(data, name), 'write'))
     .flatMap((index) => filesOfIndex(data, index))
     .filter((path) => dirname(path) === realPathOf(data));
-  const states = [sourceFile, relayPlaceFile, `${binaryLogStart(places)}.state`];
+  const states = [sourceFile, relayPlaceFile, `${places.binaryLog || 'koi-bin'}.state`];
   const all = [
     ...present.flatMap((index) => filesOfIndex(data, index)),
     ...earlier,

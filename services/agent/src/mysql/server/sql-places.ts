@@ -7,6 +7,7 @@ import {
   optionNamed,
   optionsIn,
   type ServerOption,
+  turnsLogOff,
 } from '../../core/mysql/server-options.ts';
 import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
@@ -128,6 +129,7 @@ export async function askPlaces(settings: SqlSettings, dialect: Dialect): Promis
   const configured = (name: string) => optionNamed(options, name)?.value ?? '';
   // With --help, MySQL ignores the configured log.
   if (values[2] === 'stderr') values[2] = configured('log-error');
+  if (turnsLogOff(options)) values[OPTIONS.indexOf('log-bin')] = '';
   return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
 }
 

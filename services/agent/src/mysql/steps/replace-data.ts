@@ -10,7 +10,7 @@ import type { Task } from '../../io/database.ts';
 import { namesIn, removeDurably, syncPath, writtenAt } from '../../io/owned-files.ts';
 import { filesInIndex } from '../server/data-facts.ts';
 import { hasLocalWrites } from '../server/local-writes.ts';
-import { binaryIndexOf, type Layout, replacementBy } from '../server/old-files.ts';
+import { binaryIndexesOf, type Layout, replacementBy } from '../server/old-files.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { askPlaces, optionsOf, sqlPlacesIn } from '../server/sql-places.ts';
 
@@ -43,7 +43,8 @@ export function checkReplaceable(layout: Layout): void {
 /** Clients may have got a confirmation for these changes, and no other host has them. */
 export async function saveLocalWrites(instance: SqlInstance, { places }: Layout, task: Task) {
   if (instance.role?.astray !== 'by-hand') return;
-  for (const log of filesInIndex(instance, binaryIndexOf(places)).slice(-RECENT_LOGS)) {
+  const logs = binaryIndexesOf(places).flatMap((index) => filesInIndex(instance, index));
+  for (const log of logs.slice(-RECENT_LOGS)) {
     if (!existsSync(log) || !(await hasLocalWrites(instance, log))) continue;
     const saved = instance.inData(
       `koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`,
