@@ -156,6 +156,7 @@ export function testData(kind: ServerKind): void {
     writeFileSync(join(outside, 'list.index'), `${outside}/bin.000002\n`);
     execFileSync('chown', ['-R', 'mysql', outside]);
     cpSync(join(data, 'shop/deed.ibd'), join(data, 'saved/deed.ibd'));
+    execFileSync('chown', ['-R', 'mysql', join(data, 'saved')]);
     symlinkSync(outside, join(data, 'linked'));
     trial.configure(c, 'log_bin = linked/new\nlog_bin_index = linked/list');
     writeFileSync(join(data, 'koi.role'), `${trial.value} broken \n`);
@@ -169,7 +170,8 @@ export function testData(kind: ServerKind): void {
       trial.said(c),
       /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/,
     );
-    rmSync(join(data, 'shop/export.csv'));
+    for (const name of ['shop/export.csv', `${saved}`])
+      rmSync(join(data, name), { recursive: true });
   });
 
   test('a standby that does not follow at a switchover fetches the rest from the old primary', async (t) => {

@@ -1,4 +1,5 @@
 // Finds out whether the transactions that a standby has written itself have changed data.
+import { highest } from '../../core/mysql/gtid-form.ts';
 import { isHarmless } from '../../core/mysql/harmless-statements.ts';
 import { writtenAt } from '../../io/owned-files.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
@@ -14,9 +15,10 @@ export async function hasLocalWrites(
   { role, hostId }: SqlInstance,
   file: string,
 ): Promise<boolean> {
+  const known = highest([role?.own ?? 0n, role?.harmless ?? 0n]);
   try {
     for await (const { gtid, statements } of transactionsIn([file])) {
-      const isOwn = gtid.writer === hostId && gtid.number > (role?.harmless ?? 0n);
+      const isOwn = gtid.writer === hostId && gtid.number > known;
       if (isOwn && !statements?.every(isHarmless)) return true;
     }
     return false;
