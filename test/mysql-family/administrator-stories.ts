@@ -262,11 +262,12 @@ export function testActs(kind: ServerKind): void {
       };
       trial.sql(standby, change[kind.agent]);
     };
+    const before = copies();
     filter('shop.deed');
     await trial.untilCheck(standby, 'replicates-everything', 'failed');
     trial.write(primary, 'filtered');
-    await trial.until('it is noticed', () => trial.said(standby).includes('needs a new copy'));
-    await trial.until('it is copied', () => trial.run(standby, 'status').code === 92, []);
+    await trial.until('it is copied', () => copies() !== before);
+    t.regex(trial.said(standby), /a filter or a skip counter may have kept changes/);
     await trial.untilFollowed();
     t.regex(trial.rows(standby), /filtered/);
     await trial.untilCheck(primary, 'standbys-have-all-tables', 'passed');
