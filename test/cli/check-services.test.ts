@@ -14,6 +14,7 @@ function check({ config }: HostDirectory, ...words: readonly string[]) {
 for (const [files, complaint] of [
   [{}, 'does not exist: create it, or correct the path'],
   [{ secret: ' \n' }, 'is empty: write the password into it'],
+  [{ secret: '\r\nhush\n' }, 'has an empty first line: write the password there'],
   [{ 'secret/file': 'x' }, 'is a directory, and must be a file'],
 ] as const) {
   test(`an error, with its line: the password file ${complaint}`, async (t) => {

@@ -187,7 +187,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a list for a text',
     'agent: proxy\nunit: [x]\n',
-    '2:7: unit: must be text without control characters, like proxy.service, not ["x"]',
+    '2:7: unit: must be text, like proxy.service, not a list or a section: put it in quotes',
   ],
   [
     'each kind of value that is wrong',
@@ -218,7 +218,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a control character',
     'agent: proxy\nunit: "a\\0b"\n',
-    '2:7: unit: must be text without control characters, like proxy.service, not "a\\u0000b"',
+    '2:7: unit: must be text without control characters, like proxy.service',
   ],
   [
     'more than the kernel takes',

@@ -86,9 +86,7 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
   const like = likeOf(rule);
   switch (rule.type) {
     case 'text':
-      return textBy(`text without control characters${like}`, (text) =>
-        /[^\P{Cc}\n\t]/u.test(text) ? undefined : text,
-      );
+      return readBy((input) => readText(input, like));
     case 'number':
       return rule.range === undefined
         ? textBy(`a number${like || ', like 10'}`, (text) => numberIn(text)?.toString())
@@ -111,6 +109,15 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
       return textBy(`${what}${like || `, like ${usual}`}`, (text) => ipAddress(text, rule.prefix));
     }
   }
+}
+
+/** A refusal does not quote the text. It may have a password, and everybody can read the reason. */
+function readText(input: unknown, like: string): Reading<string> {
+  if (input === null || input === undefined) return wanted(`text${like}`)({ input });
+  if (typeof input !== 'string')
+    return `must be text${like}, not a list or a section: put it in quotes`;
+  const hasControls = /[^\P{Cc}\n\t]/u.test(input);
+  return hasControls ? `must be text without control characters${like}` : { value: input };
 }
 
 function numberIn(text: string): number | undefined {

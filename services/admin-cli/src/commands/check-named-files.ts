@@ -26,7 +26,7 @@ export async function checkNamedFiles(
     const wanted = names[setting.name];
     if (wanted === undefined || path === '') continue;
     if (isSecretFile(setting.name, names)) warnOfOthers(path, warn);
-    const fault = await faultOf(path, wanted, warn).catch((error) => {
+    const fault = await faultOf(path, setting.name, wanted, warn).catch((error) => {
       // The warning above has named it.
       if (error instanceof ForeignLinkError) return undefined;
       if (hasCode(error, 'ENOENT')) return 'does not exist: create it, or correct the path';
@@ -53,6 +53,7 @@ function warnOfOthers(path: string, warn: (text: string) => void): void {
 
 async function faultOf(
   path: string,
+  setting: string,
   wanted: AgentTraits['names'][string],
   warn: (text: string) => void,
 ) {
@@ -63,7 +64,9 @@ async function faultOf(
   if ((found.mode & 0o004) !== 0)
     warn(`every user can read the password in ${path}: chmod 600 ${path}`);
   using place = new GuardedPath(path);
-  return place.read().bytes.toString().trim() === ''
-    ? 'is empty: write the password into it'
-    : undefined;
+  const text = place.read().bytes.toString();
+  if (text.trim() === '') return 'is empty: write the password into it';
+  // Only libpq's passfile has more than one line that counts.
+  const isMisplaced = setting === 'password-file' && /^\uFEFF?\r?\n/.test(text);
+  return isMisplaced ? 'has an empty first line: write the password there' : undefined;
 }
