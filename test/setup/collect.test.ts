@@ -2,9 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { ConfigSource } from '@koi/lib/config/config-source';
 import test from 'ava';
-import { parse } from 'yaml';
 import { HostDirectory } from './host-directory.ts';
+
+function parse(text: string): unknown {
+  return new ConfigSource(text, 'report').content;
+}
 
 function unpacked(host: HostDirectory, archive: Uint8Array) {
   mkdirSync(join(host.folder, 'report'));
