@@ -1,5 +1,5 @@
-// No server tells what a session has written with `sql_log_bin = 0`. But if it has created or replaced a table, the standbys
-// lack that. So after new tables the primary's agent compares the lists, in the background: they may be long.
+// No server reports the writes of a session with `sql_log_bin = 0`. But if it has created or replaced a table, the
+// standbys lack that table. So the primary's agent compares the lists, in the background: they may be long.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';

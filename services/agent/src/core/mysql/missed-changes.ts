@@ -57,7 +57,7 @@ export function nextFiltering(before: Filtering, hasFilters: boolean, executed: 
 /** InnoDB's own tables have other names on each host, and koi changes the system's tables without the log. */
 const NOT_COMPARED = /^(mysql|sys)\/|^[^/]*$|\/(fts_[0-9a-f]{16}|#sql)|#tmp/i;
 
-/** InnoDB's id for each table. It changes when the table is created anew or rebuilt. */
+/** InnoDB's id for each table. It changes when the table is created again or rebuilt. */
 export type TableIds = ReadonlyMap<string, string>;
 
 /** The ids that each table had when the standby last had it in the same state. */

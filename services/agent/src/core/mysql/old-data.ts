@@ -1,5 +1,5 @@
 // Which files a complete copy of the primary replaces. Only the server's own files are spare: a data directory is
-// also its user's home, and has keys, dumps and mount points. Whatever koi does not recognise stays.
+// also its user's home, and has keys, dumps and mount points. Unknown files stay.
 
 export interface OldEntry {
   readonly name: string;

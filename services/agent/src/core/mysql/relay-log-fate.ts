@@ -4,11 +4,11 @@ export interface RelayLogFiles {
   readonly index: string;
   /** The files that the index lists, in order. One that does not exist has no size. */
   readonly files: readonly { readonly name: string; readonly bytes: bigint | undefined }[];
-  /** Where the server says that it has got; undefined if it has no source. */
+  /** The position that the server reports; undefined if it has no source. */
   readonly place: { readonly file: string; readonly offset: bigint } | undefined;
 }
 
-/** Why these files are not the relay log of which the server speaks. Having found no transaction then proves nothing. */
+/** Why these files are not the server's relay log. Having found no transaction then proves nothing. */
 export function relayLogGap({ index, files, place }: RelayLogFiles): string | undefined {
   if (place === undefined) return undefined;
   const start = files.findIndex(({ name }) => name === place.file);

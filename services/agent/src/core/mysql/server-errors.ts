@@ -1,5 +1,5 @@
-// What koi passes on of a server's errors. Its text may repeat any part of a statement, and so a password or a user's
-// data, while everybody can read koi's checks. So of such an error only the number goes on, with koi's own words.
+// Shortens a server's errors. Their text may repeat any part of a statement, and so a password or a user's
+// data, while everybody can read koi's checks. So of such an error koi reports the number, with koi's own words.
 
 const LOCKED = 'it has waited too long for a lock';
 const NO_ROOM = 'the disk is full';
