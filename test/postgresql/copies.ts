@@ -98,7 +98,7 @@ test('nothing is copied into the parent of the data', async (t) => {
   const { trial, b } = await settledTrial(t);
   trial.run(b, 'stop');
   trial.enter(b, [], { data: trial.fileOf(b, '') });
-  await untilSays(trial, b, /is no data directory, and has a cluster in .* the setting data/);
+  await untilSays(trial, b, /is not a data directory, and has a cluster in .* the setting data/);
   trial.cutPower(b);
   t.true(existsSync(trial.fileOf(b, 'data')));
 });

@@ -1,7 +1,7 @@
-// What koi passes on of PostgreSQL's messages. Anybody can read the checks, and a message may quote any part of a
+// Filters PostgreSQL's messages. Anybody can read the checks, and a message may quote any part of a
 // password, a connection string or a command. So only parts that are known to be harmless are kept.
 
-/** PostgreSQL's own words have no other characters. A value starts with a quotation mark, of whatever language. */
+/** PostgreSQL's own words have no other characters. A value starts with a quotation mark, in any language. */
 const WORDS = '[A-Za-z0-9 _,.:;()/+-]';
 
 /** In quotation marks after these words stands the name of a file, a setting or a server. */
@@ -14,7 +14,7 @@ const HARMLESS_START = new RegExp(`^(?:${WORDS}|${NAME})*`);
 const LOG_LINE =
   /^(?!\t).*?\b(DEBUG|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|QUERY|CONTEXT|STATEMENT): {2}(.*)$/;
 
-/** A message up to the first value that it quotes. Where that value ends is not certain: it may have quotes itself. */
+/** A message up to the first value that it quotes. The value's end is not certain: it may have quotes itself. */
 export function harmlessPart(message: string): string {
   const [start = ''] = HARMLESS_START.exec(message) ?? [];
   return start === message ? message : `${start}…`;

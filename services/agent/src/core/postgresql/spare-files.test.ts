@@ -1,4 +1,4 @@
-// Tests what koi takes for spare in and around a data directory.
+// Tests which files koi takes for spare in and around a data directory.
 import test from 'ava';
 import {
   type CopyTarget,
@@ -37,7 +37,7 @@ test("only PostgreSQL's and koi's own files in a data directory are spare", (t) 
   });
 });
 
-test('a directory of the server stays around what is foreign or used in it', (t) => {
+test('a directory of the server stays around foreign or used files in it', (t) => {
   const paths = [
     `pg_wal/${SEGMENT}`,
     `pg_wal/${SEGMENT}.gz`,
@@ -101,7 +101,7 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     [{ hasData: false, identity: undefined }, /^$/],
     [{ state: 'none', identity: '2' }, /^$/],
     [{ state: 'none', hasData: false, clusters: [] }, /^$/],
-    [{ state: 'none', hasData: false }, /is no data directory.* dumps/],
+    [{ state: 'none', hasData: false }, /is not a data directory.* dumps/],
     [{ identity: '2' }, /another database/],
     [{ mounts: ['pg_wal'] }, /^\/data\/pg_wal is a mount point/],
     [{ mounts: ['pg_wal'], files: { ...usual.files, spare: ['pg_wal/summaries'] } }, /mount point/],
@@ -120,7 +120,7 @@ test("at a first copy, a file makes way only for the primary's, and never if it 
   );
 });
 
-test('no rewind runs where it would remove what is foreign', (t) => {
+test('no rewind runs if it would remove foreign files', (t) => {
   const files = { spare: ['base'], foreign: ['dumps'], configuration: [] };
   const obstacle = (changes: Partial<RewindTarget>) =>
     obstacleToRewind({

@@ -26,7 +26,7 @@ function anyOf(...forms: readonly RegExp[]): RegExp {
   return new RegExp(`^(${forms.map(({ source }) => source).join('|')})$`);
 }
 
-/** PostgreSQL's backups leave out what is named like this. The agent's disk probe uses that. */
+/** PostgreSQL's backups leave out files with such names. The agent's disk probe uses that. */
 const TEMPORARY = /pgsql_tmp(\.koi|[\d.]*)/;
 
 const IN_DATA = anyOf(
@@ -85,7 +85,7 @@ export interface DataListing {
 export interface SortedFiles {
   /** What a copy replaces. None of these has anything of the next list in it. */
   readonly spare: readonly string[];
-  /** What koi does not recognise, and what is used besides the data. */
+  /** The files that koi does not recognise, and those that are used besides the data. */
   readonly foreign: readonly string[];
   readonly configuration: readonly string[];
 }
@@ -117,7 +117,7 @@ export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
 
 export interface WorkDirectory {
   readonly name: (typeof WORK_NAMES)[number];
-  /** Undefined if it is no directory. */
+  /** Undefined if it is not a directory. */
   readonly names: readonly string[] | undefined;
   /** Whether its pg_wal is the one of the data. */
   readonly sharesWal: boolean;
@@ -159,12 +159,12 @@ function mountText(data: string, mount: string): string {
   return `${data}/${mount} is a mount point, which koi cannot replace: mount that disk elsewhere, and link to it`;
 }
 
-/** Why no copy may take the place of what is here. */
+/** Why no copy may take the place of these files. */
 export function objectionToCopy(target: CopyTarget): string | undefined {
   const { data, state, hasData, identity, clusterIdentity, files, clusters, mounts } = target;
   if (state === 'none' && !hasData && clusters.length > 0) {
     const remedy = 'correct the setting data, or move that cluster away';
-    return `${data} is no data directory, and has a cluster in ${clusters[0]}: ${remedy}`;
+    return `${data} is not a data directory, and has a cluster in ${clusters[0]}: ${remedy}`;
   }
   // Data without a mark are kept next to the new ones.
   if (state !== 'none' && identity && clusterIdentity && identity !== clusterIdentity)
@@ -193,7 +193,7 @@ export function isRewound(name: string): boolean {
 
 export interface RewindTarget extends Pick<CopyTarget, 'data' | 'files' | 'mounts'> {
   readonly hasSpaces: boolean;
-  /** What is foreign in the directories of the WAL and of the tablespaces, as whole paths. */
+  /** The foreign files in the directories of the WAL and of the tablespaces, as whole paths. */
   readonly linked: readonly string[];
 }
 

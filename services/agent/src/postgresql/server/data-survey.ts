@@ -1,4 +1,4 @@
-// Looks at what is in and around the data directory, with links resolved. spare-files.ts decides what that means.
+// Lists the files in and around the data directory, with links resolved. spare-files.ts decides what that means.
 import { existsSync, lstatSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join, relative, resolve } from 'node:path';
@@ -46,7 +46,7 @@ function holdsCluster(path: string): boolean {
   return names !== undefined && ['', ...names].some((name) => hasData(join(path, name)));
 }
 
-/** Where a link leads; undefined if the path is none, or leads nowhere. */
+/** The target of a link; undefined if the path is none, or leads nowhere. */
 function targetOf(path: string): string | undefined {
   return entryOf(path)?.isSymbolicLink() && existsSync(path) ? realPathOf(path) : undefined;
 }
@@ -136,7 +136,7 @@ export function checkWorkNames(data: string): void {
   const name = WORK_NAMES.find((one) => isForeignWork(data, one));
   if (name !== undefined)
     throw new Error(
-      `koi needs the name ${join(data, name)}, and has not made what is there: move it away`,
+      `koi needs the name ${join(data, name)}, and has not made that file: move it away`,
     );
 }
 
@@ -159,7 +159,7 @@ async function systemOf({ data, places }: Instance): Promise<string | undefined>
   return `${endianness() === 'LE' ? bytes.readBigUInt64LE() : bytes.readBigUInt64BE()}`;
 }
 
-/** Rejects if no copy may take the place of what is there. */
+/** Rejects if no copy may take the place of the present files. */
 export async function checkCopyTarget(instance: Instance): Promise<void> {
   const { data, assignment } = instance;
   const files = surveyData(data);
