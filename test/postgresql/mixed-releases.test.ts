@@ -11,6 +11,8 @@ let first = '';
 
 /** The old primary still lists the upgraded host as in sync, and the old leader knows no read replicas. */
 async function refuseAsReadReplica(t: ExecutionContext): Promise<void> {
+  // Just after a switchover the host is rejected for another reason: it is not in sync yet.
+  await untilReady();
   const undo = await changeFile(first, '{', `{"read-replicas":"${first}",`);
   const { leader } = await cluster.until(`${first} is rejected`, ({ runners }) =>
     runners.some(({ name, rejected }) => name === first && rejected !== ''),
