@@ -10,7 +10,7 @@ import type { Task } from '../../io/database.ts';
 import { namesIn, removeDurably, syncPath, writtenAt } from '../../io/owned-files.ts';
 import { filesInIndex } from '../server/data-facts.ts';
 import { hasLocalWrites } from '../server/local-writes.ts';
-import { binaryIndexesOf, type Layout, replacementBy } from '../server/old-files.ts';
+import { binaryIndexesOf, type Layout, replacementBy } from '../server/replaced-files.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { askPlaces, optionsOf, sqlPlacesIn } from '../server/sql-places.ts';
 
