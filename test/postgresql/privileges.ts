@@ -84,13 +84,13 @@ test('postgres cannot choose what root runs or writes', async (t) => {
 
   // A link in a directory that postgres has closed to itself.
   writeFileSync(rules, 'local all all peer\n');
-  asPostgres('ln', '-s', file, `${rules}.new`);
+  asPostgres('ln', '-s', file, `${rules}.koi-new`);
   writeFileSync(file, 'of root');
   asPostgres('chmod', '555', place('configuration'));
   trial.run(b, 'status');
   t.is(readFileSync(file, 'utf8'), 'of root');
   asPostgres('chmod', '755', place('configuration'));
-  rmSync(`${rules}.new`);
+  rmSync(`${rules}.koi-new`);
   writeFileSync(rules, ownRules);
 
   trial.run(b, 'stop');

@@ -83,7 +83,7 @@ cutStory<readonly (string | undefined)[]>('a mark that root writes survives, and
   survives: MARK_TEXTS,
   mutants: {
     'without the sync of the file': {
-      edits: [rootSteps(' && sync "./$1.new"', '')],
+      edits: [rootSteps(' && sync "./$1.koi-new"', '')],
       leaves: ['', '', undefined],
     },
     'without the sync after the rename': {
