@@ -4,9 +4,8 @@ import test from 'ava';
 import { parse } from 'yaml';
 import { reportedConfig, reportedService } from './harmless-settings.ts';
 
-const agents = await readAgents(findAgentsFolder());
-
-test('names, times, choices, addresses and paths stay', (t) => {
+test('names, times, choices, addresses and paths stay', async (t) => {
+  const agents = await readAgents(findAgentsFolder());
   const written = `
     agent: postgresql
     first-host: a
@@ -21,7 +20,8 @@ test('names, times, choices, addresses and paths stay', (t) => {
   t.deepEqual([parse(text), hidden], [parse(written), []]);
 });
 
-test('no other text stays, wherever it is written', (t) => {
+test('no other text stays, wherever it is written', async (t) => {
+  const agents = await readAgents(findAgentsFolder());
   for (const written of [
     'agent: command\ncommand: [/bin/app, hush]',
     'agent: command\ncommand: /bin/app -a hush',
