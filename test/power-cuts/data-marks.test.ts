@@ -72,7 +72,8 @@ function writeMarkAsRoot(data: string, { state, role }: Mark, edits: readonly Ed
   // The stub and each agent define these.
   const around = `say() { echo "$1"; }; may_hold_data() { true; }; as_owner() { runuser -u nobody -- "$@"; }`;
   const script = `${around}\n${steps}\ntake_root_step write-mark "$@"`;
-  execFileSync('bash', ['-c', script, 'stub', data, state, role ?? '']);
+  const env = { ...process.env, KOI_AGENT: join(ROOT, 'agents/postgresql') };
+  execFileSync('bash', ['-c', script, 'stub', data, state, role ?? ''], { env });
 }
 
 cutStory<readonly (string | undefined)[]>('a mark that root writes survives, and its removal', {
