@@ -79,8 +79,7 @@ test('a --finish of an earlier release ends, although the way back has removed i
   for (const host of world.cluster.runners)
     host.stored &&= { ...host.stored, stage: 'finishing', wayBack: 'c' };
   await story.type(world, quietSession());
-  story.atEnd(world);
-  t.pass();
+  t.notThrows(() => story.atEnd(world));
 });
 
 test('--adopt is refused while the old version takes writes', async (t) => {
