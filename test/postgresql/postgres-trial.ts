@@ -1,6 +1,6 @@
 // Runs the scripts of the agent `postgresql` on three hosts with real servers, as koi would.
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
@@ -54,6 +54,9 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
       this.run(primary, 'status');
     }
     await this.untilInStep(...HOSTS);
+    // The copies of earlier tests would count among the two after which koi gives up.
+    const hasUnprovedCopy = (host: Host) => existsSync(join(this.recordOf(host), 'copies'));
+    await this.until('the copies count as good', () => ![one, other].some(hasUnprovedCopy));
     this.sql(primary, 'truncate deed');
     for (const host of [one, other]) await this.untilStatus(host, 91);
     return [primary, one, other];
