@@ -210,7 +210,7 @@ test('a subscription that does not wait and an unlogged table get a warning', as
     'create unlogged table cache (text text)',
   ];
   for (const statement of statements) trial.sql(a, statement);
-  const text = await trial.untilCheck(a, 'all-commits-wait', 'warning');
+  const text = await trial.untilCheck(a, 'all-commits-wait', 'failed');
   t.regex(text, /^the subscription feed in the database postgres confirms rows /);
   t.notRegex(text, /hunter2/);
   t.regex(await trial.untilCheck(a, 'has-safe-tables', 'warning'), /^the database postgres has /);

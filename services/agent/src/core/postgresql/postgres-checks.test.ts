@@ -32,14 +32,15 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
     .join('\n');
 }
 
-test('a subscription that does not wait for the standbys gets a warning, also next to a role', (t) => {
+test('a subscription that does not wait for the standbys fails a check, and a role gets a warning', (t) => {
   const hastySubscriptions = ['orders in the database shop'];
   t.is(unpassed({}), '');
   t.regex(
     unpassed({ hastySubscriptions }),
-    /^all-commits-wait warning: .*orders in the database shop.* SET \(synchronous_commit = on\)$/,
+    /^all-commits-wait failed: .*orders in the database shop.* SET \(synchronous_commit = on\)$/,
   );
   t.regex(unpassed({ hastySubscriptions, hasty: 'the role batch' }), /orders.*the role batch/);
+  t.regex(unpassed({ hasty: 'the role batch' }), /^all-commits-wait warning: the role batch/);
   t.is(unpassed({ hastySubscriptions }, { commits: 'off' }), '');
 });
 

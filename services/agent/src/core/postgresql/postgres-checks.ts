@@ -30,6 +30,8 @@ export interface CheckedFacts {
 interface CheckRow {
   readonly name: string;
   readonly severity: 'warning' | 'failed';
+  /** Whether it fails in this case, although it is a warning otherwise. */
+  readonly fails?: (facts: CheckedFacts) => boolean;
   readonly applies?: (facts: CheckedFacts) => boolean;
   readonly failure: (facts: CheckedFacts) => string | undefined;
 }
@@ -50,7 +52,7 @@ function firstOf([first, ...others]: readonly string[]): string | undefined {
   return others.length === 0 ? first : `${first} (and ${others.length} more)`;
 }
 
-function subscriptionWarning({ hastySubscriptions }: Configuration): string | undefined {
+function subscriptionFault({ hastySubscriptions }: Configuration): string | undefined {
   const which = firstOf(hastySubscriptions);
   if (which === undefined) return undefined;
   const remedy = 'Type ALTER SUBSCRIPTION with SET (synchronous_commit = on)';
@@ -104,9 +106,11 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
   {
     name: 'all-commits-wait',
     severity: 'warning',
+    // Somebody has chosen the setting of a role. A subscription loses rows by default.
+    fails: ({ configuration }) => configuration.hastySubscriptions.length > 0,
     applies: ({ commits }) => commits !== 'off',
     failure: ({ configuration }) => {
-      const texts = [subscriptionWarning(configuration), roleWarning(configuration)];
+      const texts = [subscriptionFault(configuration), roleWarning(configuration)];
       return texts.filter((text) => text !== undefined).join('. ') || undefined;
     },
   },
@@ -161,9 +165,10 @@ export const POSTGRES_CHECKS: readonly CheckRow[] = [
 
 export function postgresChecks(facts: CheckedFacts, triedAt: Instant): readonly Check[] {
   return POSTGRES_CHECKS.filter(({ applies }) => applies?.(facts) ?? true).map(
-    ({ name, severity, failure }) => {
+    ({ name, severity, fails, failure }) => {
       const text = failure(facts);
-      return { name, result: text === undefined ? 'passed' : severity, triedAt, text: text ?? '' };
+      if (text === undefined) return { name, result: 'passed', triedAt, text: '' };
+      return { name, result: fails?.(facts) ? 'failed' : severity, triedAt, text };
     },
   );
 }
