@@ -14,6 +14,7 @@ import type { Waiting } from '../facts/view.ts';
 import type { Roster, RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
+import { adviceInUpgrade } from './upgrade-hold.ts';
 
 interface SealInput extends RuleInput {
   readonly seal: Pick<SealRequest, 'number' | 'patientUntil'>;
@@ -61,7 +62,9 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
       return { rule: 'data-awaited', text, until };
     }
     const order = commandFor(charter, 'promote --accept-loss');
-    const text = `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
+    const text =
+      adviceInUpgrade(set.service, awaited, input) ??
+      `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }
   return undefined;

@@ -145,6 +145,44 @@ test('D4: enough members have to seal, and the next master needs what they have'
   t.deepEqual(setOf(driver)?.needed, { data: '4.9', host: 't' });
 });
 
+const HOLD = {
+  name: 'upgrade',
+  result: 'warning',
+  text: 'When all is well: koi-setup upgrade-postgresql 18 --finish',
+} as const;
+
+/** Why nobody is master after the death of r, if an upgrade holds these hosts and the others seal. */
+function waitingInUpgrade(
+  members: readonly string[],
+  held: readonly string[],
+  holding: Partial<Report> = { services: [{ ...SERVICE, checks: [HOLD] }] },
+): string {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members }] });
+  attachAll(driver, NAMES);
+  const changes = Object.fromEntries(held.map((name) => [name, holding]));
+  const until = LED_AT + (TIMES.masterLease + TIMES.demoteGrace) * DRIFT + 6_000;
+  reporting(driver, LED_AT + 50, LED_AT + 100, { r: having('4.9', {}, HOLDING) });
+  sealing(driver, LED_AT + 150, until, { s: '4.8', t: '4.8' }, changes);
+  return driver.core.cluster(until).waiting;
+}
+
+test('D4: while a major upgrade holds the hosts, the advice is its command and not a loss', (t) => {
+  t.is(
+    waitingInUpgrade(NAMES, ['t']),
+    'database waits for r and t, and a major upgrade holds t. ' +
+      'If its command has ended, type it again: "koi-setup upgrade-postgresql 18"',
+  );
+  t.regex(waitingInUpgrade(['r'], ['s', 't']), /holds s and t\. Wait, or .* 18 --go-back"$/);
+  t.regex(waitingInUpgrade(['r'], ['t']), /--accept-loss"$/, 'only the way back is held');
+  const text = 'start exited with code 1';
+  const output = 'give it the settings for 18, or type koi-setup upgrade-postgresql again';
+  const replaced = {
+    services: [{ ...SERVICE, failure: text }],
+    failures: [{ at: 0, service: SERVICE.name, action: 'start', text, output }],
+  };
+  t.regex(waitingInUpgrade(NAMES, ['s', 't'], replaced), /upgrade-postgresql VERSION"$/);
+});
+
 test('D4: without enough members nobody is promoted, until somebody accepts the loss', (t) => {
   const driver = led({ runners: NAMES, inSync: [SET] });
   attachAll(driver, NAMES);
