@@ -93,6 +93,7 @@ test('standbys made by hand keep their data, and a second primary is left alone'
     `host=${c},${a} port=5432 user=copier`,
     `postgresql://copier@${c},${a}`,
     `postgres://copier@${a}:5432/?connect_timeout=2`,
+    `postgres://copier@${a}?password=hidden&sslpassword=hidden`,
   ]) {
     trial.sql('b', `alter system set primary_conninfo = '${source}'`);
     t.regex(trial.run('b', 'dry-run').said, /^kept: .* follows a/, source);

@@ -1,13 +1,14 @@
 // Tells whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
-import { messageOf } from '@koi/lib/base/caught-error';
 import { keptIn } from '../core/facts/kept-value.ts';
 import type { Position } from '../core/facts/position.ts';
+import { type Connection, connectionIn } from '../core/postgresql/connection-string.ts';
 import { harmlessPart } from '../core/postgresql/harmless-text.ts';
 import { endOfTimeline, lsnOf, offsetOf } from '../core/postgresql/wal-names.ts';
 import { whyUnmounted } from '../io/data-directory.ts';
 import type { Task } from '../io/database.ts';
 import { readMark } from '../io/mark-file.ts';
-import { outputOf, runProgram } from '../io/programs.ts';
+import { runProgram } from '../io/programs.ts';
+import { runClient } from './server/client-program.ts';
 import { type Control, readControl } from './server/control-data.ts';
 import {
   checkCopyTarget,
@@ -55,74 +56,38 @@ async function lastPosition(instance: Instance, { checkpoint, redo }: Control): 
   };
 }
 
-/** A connection string without its password, which others could read among a program's arguments. */
-function withoutPassword(conninfo: string): {
-  readonly conninfo: string;
-  readonly password: string | undefined;
-} {
-  const [inUri, start, encoded] = /^(postgres\w*:\/\/[^:@/]*):([^@/]*)(?=@)/.exec(conninfo) ?? [];
-  if (inUri !== undefined)
-    return {
-      conninfo: conninfo.replace(inUri, start ?? ''),
-      password: decodeURIComponent(encoded ?? ''),
-    };
-  const [pair = '', quoted, plain] =
-    /(?:^|\s)password\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/.exec(conninfo) ?? [];
-  return {
-    conninfo: conninfo.replace(pair, ''),
-    password: (quoted ?? plain)?.replace(/\\(.)/g, '$1'),
-  };
-}
-
 /** The ways in which this standby reaches its primary before koi. Only libpq understands all of its settings. */
-async function formerConnections(instance: Instance) {
-  const { conninfo, password } = withoutPassword(await formerSetting(instance, 'primary_conninfo'));
-  const { out } = await runProgram(instance.program('pg_isready'), ['-t', '1', '-d', conninfo]);
+async function formerConnections(instance: Instance): Promise<readonly Connection[]> {
+  const former = connectionIn(await formerSetting(instance, 'primary_conninfo'));
+  const { out } = await runClient(instance.program('pg_isready'), ['-t', '1'], former);
   const { address } = instance.memberOf(instance.assignment.firstHost);
   // It may name several hosts. By the name of the right one, libpq finds the password and checks the certificate.
   return out
     .replace(/:[^:]* - .*/s, '')
     .split(',')
-    .map((name) => {
-      const more = [
-        `host=${name}`,
-        `hostaddr=${address}`,
-        `port=${instance.settings.port}`,
-        'replication=true',
-      ];
-      const isUri = /^postgres\w*:\/\//.test(conninfo);
-      const whole = isUri
-        ? `${conninfo}${conninfo.includes('?') ? '&' : '?'}${more.join('&')}`
-        : `${conninfo} ${more.join(' ')}`;
-      return { conninfo: whole, password };
+    .map((host) => {
+      const place = { host, hostaddr: address, port: `${instance.settings.port}` };
+      return new Map([...former, ...Object.entries(place)]);
     });
 }
 
 /** Sends a command of the replication to the primary, which needs no rights in a database. */
 async function askSource(instance: Instance, source: string, command: string): Promise<string> {
-  const asKoi = {
-    conninfo: `${conninfoOf(instance.settings, [instance.memberOf(source)])} replication=true`,
-    password: undefined,
-  };
+  const connections =
+    instance.assignment.value === ''
+      ? await formerConnections(instance)
+      : [connectionIn(conninfoOf(instance.settings, [instance.memberOf(source)]))];
   let why = '';
-  for (const { conninfo, password } of instance.assignment.value === ''
-    ? await formerConnections(instance)
-    : [asKoi]) {
-    try {
-      const options = {
-        limit: 5_000,
-        input: command,
-        environment: password === undefined ? {} : { PGPASSWORD: password },
-      };
-      return await outputOf(
-        instance.program('psql'),
-        ['-XAtqw', '-v', 'ON_ERROR_STOP=1', '-d', conninfo],
-        options,
-      );
-    } catch (error) {
-      // libpq quotes the parts of a connection string that it does not understand.
-      why = harmlessPart(messageOf(error));
-    }
+  for (const connection of connections) {
+    const { succeeded, out, errors } = await runClient(
+      instance.program('psql'),
+      ['-XAtqw', '-v', 'ON_ERROR_STOP=1'],
+      new Map([...connection, ['replication', 'true']]),
+      { limit: 5_000, input: command },
+    );
+    if (succeeded) return out;
+    // libpq quotes the values that it does not understand.
+    why = harmlessPart(errors) || 'psql has failed';
   }
   throw new Error(`${source} does not answer this host, which cannot compare its data: ${why}`);
 }

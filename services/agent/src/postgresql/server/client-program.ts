@@ -1,0 +1,29 @@
+// Runs one of PostgreSQL's clients with a connection that may have secrets.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Connection, handoverOf } from '../../core/postgresql/connection-string.ts';
+import { type ProgramEnd, type ProgramOptions, runProgram } from '../../io/programs.ts';
+
+export async function runClient(
+  program: string,
+  words: readonly string[],
+  connection: Connection,
+  options: Pick<ProgramOptions, 'limit' | 'input'> = {},
+): Promise<ProgramEnd> {
+  const { words: more, environment, serviceFile } = handoverOf(connection);
+  const run = (variables = {}) =>
+    runProgram(program, [...words, ...more], {
+      ...options,
+      environment: { ...environment, ...variables },
+    });
+  if (serviceFile === undefined) return await run();
+  const directory = await mkdtemp(join(tmpdir(), 'koi-connection-'));
+  try {
+    const file = join(directory, 'service');
+    await writeFile(file, serviceFile, { mode: 0o600 });
+    return await run({ PGSERVICEFILE: file });
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}
