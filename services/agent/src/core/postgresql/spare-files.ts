@@ -1,6 +1,7 @@
 // Which files a copy, a rewind or a start may remove. Only what PostgreSQL or koi has made is spare: people also keep
 // keys, logs, dumps, archives and whole clusters next to the data.
 import type { MarkState } from '../facts/snapshot.ts';
+import { isDataName, isWalName, MADE_IN } from './own-names.ts';
 import { forksIn } from './wal-names.ts';
 
 /** The directories in which koi makes a copy, places it, and rewinds. */
@@ -22,48 +23,12 @@ export function pathsText(paths: readonly string[]): string {
   return `${paths.slice(0, NAMED_MAX).join(', ')}${more}`;
 }
 
-function anyOf(...forms: readonly RegExp[]): RegExp {
-  return new RegExp(`^(${forms.map(({ source }) => source).join('|')})$`);
-}
-
-/** PostgreSQL's backups leave out files with such names. The agent's disk probe uses that. */
-const TEMPORARY = /pgsql_tmp(\.koi|[\d.]*)/;
-
-const IN_DATA = anyOf(
-  /PG_VERSION|base|global/,
-  /pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots)/,
-  /pg_(stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)/,
-  /postmaster\.(pid|opts)|(standby|recovery)\.signal|promote|logrotate/,
-  /(backup_label|tablespace_map)(\.old)?|backup_manifest/,
-  /(current_logfiles|autoprewarm\.blocks)(\.tmp)?|postgresql\.auto\.conf\.tmp/,
-  // These extensions keep a part of the database there.
-  /pg_tde|orioledb_(data|undo)/,
-  /koi\.(slots|origin|links)(\.new)?|.*\.koi-new/,
-  TEMPORARY,
-);
-
-const IN_WAL = anyOf(
-  /[0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?|[0-9A-F]{8}\.history/,
-  /archive_status|summaries|xlogtemp\.\d+|RECOVERY(XLOG|HISTORY)|koi\.fetched/,
-  // WAL-G's caches.
-  /\.wal-g|walg_data/,
-  TEMPORARY,
-);
-
 /** The directories of the data in which koi knows every name. In deeper ones it takes everything for PostgreSQL's. */
-const INNER: ReadonlyMap<string, RegExp> = new Map([
-  ['base', anyOf(/\d+/, TEMPORARY)],
-  ['pg_tblspc', /^\d+$/],
-  ['pg_wal', IN_WAL],
+const INNER: ReadonlyMap<string, (name: string) => boolean> = new Map([
+  ['base', (name) => MADE_IN.data.test(`base/${name}`)],
+  ['pg_tblspc', (name) => MADE_IN.data.test(`pg_tblspc/${name}`)],
+  ['pg_wal', isWalName],
 ]);
-
-function isDataName(name: string): boolean {
-  return IN_DATA.test(name);
-}
-
-export function isWalName(name: string): boolean {
-  return IN_WAL.test(name);
-}
 
 /** Other versions, and so other clusters, may have their directories in the same tablespace. */
 export function isTablespaceName(name: string, version: number): boolean {
@@ -101,7 +66,7 @@ export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
     const form = INNER.get(path);
     const hasUsed = used.some((one) => isWithin(one, path));
     const names = form !== undefined || hasUsed ? (namesIn(path) ?? []) : [];
-    const knows = (name: string) => form?.test(name) ?? true;
+    const knows = (name: string) => form?.(name) ?? true;
     if (!hasUsed && names.every(knows)) spare.push(path);
     else for (const name of names) sort(`${path}/${name}`, knows(name));
   };

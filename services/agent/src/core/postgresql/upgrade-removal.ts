@@ -1,56 +1,23 @@
 // Decides what a major upgrade may remove (A7). It removes a file of the old version only if PostgreSQL is known to
 // make such a file at that place, and the new version does not use it. Everything else stays.
+import { MADE_IN } from './own-names.ts';
 import { isWithin } from './spare-files.ts';
 import { offsetOf, SEGMENT_NAME, segmentName } from './wal-names.ts';
 
-const HEX = '[0-9A-F]';
-const RELATION = /(t\d+_)?\d+(_fsm|_vm|_init)?(\.\d+)?/.source;
-const OF_A_DATABASE = `(${RELATION}|PG_VERSION|pg_filenode\\.map(\\.tmp)?|pg_internal\\.init(\\.\\d+)?)`;
-const TEMPORARY = 'pgsql_tmp[^/]*(/.+)?';
-const IN_A_TABLESPACE = `(\\d+(/${OF_A_DATABASE})?|${TEMPORARY})`;
-const WAL_FILE = `(${HEX}{24}(\\.partial|\\.${HEX}{8}\\.backup)?|${HEX}{8}\\.history)`;
-const IN_THE_WAL = `(${[
-  WAL_FILE,
-  `archive_status(/${WAL_FILE}\\.(ready|done))?`,
-  `summaries(/(${HEX}+|temp)\\.summary)?`,
-  'xlogtemp\\.\\d+|RECOVERYXLOG|RECOVERYHISTORY',
-  TEMPORARY,
-].join('|')})`;
-
-const IN_THE_DATA = [
-  `base(/${IN_A_TABLESPACE})?`,
-  `global(/(${OF_A_DATABASE}|pg_control(\\.old)?))?`,
-  `pg_wal(/${IN_THE_WAL})?`,
-  `pg_(xact|commit_ts|subtrans|serial|notify|twophase|multixact/(members|offsets))(/${HEX}+)?`,
-  'pg_multixact|pg_tblspc(/\\d+)?|pg_dynshmem(/mmap\\.\\d+)?|pg_snapshots(/[0-9A-F-]+)?',
-  'pg_stat(_tmp)?(/\\w+\\.(stat|tmp))?',
-  'pg_logical(/(replorigin_checkpoint|mappings(/map-[\\w-]+)?|snapshots(/[0-9A-F-]+\\.snap)?))?',
-  'pg_replslot(/\\w+(/(state|xid-[\\w-]+\\.spill))?)?',
-  'PG_VERSION|postmaster\\.(pid|opts)|current_logfiles|(standby|recovery)\\.signal|promote',
-  '(backup_label|tablespace_map)(\\.old)?|backup_manifest',
-  'koi\\.(origin|slots)|koi\\.(new|copy|rest)(/.+)?',
-  TEMPORARY,
-].join('|');
-
-/** The paths below each kind of directory that the server or koi makes. */
-const MADE_IN = {
-  data: new RegExp(`^(${IN_THE_DATA})$`),
-  wal: new RegExp(`^${IN_THE_WAL}$`),
-  /** The directory of one version in a tablespace. */
-  tablespace: new RegExp(`^${IN_A_TABLESPACE}$`),
-  configuration: undefined,
-};
+/** What an interrupted copy has left. */
+const OF_A_COPY = /^koi\.(new|copy|rest)(\/|$)/;
 
 /** The server knows no other links. */
 const OWN_LINK = /^(pg_wal|pg_tblspc\/\d+)$/;
 
-export function isMadeByServer(nameInData: string): boolean {
-  return MADE_IN.data.test(nameInData);
+function isMadeIn(kind: Root['kind'], path: string): boolean {
+  if (kind === 'configuration') return false;
+  return MADE_IN[kind].test(path) || (kind === 'data' && OF_A_COPY.test(path));
 }
 
 /** A directory of the old version. Its path has no link. */
 export interface Root {
-  readonly kind: keyof typeof MADE_IN;
+  readonly kind: keyof typeof MADE_IN | 'configuration';
   readonly path: string;
 }
 
@@ -88,7 +55,7 @@ export function verdictOn(entry: Entry, root: Root, evidence: RemovalEvidence): 
   if (name === '') return entry.isRemovable ? 'spare' : 'protected';
   if (entry.isMountPoint && name !== 'pg_wal') return 'mounted';
   const isUsual = kind === 'link' ? OWN_LINK.test(name) : kind !== 'other';
-  const isMade = isUsual && MADE_IN[root.kind]?.test(name);
+  const isMade = isUsual && isMadeIn(root.kind, name);
   if (!isMade && !contains(evidence.configuration))
     return contains(evidence.used) ? 'used' : 'unknown';
   if (evidence.unarchived.has(/([^/]+?)(\.ready)?$/.exec(name)?.[1] ?? '')) return 'unarchived';

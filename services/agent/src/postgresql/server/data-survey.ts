@@ -3,11 +3,11 @@ import { existsSync, lstatSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { keptIn } from '../../core/facts/kept-value.ts';
+import { isWalName } from '../../core/postgresql/own-names.ts';
 import {
   displacedFiles,
   isOwnWork,
   isTablespaceName,
-  isWalName,
   isWithin,
   type Obstacle,
   objectionToCopy,

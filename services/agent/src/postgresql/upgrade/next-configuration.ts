@@ -2,6 +2,7 @@
 import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import { MADE_IN } from '../../core/postgresql/own-names.ts';
 import { withoutSetting } from '../../core/postgresql/server-settings.ts';
 import { isWithin } from '../../core/postgresql/spare-files.ts';
 import {
@@ -10,7 +11,6 @@ import {
   withAbsolutePaths,
   withNewPaths,
 } from '../../core/postgresql/upgrade-configuration.ts';
-import { isMadeByServer } from '../../core/postgresql/upgrade-removal.ts';
 import { realPathOf } from '../../io/data-directory.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { askSetting } from '../server/server-places.ts';
@@ -38,7 +38,7 @@ const UNKNOWN = /unrecognized configuration parameter "([\w.]+)" in file "([^"]+
 /** The entries of a data directory that belong to its host, such as postgresql.auto.conf and certificates. */
 export function hostFilesIn(data: string): readonly string[] {
   const names = pathsBelow(data).map((path) => basename(path));
-  return names.filter((name) => !isMadeByServer(name) && !NEVER_COPIED.test(name));
+  return names.filter((name) => !MADE_IN.data.test(name) && !NEVER_COPIED.test(name));
 }
 
 function isOwn({ uid }: { readonly uid: bigint }): boolean {
