@@ -1,7 +1,7 @@
 // The two paths that root looks at in a step of a major upgrade. It follows no link that postgres can make (A1).
-import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { objectionsToPath } from '@koi/lib/config/path-safety';
+import { lstatSync, readlinkSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
 import { refused } from '@koi/lib/terminal/command-failure';
 
 /** As the kernel allows. */
@@ -30,9 +30,12 @@ export function leavesRoot(path: string, links = 0): boolean {
 }
 
 /** The file that root rewrites for a service. Throws if somebody else could redirect a link on the way to it. */
-export async function serviceFileAt(path: string): Promise<string> {
-  const file = realpathSync(path);
-  const [objection] = file === path ? [] : await objectionsToPath(path, { itself: false });
-  if (objection === undefined) return file;
-  throw refused(`koi changes ${path}, but others could redirect a link on its way: ${objection}`);
+export function serviceFileAt(path: string): GuardedPath {
+  try {
+    return new GuardedPath(resolve(path));
+  } catch (error) {
+    if (error instanceof ForeignLinkError)
+      throw refused(`koi changes ${path}, but ${error.message}`, 'put the file itself there');
+    throw error;
+  }
 }

@@ -2,7 +2,7 @@
 // the service's settings. The agent's program does all work on the data, as postgres.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Config } from '@koi/lib/config/config';
@@ -21,7 +21,7 @@ import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
-import { replaceFile, rewriteFile } from '../pki/pki-directory.ts';
+import { replaceFile } from '../pki/pki-directory.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
 import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
@@ -56,21 +56,22 @@ async function runAgent(config: Config, service: AgentService, request: string):
   return code === 0;
 }
 
-async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
+function writeSettings(service: AgentService, wanted: LayoutSettings): void {
   const changed = LAYOUT_SETTINGS.filter(
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
   );
   if (changed.length === 0) return;
   if (wanted.data !== undefined && !leavesRoot(wanted.data))
     throw refused(`${wanted.data} is not a directory of postgres`);
-  const file = await serviceFileAt(service.file);
+  using file = serviceFileAt(service.file);
+  const { bytes, stats } = file.read();
   // This schema keeps every value as it is written.
-  const document = parseDocument(readFileSync(file, 'utf8'), { schema: 'failsafe' });
+  const document = parseDocument(bytes.toString(), { schema: 'failsafe' });
   for (const name of changed) {
     if (wanted[name] === undefined) document.delete(name);
     else document.set(name, wanted[name]);
   }
-  rewriteFile(file, document.toString({ lineWidth: 0 }));
+  replaceFile(file.pinned, document.toString({ lineWidth: 0 }), stats.mode & 0o777, stats);
 }
 
 /** The settings that the service has after this step; undefined if it does not change them. */
@@ -96,9 +97,9 @@ export const run: Run = async (session, [text = '']) => {
   const service = await serviceWith('postgresql', config);
   if (service === undefined) throw refused('this host has no service with the agent postgresql');
   // A refusal must not come only while clients wait.
-  if ('version' in request) await serviceFileAt(service.file);
+  if ('version' in request) serviceFileAt(service.file)[Symbol.dispose]();
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);
-  if (settings !== undefined) await writeSettings(service, settings);
+  if (settings !== undefined) writeSettings(service, settings);
   return undefined;
 };
