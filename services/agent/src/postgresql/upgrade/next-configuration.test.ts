@@ -50,3 +50,40 @@ test('includes and links of a copy lead to the same files', async (t) => {
   t.is(realpathSync(copied('server.key')), host.at('etc/15/tls/key'));
   t.is(statSync(host.next.configuration).mode & 0o777, 0o700);
 });
+
+test('the includes of copied rules lead to the same files', async (t) => {
+  const host = new FileHost(t, LAYOUT);
+  host.write({
+    'etc/15/main/pg_hba.conf': 'include_dir rules\nlocal all @../main/admins peer',
+    'etc/15/main/rules/one.conf': 'include ../../all.conf',
+    'etc/15/main/admins': '@../admins',
+    'etc/15/main/pg_ident.conf': 'include ../maps',
+  });
+  await copyConfiguration(host);
+  const copied = (name: string) => readFileSync(host.at(`etc/18/main/${name}`), 'utf8');
+  t.deepEqual(['pg_hba.conf', 'rules/one.conf', 'admins', 'pg_ident.conf'].map(copied), [
+    `include_dir rules\nlocal all @"${host.at('etc/18/main/admins')}" peer`,
+    `include "${host.at('etc/15/all.conf')}"`,
+    `@"${host.at('etc/15/admins')}"`,
+    `include "${host.at('etc/15/maps')}"`,
+  ]);
+});
+
+test('a file in the data that the rules name goes along', async (t) => {
+  const host = new FileHost(t, { data: '15/main', configuration: '15/main' });
+  host.write({ '15/main/pg_hba.conf': 'include_dir pg_hba.d', '15/main/pg_hba.d/one.conf': '' });
+  mkdirSync(host.next.data, { recursive: true });
+  await copyHostFiles(host);
+  t.deepEqual(host.files('18'), ['18/main/pg_hba.conf', '18/main/pg_hba.d/one.conf']);
+});
+
+test('linked rules are refused if an include would lead elsewhere', async (t) => {
+  const host = new FileHost(t, LAYOUT);
+  host.write({
+    'etc/15/main/pg_hba.conf': '-> /shared/rules',
+    'shared/rules': 'include ../../same.conf\ninclude ../all.conf',
+  });
+  await t.throwsAsync(copyConfiguration(host), {
+    message: /pg_hba\.conf names \.\.\/all\.conf, .* write \S+\/etc\/15\/all\.conf there$/,
+  });
+});

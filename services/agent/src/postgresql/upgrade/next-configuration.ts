@@ -3,6 +3,11 @@ import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { MADE_IN } from '../../core/postgresql/own-names.ts';
+import {
+  includesInRules,
+  leadsUp,
+  withAbsoluteIncludes,
+} from '../../core/postgresql/rule-includes.ts';
 import { withoutSetting } from '../../core/postgresql/server-settings.ts';
 import { isWithin } from '../../core/postgresql/spare-files.ts';
 import {
@@ -11,6 +16,7 @@ import {
   withAbsolutePaths,
   withNewPaths,
 } from '../../core/postgresql/upgrade-configuration.ts';
+import { resolvePath } from '../../core/postgresql/upgrade-paths.ts';
 import { realPathOf } from '../../io/data-directory.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { askSetting } from '../server/server-places.ts';
@@ -24,8 +30,9 @@ import {
   statusOf,
   targetOf,
 } from './byte-paths.ts';
+import { movedPath } from './next-layout.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
-import { configurationOf } from './version-files.ts';
+import { allRuleFilesOf, configurationOf } from './version-files.ts';
 
 /** In a data directory, these belong to neither the server nor the host's configuration. */
 const NEVER_COPIED = /^(log|pg_upgrade_output\.d|koi\..+|lost\+found)$/;
@@ -54,13 +61,15 @@ async function copyEntries(
 ): Promise<readonly string[]> {
   const { files } = configurationOf(old);
   const read = new Set(files.map(resolved));
+  const rules = new Set(allRuleFilesOf(old).map(resolved));
   const notes: string[] = [];
-  const adapt = (file: string) => {
+  const pin = (file: string) => {
     const own = contentOf(file);
-    const pinned = read.has(resolved(file))
-      ? withAbsolutePaths(own, file, resolved(old.data))
-      : own;
-    const moved = withNewPaths(pinned, old, next, settings.cluster.split('/')[1] ?? 'main');
+    if (rules.has(resolved(file))) return withAbsoluteIncludes(own, file);
+    return read.has(resolved(file)) ? withAbsolutePaths(own, file, resolved(old.data)) : own;
+  };
+  const adapt = (file: string) => {
+    const moved = withNewPaths(pin(file), old, next, settings.cluster.split('/')[1] ?? 'main');
     return file.endsWith('.auto.conf') ? withoutSetting(moved, 'primary_conninfo') : moved;
   };
   const copy = async (from: string, to: string) => {
@@ -82,7 +91,7 @@ async function copyEntries(
       for (const path of pathsBelow(from)) await copy(path, join(to, basename(path)));
       await chmod(bytesOf(to), mode | 0o700);
     } else if (status.isFile()) {
-      if (from.endsWith('.conf') || read.has(resolved(from)))
+      if (from.endsWith('.conf') || read.has(resolved(from)) || rules.has(resolved(from)))
         await writeFile(bytesOf(to), bytesOf(adapt(from)), { flag: 'wx', mode: 0o600 });
       else await copyFile(bytesOf(from), bytesOf(to), constants.COPYFILE_EXCL);
       await chmod(bytesOf(to), mode);
@@ -96,9 +105,25 @@ async function copyEntries(
   return notes;
 }
 
-/** Does nothing if the configuration is in the data directory. Resolves with sentences for people. */
+/** The copy of a link leads to the file that the old version reads, so koi cannot change the paths in it. */
+function requireMovableRules({ old, next }: UpgradedHost): void {
+  for (const file of allRuleFilesOf(old)) {
+    const root = [old.configuration, old.data].find((one) => isWithin(file, one));
+    if (root === undefined || resolved(file) === resolved(root) + file.slice(root.length)) continue;
+    for (const path of includesInRules(contentOf(file)).filter(leadsUp)) {
+      const target = resolvePath(dirname(file), path);
+      const later = resolvePath(dirname(movedPath(file, old, next)), path);
+      if (later === target || later === movedPath(target, old, next)) continue;
+      const cause = `${file} names ${path}, which leads elsewhere from the new version's directory`;
+      throw new Error(shown(`${cause}. koi changes no file behind a link: write ${target} there`));
+    }
+  }
+}
+
+/** Copies nothing if the configuration is in the data directory. Resolves with sentences for people. */
 export async function copyConfiguration(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
+  requireMovableRules(host);
   if (old.configuration === old.data) return [];
   // The permissions of the directory may be all that protects a password in it.
   const status = statusOf(resolved(old.configuration));
@@ -120,7 +145,8 @@ export async function copyHostFiles(host: UpgradedHost): Promise<readonly string
   const named = configurationOf(old)
     .parameters.filter(({ name }) => name !== 'log_directory')
     .flatMap(({ value }) => pathsIn(value, old.data))
-    .map((path) => join(path));
+    .map((path) => join(path))
+    .concat(allRuleFilesOf(old));
   const isNeeded = (name: string) =>
     !SELDOM_COPIED.test(name) || named.some((path) => isWithin(path, join(old.data, name)));
   return await copyEntries(host, old.data, hostFilesIn(old.data).filter(isNeeded), next.data);

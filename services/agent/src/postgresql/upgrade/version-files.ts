@@ -2,6 +2,7 @@
 // old server does not run when its files are removed, so it cannot be asked. Paths are as in byte-paths.ts.
 import { basename, dirname, join } from 'node:path';
 import type { Layout } from '@koi/lib/services/major-upgrade';
+import { includesInRules } from '../../core/postgresql/rule-includes.ts';
 import {
   INCLUDES,
   type Parameter,
@@ -14,6 +15,9 @@ import { bytesOf, contentOf, pathsBelow, resolved, statusOf, trailOf } from './b
 
 /** PostgreSQL refuses deeper includes. */
 const DEPTH_MAX = 10;
+
+/** The files that count in an included directory. */
+const INCLUDED = /\/[^./][^/]*\.conf$/;
 
 /** The directories of the tablespaces, by their object identifiers. */
 export function tablespacesOf({ data }: Layout): ReadonlyMap<string, string> {
@@ -65,7 +69,7 @@ export function configurationOf({ configuration, data }: Layout): Configured {
       if (!INCLUDES.includes(parameter.name)) continue;
       const path = resolvePath(dirname(file), parameter.value);
       const inside = parameter.name === 'include_dir' ? pathsBelow(path) : [];
-      for (const one of [path, ...inside.filter((name) => /\/[^./][^/]*\.conf$/.test(name))])
+      for (const one of [path, ...inside.filter((name) => INCLUDED.test(name))])
         read(one, depth + 1);
     }
   };
@@ -82,6 +86,22 @@ export function ruleFilesOf(layout: Layout, { parameters }: Configured): readonl
     join(layout.configuration, 'pg_ident.conf'),
     ...named.map(({ value }) => resolvePath(layout.data, value)),
   ];
+}
+
+/** The same, with the files and directories that they include. */
+export function allRuleFilesOf(layout: Layout): readonly string[] {
+  const files = new Set<string>();
+  const read = (file: string, depth: number) => {
+    if (depth > DEPTH_MAX || files.has(file)) return;
+    files.add(file);
+    for (const written of includesInRules(contentOf(file))) {
+      const path = resolvePath(dirname(file), written);
+      for (const one of [path, ...pathsBelow(path).filter((name) => INCLUDED.test(name))])
+        read(one, depth + 1);
+    }
+  };
+  for (const file of ruleFilesOf(layout, configurationOf(layout))) read(file, 0);
+  return [...files];
 }
 
 function allBelow(directory: string): readonly string[] {
