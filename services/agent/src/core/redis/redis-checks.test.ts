@@ -1,0 +1,65 @@
+// Tests the health checks that a status of Redis reports.
+import test from 'ava';
+import { play, READ_REPLICA, REPLICA, SNAPSHOT, WRITABLE } from './redis-rows.fixture.ts';
+import type { Answering, RedisSnapshot } from './redis-snapshot.ts';
+
+test('a correction that has failed is a failed check', (t) => {
+  const { reports } = play({
+    seen: { server: { ...REPLICA, config: new Map([['replica-read-only', 'no']]) } },
+    effects: { correct: { failure: 'NOPERM' } },
+    ending: 'standby',
+  });
+  const failed = reports?.checks?.filter(({ result }) => result !== 'passed');
+  t.like(failed, [{ name: 'settings-in-force', text: 'koi cannot set replica-read-only: NOPERM' }]);
+});
+
+test('writes that only one side has fail a check', (t) => {
+  const failedWith = (own: Partial<Answering>, master: Partial<Answering> = {}) => {
+    const probes = { ...SNAPSHOT.probes, master: { ...WRITABLE, ...master } };
+    const seen = { server: { ...REPLICA, ...own }, probes, mayHaveOwnWrites: false };
+    const { checks = [] } = play({ seen, ending: 'standby' }).reports ?? {};
+    const failed = checks.filter(({ result }) => result === 'failed');
+    return failed.map(({ name, text }) => `${name}: ${text}`).join();
+  };
+  const keys = new Map([...REPLICA.keys, ['db1', 2n]]);
+  t.is(failedWith({}), '');
+  t.regex(failedWith({}, { keys }), /^has-all-writes: db1 has 0 keys here, and 2 on the master/);
+  t.is(failedWith({}, { keys, offset: 501n }), '');
+  t.is(failedWith({}, { keys, history: 'two' }), '');
+  t.regex(failedWith({ failedWrites: 3n }), /^has-all-writes: 3 of the master's writes /);
+  t.regex(failedWith({ isWritableReplica: true, config: undefined }), /^refuses-writes: /);
+});
+
+test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {
+  const resultWith = (limit: string) => {
+    const config = new Map([
+      ['client-output-buffer-limit', `normal 0 0 0 slave ${limit} pubsub 1 1 1`],
+    ]);
+    const { reports } = play({
+      given: READ_REPLICA,
+      seen: { server: { ...REPLICA, config } },
+      ending: 'live',
+    });
+    return reports?.checks?.find(({ name }) => name === 'limits-replica-buffers')?.result;
+  };
+  t.is(resultWith('0 0 0'), 'warning');
+  t.is(resultWith('268435456 0 0'), 'passed');
+});
+
+test('files that the next start would not load are a warning', (t) => {
+  const checkWith = (dir: string) => {
+    const server = { ...REPLICA, config: new Map([['dir', '/data']]) };
+    const nextFiles = new Map(Object.entries({ dir, appenddirname: 'unknown to Redis 6.2' }));
+    const { reports } = play({ seen: { server, nextFiles }, ending: 'standby' });
+    return reports?.checks?.find(({ name }) => name === 'finds-its-files');
+  };
+  t.is(checkWith('/data')?.result, 'passed');
+  t.regex(checkWith('/old')?.text ?? '', /^the server has dir \/data, .* load from \/old\. /);
+});
+
+test('rights that cannot be tried are not reported as checked', (t) => {
+  const namesOf = (probes: RedisSnapshot['probes']) =>
+    play({ seen: { probes }, ending: 'standby' }).reports?.checks?.map(({ name }) => name);
+  t.true(namesOf(SNAPSHOT.probes)?.includes('has-rights'));
+  t.false(namesOf({ ...SNAPSHOT.probes, rights: undefined })?.includes('has-rights'));
+});

@@ -1,0 +1,22 @@
+// Tests how the answer to INFO is read.
+import test from 'ava';
+import { infoIn } from './redis-info.ts';
+import { FOLLOWER } from './redis-rows.fixture.ts';
+
+test('INFO is read from Redis and Valkey, and other text is none', (t) => {
+  const lines = [
+    'role:master',
+    'slave0:ip=192.0.2.2,port=6379,state=online,offset=480,lag=3',
+    'slave1:ip=2001:db8::3,port=6379,state=wait_bgsave,offset=0,lag=30,type=replica',
+    'master_repl_offset:$(reboot)',
+    'db3:keys=1,expires=0',
+  ];
+  t.like(infoIn(lines.join('\r\n')), {
+    source: undefined,
+    offset: 0n,
+    hasKeys: true,
+    keys: new Map([['db3', 1n]]),
+    replicas: [FOLLOWER, { address: '2001:db8::3', isOnline: false, lag: 30 }],
+  });
+  t.is(infoIn('HTTP/1.1 400 Bad Request'), undefined);
+});
