@@ -9,6 +9,18 @@ export interface Local {
   readonly after: bigint;
 }
 
+/** The transactions in a server's binary log, and those that it has executed for a source. */
+export interface OwnLists {
+  readonly logged: string;
+  readonly applied: string;
+}
+
+export interface PrimaryList {
+  readonly logged: string;
+  /** The server's name in GTIDs. */
+  readonly writer: string;
+}
+
 export interface GtidForm {
   /** One list with all these transactions. It throws on any other text, so the result may be part of a statement. */
   merge(lists: readonly string[], local?: Local): string;
@@ -16,6 +28,8 @@ export interface GtidForm {
   positionOf(list: string, cluster: string): Position;
   /** Whether the server of this name, with the list `whole`, has all transactions of `part`. */
   contains(whole: string, part: string, writer: string): boolean;
+  /** Names what a replica that was made without koi has, and the primary lacks. Empty if there is nothing. */
+  lackedBy(replica: OwnLists, primary: PrimaryList): string;
   /** The highest number that a server has written; 0 if there is none. */
   lastOf(list: string, writer: string): bigint;
   /**

@@ -102,6 +102,8 @@ export const MARIADB_GTIDS: GtidForm = {
   // A copy knows only the last transaction of each domain, so the earlier ones prove nothing.
   contains: (whole, part) => lackedBy(whole, positionList(part)) === '',
 
+  lackedBy: ({ logged, applied }, primary) => lackedBy(primary.logged, `${logged},${applied}`),
+
   lastOf: (list, writer) =>
     highest(gtidsIn(list).flatMap((gtid) => (`${gtid.writer}` === writer ? [gtid.number] : []))),
 

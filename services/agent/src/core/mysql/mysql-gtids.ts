@@ -82,6 +82,13 @@ export const MYSQL_GTIDS: GtidForm = {
     });
   },
 
+  lackedBy({ logged }, primary) {
+    const entries = MYSQL_GTIDS.merge([logged]).split(',');
+    return entries
+      .filter((entry) => !MYSQL_GTIDS.contains(primary.logged, entry, primary.writer))
+      .join();
+  },
+
   lastOf,
 
   hasAnchor: (list) => [...setIn(list).keys()].some((key) => key.startsWith(ANCHOR_START)),

@@ -1,6 +1,14 @@
 // Tables for the evidence on which koi deletes a relay log.
 import test from 'ava';
-import { relayLogFate, relayLogGap } from './relay-log-fate.ts';
+import { MARIADB_GTIDS } from './mariadb-gtids.ts';
+import { MYSQL_GTIDS } from './mysql-gtids.ts';
+import {
+  fateAtPromotion,
+  fateAtReplicaChange,
+  fateAtSourceChange,
+  relayLogFate,
+  relayLogGap,
+} from './relay-log-fate.ts';
 
 const place = { file: 'r.2', offset: 50n };
 
@@ -37,5 +45,54 @@ for (const [title, hasRest, isComplete, blocksFetch, fate] of [
 ] as const) {
   test(`a relay log ${title}: ${fate}`, (t) => {
     t.is(relayLogFate({ hasRest, isComplete, blocksFetch }), fate);
+  });
+}
+
+for (const [title, execution, received, fate] of [
+  ['is executed, and the source has it', 'done', '0-1-8', 'delete'],
+  ['is being executed', 'busy', '0-1-8', 'keep'],
+  ['has more than the source', 'done', '0-1-10', 'keep'],
+  ['has another history than the source', 'done', '0-2-8', 'keep'],
+  ['cannot be executed, and the source has it', 'stuck', '0-1-9', 'refetch'],
+  ['cannot be executed, and is the last copy', 'stuck', '0-1-10', 'keep'],
+] as const) {
+  test(`at a change of the source, a relay log that ${title}: ${fate}`, (t) => {
+    const source = { executed: '0-1-9', writer: '1', isReadOnly: false };
+    t.is(fateAtSourceChange(MARIADB_GTIDS, { execution, received, source }), fate);
+  });
+}
+
+test('only a writable MySQL counts as having its own commits that still wait', (t) => {
+  const writer = '3e11fa47-71ca-11e1-9e33-c80aa9429562';
+  const fates = [false, true].map((isReadOnly) =>
+    fateAtSourceChange(MYSQL_GTIDS, {
+      execution: 'done',
+      received: `${writer}:1-6`,
+      source: { executed: `${writer}:1-5`, writer, isReadOnly },
+    }),
+  );
+  t.deepEqual(fates, ['delete', 'keep']);
+});
+
+for (const [title, executed, isNeeded, fate] of [
+  ['can fetch it again', '0-1-5', false, 'delete'],
+  ['cannot fetch it again', '0-1-5', true, 'keep'],
+  ['has executed more than the primary', '0-1-10', false, 'keep'],
+] as const) {
+  test(`the relay log of a read replica that ${title}: ${fate}`, (t) => {
+    const primary = { logged: '0-1-9', writer: '1' };
+    t.is(fateAtReplicaChange(MARIADB_GTIDS, { executed, primary, isNeeded }), fate);
+  });
+}
+
+for (const [title, execution, needsPosition, fate] of [
+  ['is executed', 'done', true, 'delete'],
+  ['is being executed', 'busy', true, 'wait'],
+  ['is being executed after an accepted loss', 'busy', false, 'wait'],
+  ['cannot be executed', 'stuck', true, 'keep'],
+  ['cannot be executed after an accepted loss', 'stuck', false, 'delete'],
+] as const) {
+  test(`at a promotion, a relay log that ${title}: ${fate}`, (t) => {
+    t.is(fateAtPromotion(execution, needsPosition), fate);
   });
 }

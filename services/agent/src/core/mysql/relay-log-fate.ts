@@ -1,4 +1,5 @@
 // What happens to a standby's relay log. It has commits that the standby has confirmed, and may be their last copy.
+import type { GtidForm, PrimaryList } from './gtid-form.ts';
 
 export interface RelayLogFiles {
   readonly index: string;
@@ -31,4 +32,53 @@ export interface RelayLogFacts {
 export function relayLogFate(facts: RelayLogFacts): 'execute' | 'keep' | 'delete' {
   if (facts.hasRest) return 'execute';
   return facts.isComplete || facts.blocksFetch ? 'delete' : 'keep';
+}
+
+/** How far a standby has got with its relay log. `stuck`: it has stopped with an error. */
+export type Execution = 'done' | 'busy' | 'stuck';
+
+export interface SourceChange {
+  readonly execution: Execution;
+  readonly received: string;
+  /** The next source may be another standby. */
+  readonly source: {
+    readonly executed: string;
+    readonly writer: string;
+    readonly isReadOnly: boolean;
+  };
+}
+
+/** A change of the source deletes the relay log. `refetch`: its rest goes too, and the source has to send it again. */
+export function fateAtSourceChange(
+  gtids: GtidForm,
+  { execution, received, source }: SourceChange,
+): 'keep' | 'delete' | 'refetch' {
+  if (execution === 'busy') return 'keep';
+  const writer = source.isReadOnly ? 'nobody' : source.writer;
+  if (!gtids.contains(source.executed, received, writer)) return 'keep';
+  return execution === 'stuck' ? 'refetch' : 'delete';
+}
+
+export interface ReplicaChange {
+  readonly executed: string;
+  readonly primary: PrimaryList;
+  /** Whether only the relay log has what the server executes next. */
+  readonly isNeeded: boolean;
+}
+
+/** The same for a read replica. It has confirmed nothing, so what it has only received does not count. */
+export function fateAtReplicaChange(
+  gtids: GtidForm,
+  { executed, primary, isNeeded }: ReplicaChange,
+): 'keep' | 'delete' {
+  return gtids.contains(primary.logged, executed, primary.writer) && !isNeeded ? 'delete' : 'keep';
+}
+
+/** `needsPosition` is false after an accepted loss. Only then may a rest go that the server cannot execute. */
+export function fateAtPromotion(
+  execution: Execution,
+  needsPosition: boolean,
+): 'wait' | 'keep' | 'delete' {
+  if (execution === 'busy') return 'wait';
+  return execution === 'stuck' && needsPosition ? 'keep' : 'delete';
 }

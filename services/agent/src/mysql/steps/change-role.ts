@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Confirmers } from '../../core/facts/snapshot.ts';
+import { fateAtPromotion } from '../../core/mysql/relay-log-fate.ts';
 import { newRole } from '../../core/mysql/role-text.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import { Declined, type Task } from '../../io/database.ts';
@@ -62,10 +63,10 @@ export async function promoteServer(server: SqlServer, task: Task): Promise<void
   if (confirmers === undefined || confirmers.needed > 1)
     throw new Declined(`${instance.dialect.name} cannot make commits wait for these hosts in sync`);
   await stopReceiving(server, task);
-  const result = await awaitExecution(instance, assignment.timeLimit / 3, task);
-  if (result === 'busy') throw new Declined('it has not executed all transactions yet');
-  // After an accepted loss koi needs no position.
-  if (result === 'stuck' && assignment.needed !== undefined) {
+  const execution = await awaitExecution(instance, assignment.timeLimit / 3, task);
+  const fate = fateAtPromotion(execution, assignment.needed !== undefined);
+  if (fate === 'wait') throw new Declined('it has not executed all transactions yet');
+  if (fate === 'keep') {
     const why = (await instance.look()).channel?.executeError;
     const remedy = `To lose the rest: koi-admin promote ${assignment.host} --accept-loss`;
     throw new Declined(`it cannot execute all transactions: ${why}. ${remedy}`);

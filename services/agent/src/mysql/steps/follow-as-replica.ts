@@ -1,6 +1,7 @@
 // Makes a read replica follow the primary. No commit depends on it, so it need not execute its relay log first, which
 // would end its delay or its pause: it deletes that log, and fetches the same transactions from the primary.
 import type { Source } from '../../core/facts/snapshot.ts';
+import { fateAtReplicaChange } from '../../core/mysql/relay-log-fate.ts';
 import type { Task } from '../../io/database.ts';
 import { isPaused, notePause } from '../server/replay-pause.ts';
 import type { Look } from '../server/server-look.ts';
@@ -49,8 +50,8 @@ export async function connectAsReplica(
   const { run, dialect, delay } = instance;
   const [look, primary] = [await instance.look(), await instance.lookAtPeer(host)];
   const { executed } = instance.progressOf(look);
-  if (!instance.contains(primary.logged, executed, primary.writer)) return;
-  if (await needsRelayLog(server, look, host)) return;
+  const isNeeded = await needsRelayLog(server, look, host);
+  if (fateAtReplicaChange(dialect.gtids, { executed, primary, isNeeded }) === 'keep') return;
   const failure = look.channel?.executeError;
   if (failure !== undefined) {
     task.say(`cannot execute its relay log, and fetches it from ${host} again: ${failure}`);

@@ -2,6 +2,7 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Source } from '../../core/facts/snapshot.ts';
+import { fateAtSourceChange } from '../../core/mysql/relay-log-fate.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
@@ -54,13 +55,18 @@ async function connectTo(
   const { instance } = server;
   const { run, dialect } = instance;
   await stopReceiving(server, task);
-  const result = await awaitExecution(instance, briefly, task);
-  if (result === 'busy') return false;
+  const execution = await awaitExecution(instance, briefly, task);
+  // The source need not be asked yet.
+  if (execution === 'busy') return false;
   const [look, source] = [await instance.look(), await instance.lookAtPeer(host)];
   const { executed, received } = instance.progressOf(look);
-  const writer = source.isReadOnly ? undefined : source.writer;
-  if (!instance.contains(instance.progressOfPeer(source).executed, received, writer)) return false;
-  if (result === 'stuck') {
+  const fate = fateAtSourceChange(dialect.gtids, {
+    execution,
+    received,
+    source: { ...source, executed: instance.progressOfPeer(source).executed },
+  });
+  if (fate === 'keep') return false;
+  if (fate === 'refetch') {
     task.say(
       `cannot execute its relay log, and fetches it from ${host} again: ${look.channel?.executeError}`,
     );

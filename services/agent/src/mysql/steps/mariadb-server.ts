@@ -5,12 +5,12 @@ import { basename } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { isNamedReplica } from '../../core/facts/read-replica.ts';
+import { logStartOfAdopted, resetsLogAtPromotion } from '../../core/mysql/binary-log-fate.ts';
 import {
   ANCHOR_DOMAIN,
   gtidText,
   hasPassed,
   hasPassedAll,
-  lackedBy,
   MARIADB_GTIDS,
   positionList,
   primaryId,
@@ -97,20 +97,12 @@ export class MariadbServer implements SqlServer {
     return work();
   }
 
-  lackedBy({ logged, applied }: Look, primary: Look): string {
-    return lackedBy(primary.logged, `${logged},${applied}`);
-  }
-
   /** The position of such data is not in their own binary log. */
   async adoptData(from: 'copy' | 'replica'): Promise<void> {
     const { instance } = this;
     const file = positionFileIn(instance.data);
-    const { logged, applied } = await instance.look();
-    const noted = textOf(file)?.split('\t')[2];
-    // The file is gone if this step was interrupted at its end. A replica may have one from the day when it was made.
-    await this.#beginBinaryLog(
-      MARIADB_GTIDS.merge(from === 'copy' && noted ? [noted] : [logged, applied]),
-    );
+    const look = await instance.look();
+    await this.#beginBinaryLog(logStartOfAdopted(from, textOf(file), look));
     if (from === 'copy') await rm(file, { force: true });
   }
 
@@ -235,8 +227,7 @@ export class MariadbServer implements SqlServer {
   async beginHistory(executed: string, isFirst: boolean): Promise<void> {
     const { instance } = this;
     const look = await instance.look();
-    // Somebody has reset this standby's binary log.
-    if (!isFirst && !instance.contains(look.logged, executed)) await this.#beginBinaryLog(executed);
+    if (resetsLogAtPromotion(look.logged, executed, isFirst)) await this.#beginBinaryLog(executed);
     await instance.execute([`set global server_id = ${primaryId(instance.assignment.epoch)}`]);
     // Otherwise the last transaction would be one that this server leaves out as a standby.
     const hasOwnLast =

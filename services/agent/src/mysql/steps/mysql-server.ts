@@ -137,13 +137,6 @@ export class MysqlServer implements SqlServer {
     }
   }
 
-  lackedBy({ logged }: Look, primary: Look): string {
-    const entries = MYSQL_GTIDS.merge([logged]).split(',');
-    return entries
-      .filter((entry) => !MYSQL_GTIDS.contains(primary.logged, entry, primary.writer))
-      .join();
-  }
-
   async adoptData(): Promise<void> {}
 
   fetchCopy(host: string, directory: string, task: JobTask): Promise<void> {

@@ -1,6 +1,7 @@
 // A standby confirms a commit when it is in its relay log, and a change of the source deletes that. So it first stops
 // receiving, and executes the rest.
 import type { Duration } from '@koi/lib/base/time';
+import type { Execution } from '../../core/mysql/relay-log-fate.ts';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, now } from '../../io/waiting.ts';
 import type { Look } from '../server/server-look.ts';
@@ -50,13 +51,13 @@ export async function stopReceiving(server: SqlServer, task: Task): Promise<void
     await server.executeRelayLog(look, task);
 }
 
-/** `stuck`: with an error. A dump that holds the execution up is ended. */
+/** A dump that holds the execution up is ended. */
 export async function awaitExecution(
   instance: SqlInstance,
   limit: Duration,
   task: Task,
-): Promise<'done' | 'busy' | 'stuck'> {
-  let result: 'done' | 'busy' | 'stuck' = 'busy';
+): Promise<Execution> {
+  let result: Execution = 'busy';
   let unblockAt = now() + unblockEvery;
   const isOver = async () => {
     const look = await instance.look();

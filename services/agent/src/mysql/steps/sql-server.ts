@@ -35,9 +35,7 @@ export interface SqlServer {
   /** Runs `work`, which changes accounts, also on a standby. */
   withAccounts(work: () => Promise<void>): Promise<void>;
 
-  /** Names what a replica that was made without koi has, and the primary lacks. Empty if there is nothing. */
-  lackedBy(look: Look, primary: Look): string;
-  /** Prepares a server that runs for the first time with a copy, or with the data of such a replica. */
+  /** Prepares a server that runs for the first time with a copy, or with the data of a replica made without koi. */
   adoptData(from: 'copy' | 'replica'): Promise<void>;
   /** Puts a complete copy of the primary's data into an absent directory. */
   fetchCopy(host: string, directory: string, task: JobTask): Promise<void>;

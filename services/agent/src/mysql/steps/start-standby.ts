@@ -1,5 +1,6 @@
 // Starts the server with the cluster's data, or with those of a replica that was made without koi.
 import type { Duration } from '@koi/lib/base/time';
+import { adoptionOf, mayTakeBack } from '../../core/mysql/binary-log-fate.ts';
 import { newRole } from '../../core/mysql/role-text.ts';
 import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
@@ -18,13 +19,13 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   const { instance } = server;
   await pause(instance.crashes.delay, task.signal);
   await removeTree(newCopyIn(instance.data));
-  const { role, source } = instance.role ?? {};
-  // An old primary may have commits that nobody has confirmed. MariaDB can take them back, and sometimes confirmed
-  // ones too: so another primary must have those, and this host is not whole until it has fetched them.
+  const role = instance.role?.role;
   const { master } = instance.assignment;
-  const mayTakeBack = role === 'primary' && source === '' && instance.dialect.name === 'MariaDB';
-  const takesBack = mayTakeBack && (await askPrimary(instance, 0, task)).primary !== undefined;
+  const takesBack =
+    mayTakeBack(instance.dialect.name, instance.role) &&
+    (await askPrimary(instance, 0, task)).primary !== undefined;
   if (takesBack) {
+    // It is not whole until it has fetched the confirmed ones from that primary.
     instance.run.remove('whole');
     await instance.changeRole({ source: master?.name ?? '' });
   }
@@ -48,10 +49,10 @@ async function objectionTo(server: SqlServer, task: Task): Promise<string | unde
   if (primary === undefined)
     return `koi cannot compare ${data} with the primary yet: ${detail ?? 'it is read-only'}`;
   const remedy = 'move its data away to get a copy';
-  if (dialect.gtids.merge([look.logged, look.applied]) === '')
-    return `the replica in ${data} has no GTIDs: ${remedy}`;
-  const lacked = server.lackedBy(look, primary);
-  if (lacked === '') return undefined;
+  const adoption = adoptionOf(dialect.gtids, look, primary);
+  if (adoption.kind === 'adopt') return undefined;
+  if (adoption.kind === 'no-gtids') return `the replica in ${data} has no GTIDs: ${remedy}`;
+  const { lacked } = adoption;
   return `the replica in ${data} has changes that ${assignment.master?.name} does not have (${lacked}): ${remedy}`;
 }
 

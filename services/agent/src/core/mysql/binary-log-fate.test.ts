@@ -1,0 +1,71 @@
+// Tables for the evidence on which koi resets a binary log.
+import test from 'ava';
+import {
+  adoptionOf,
+  logStartOfAdopted,
+  mayTakeBack,
+  resetsLogAtPromotion,
+} from './binary-log-fate.ts';
+import { MARIADB_GTIDS } from './mariadb-gtids.ts';
+import { MYSQL_GTIDS } from './mysql-gtids.ts';
+
+for (const [title, logged, applied, adoption] of [
+  ['is behind', '0-1-5', '0-1-5', { kind: 'adopt' }],
+  ['logs nothing', '', '0-1-9', { kind: 'adopt' }],
+  ['has no GTIDs', '', '', { kind: 'no-gtids' }],
+  ['has executed more', '', '0-1-10', { kind: 'ahead', lacked: '0-1-10' }],
+  ['has an old write of its own', '0-2-3,0-1-9', '0-1-9', { kind: 'ahead', lacked: '0-2-3' }],
+] as const) {
+  test(`a MariaDB replica that ${title}: ${adoption.kind}`, (t) => {
+    const primary = { logged: '0-1-9', writer: '1' };
+    t.deepEqual(adoptionOf(MARIADB_GTIDS, { logged, applied }, primary), adoption);
+  });
+}
+
+const ONE = '3e11fa47-71ca-11e1-9e33-c80aa9429561';
+const TWO = '3e11fa47-71ca-11e1-9e33-c80aa9429562';
+
+for (const [title, logged, adoption] of [
+  ['is behind', `${ONE}:1-5`, { kind: 'adopt' }],
+  ['has a commit that still waits on the primary', `${ONE}:1-10`, { kind: 'adopt' }],
+  ['has no GTIDs', '', { kind: 'no-gtids' }],
+  ['has writes of its own', `${ONE}:1-5,${TWO}:1-2`, { kind: 'ahead', lacked: `${TWO}:1-2` }],
+] as const) {
+  test(`a MySQL replica that ${title}: ${adoption.kind}`, (t) => {
+    const primary = { logged: `${ONE}:1-9`, writer: ONE };
+    t.deepEqual(adoptionOf(MYSQL_GTIDS, { logged, applied: '' }, primary), adoption);
+  });
+}
+
+for (const [title, from, note, start] of [
+  ['a copy', 'copy', 'log.000002\t340\t0-1-7\n', '0-1-7'],
+  ['a copy whose note is gone', 'copy', undefined, '0-1-9'],
+  ['a replica with an old note', 'replica', 'log.000002\t340\t0-1-7\n', '0-1-9'],
+] as const) {
+  test(`the new binary log of ${title} begins at ${start}`, (t) => {
+    t.is(logStartOfAdopted(from, note, { logged: '0-1-2', applied: '0-1-9' }), start);
+  });
+}
+
+for (const [title, logged, isFirst, resets] of [
+  ['has all transactions', '0-1-9', false, false],
+  ['somebody has reset', '', false, true],
+  ['lacks the last transaction', '0-1-8', false, true],
+  ['belongs to the first primary', '', true, false],
+] as const) {
+  test(`a promotion ${resets ? 'resets' : 'keeps'} a binary log that ${title}`, (t) => {
+    t.is(resetsLogAtPromotion(logged, '0-1-9', isFirst), resets);
+  });
+}
+
+for (const [title, database, last, may] of [
+  ['an old MariaDB primary', 'MariaDB', { role: 'primary', source: '' }, true],
+  ['one that has followed since', 'MariaDB', { role: 'primary', source: 'b' }, false],
+  ['a standby', 'MariaDB', { role: 'standby', source: '' }, false],
+  ['a server without a role', 'MariaDB', undefined, false],
+  ['an old MySQL primary', 'MySQL', { role: 'primary', source: '' }, false],
+] as const) {
+  test(`${title} ${may ? 'may take' : 'takes no'} commits back`, (t) => {
+    t.is(mayTakeBack(database, last), may);
+  });
+}

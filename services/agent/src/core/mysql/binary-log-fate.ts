@@ -1,0 +1,45 @@
+// When a server's binary log begins anew or loses its end. Only MariaDB needs that: MySQL's log stays as it is.
+import type { GtidForm, OwnLists, PrimaryList } from './gtid-form.ts';
+import { MARIADB_GTIDS } from './mariadb-gtids.ts';
+
+export type Adoption =
+  | { readonly kind: 'adopt' }
+  | { readonly kind: 'no-gtids' }
+  | { readonly kind: 'ahead'; readonly lacked: string };
+
+/** A replica that was made without koi loses its relay log, and in MariaDB its binary log. */
+export function adoptionOf(gtids: GtidForm, replica: OwnLists, primary: PrimaryList): Adoption {
+  if (gtids.merge([replica.logged, replica.applied]) === '') return { kind: 'no-gtids' };
+  const lacked = gtids.lackedBy(replica, primary);
+  return lacked === '' ? { kind: 'adopt' } : { kind: 'ahead', lacked };
+}
+
+/**
+ * The position with which the new log of such a replica begins, or that of a copy. `note` is the text of the file in
+ * which the backup has its position. It is gone if the step was interrupted at its end, and a replica may have one from
+ * the day when it was made.
+ */
+export function logStartOfAdopted(
+  from: 'copy' | 'replica',
+  note: string | undefined,
+  { logged, applied }: OwnLists,
+): string {
+  const noted = note?.split('\t')[2];
+  return MARIADB_GTIDS.merge(from === 'copy' && noted ? [noted] : [logged, applied]);
+}
+
+/** A log that lacks executed transactions was reset by somebody. The first primary always keeps its log. */
+export function resetsLogAtPromotion(logged: string, executed: string, isFirst: boolean): boolean {
+  return !isFirst && !MARIADB_GTIDS.contains(logged, executed, 'nobody');
+}
+
+/**
+ * An old primary may have commits that nobody has confirmed. At its start MariaDB can take them back, and sometimes
+ * confirmed ones too: so it does that only if another primary takes writes.
+ */
+export function mayTakeBack(
+  database: string,
+  last: { readonly role: string; readonly source: string } | undefined,
+): boolean {
+  return database === 'MariaDB' && last?.role === 'primary' && last.source === '';
+}
