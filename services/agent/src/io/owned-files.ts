@@ -12,6 +12,9 @@ import {
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { syncPath } from '@koi/lib/base/sync-path';
+
+export { syncPath };
 
 function isAbsent(error: unknown): boolean {
   return hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR');
@@ -64,11 +67,6 @@ export function writtenAt(file: string): number {
 export function replaceText(file: string, text: string, mode = 0o666): void {
   writeFileSync(`${file}.new`, text, { mode });
   renameSync(`${file}.new`, file);
-}
-
-export async function syncPath(path: string): Promise<void> {
-  await using handle = await open(path, 'r');
-  await handle.sync();
 }
 
 export async function writeSynced(
