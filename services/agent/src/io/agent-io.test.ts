@@ -6,6 +6,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -94,6 +95,16 @@ test('a copy replaces only the spare files, and fills a directory that stays', a
   await placeCopy(data, 'LAST', ['wal/old']);
   const left = readdirSync(data, { recursive: true }).toSorted();
   t.deepEqual(left, ['LAST', 'key', 'wal', 'wal/archive', 'wal/new']);
+});
+
+test('a link stays if the copy has an empty directory of its name', async (t) => {
+  const data = directoryFor(t);
+  mkdirSync(join(data, 'koi.new/dumps'), { recursive: true });
+  symlinkSync(directoryFor(t), join(data, 'dumps'));
+  writeFileSync(join(data, 'dumps/monday'), 'rows');
+  await placeCopy(data, 'LAST', []);
+  t.deepEqual(readdirSync(data), ['dumps']);
+  t.is(readFileSync(join(data, 'dumps/monday'), 'utf8'), 'rows');
 });
 
 test("somebody's draft of a file stays when koi rewrites the file", async (t) => {

@@ -5,7 +5,7 @@ import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Task } from './database.ts';
-import { namesIn } from './owned-files.ts';
+import { namesIn, syncPath } from './owned-files.ts';
 import { outputOf, runProgram } from './programs.ts';
 
 /** The names of a copy while it is made, while the old files are removed, and while its own are moved up. */
@@ -75,27 +75,43 @@ export function waitingCopyIn(data: string): string | undefined {
   return [NEW, COPY].map((name) => join(data, name)).find((path) => existsSync(path));
 }
 
-/** A directory of the old data is still there if something in it stays. */
+/** A directory of the old data is still there if something in it stays. A link stays if the copy has nothing for it. */
 async function moveEntry(from: string, to: string): Promise<void> {
-  if (!lstatSync(to, { throwIfNoEntry: false })?.isDirectory()) return await rename(from, to);
+  const old = lstatSync(to, { throwIfNoEntry: false });
+  const keepsLink =
+    old?.isSymbolicLink() && lstatSync(from).isDirectory() && namesIn(from).length === 0;
+  if (!old?.isDirectory() && !keepsLink) return await rename(from, to);
   for (const name of namesIn(from)) await moveEntry(join(from, name), join(to, name));
   await rmdir(from);
 }
 
-/**
- * Continues after a crash at any point. `lastFile` goes first and comes last: no server starts without it. Of the old
- * files only `spare` are removed, which are relative to `data`.
- */
+/** Of the old files only `spare` are removed, which are relative to `data`. */
 export async function placeCopy(
   data: string,
   lastFile: string,
   spare: readonly string[] = oldNamesIn(data),
 ): Promise<void> {
+  await placeCopyAfter(data, lastFile, async () => {
+    await rm(join(data, lastFile), { force: true });
+    for (const path of spare) await removeTree(join(data, path));
+  });
+}
+
+/**
+ * Continues after a crash at any point. No server starts without `lastFile`: so `removeOld` has to remove it first, and
+ * it comes last.
+ */
+export async function placeCopyAfter(
+  data: string,
+  lastFile: string,
+  removeOld: (copy: string) => Promise<void>,
+): Promise<void> {
   const [copy, rest] = [join(data, COPY), join(data, REST)];
   if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), copy);
   if (existsSync(copy)) {
-    await rm(join(data, lastFile), { force: true });
-    for (const path of spare) await removeTree(join(data, path));
+    // The name shows that the copy is complete, so it is on disk before anything goes.
+    await syncPath(data);
+    await removeOld(copy);
     await rename(copy, rest);
   }
   for (const name of namesIn(rest)) {

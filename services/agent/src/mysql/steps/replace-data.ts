@@ -1,22 +1,18 @@
 // Puts a complete copy in the place of the server's old files, and leaves all other files where they are. It
 // continues after a crash at any point.
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
-import { copyFile, link, rename, rmdir } from 'node:fs/promises';
+import { copyFile, link, rename } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { systemFilesIn } from '../../core/mysql/server-options.ts';
-import { newCopyIn, placeCopy, removeTree } from '../../io/data-directory.ts';
+import { newCopyIn, placeCopyAfter, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
-import { namesIn, removeDurably, syncPath, writtenAt } from '../../io/owned-files.ts';
+import { namesIn, removeDurably, writtenAt } from '../../io/owned-files.ts';
 import { filesInIndex } from '../server/data-facts.ts';
 import { hasLocalWrites } from '../server/local-writes.ts';
 import { binaryIndexesOf, type Layout, replacementBy } from '../server/replaced-files.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { askPlaces, optionsOf, sqlPlacesIn } from '../server/sql-places.ts';
-
-/** The names that `placeCopy` gives a copy while the old files are removed, and while its own are moved up. */
-const COPY = 'koi.copy';
-const REST = 'koi.rest';
 
 /** koi notices a write to a standby within seconds, but each restart since then has begun another log. */
 const RECENT_LOGS = 10;
@@ -69,9 +65,14 @@ function listed(names: readonly string[]): string {
   return `${names.slice(0, 20).join(', ')}${more}`;
 }
 
-async function removeSpare(layout: Layout, lastFile: string, task: Task): Promise<void> {
+async function removeSpare(
+  copy: string,
+  layout: Layout,
+  lastFile: string,
+  task: Task,
+): Promise<void> {
   const { data } = layout.places;
-  const { spare, staying, hidden, logs } = replacementBy(join(data, COPY), layout);
+  const { spare, staying, hidden, logs } = replacementBy(copy, layout);
   const paths = spare.map((name) => join(data, name));
   const all = [...new Set([...paths, ...logs])];
   const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
@@ -93,27 +94,9 @@ async function removeSpare(layout: Layout, lastFile: string, task: Task): Promis
   }
 }
 
-/** A directory that has stayed gets the files that the copy has under its name. */
-async function fillDirectories(data: string): Promise<void> {
-  for (const name of namesIn(join(data, REST))) {
-    const [from, to] = [join(data, REST, name), join(data, name)];
-    if (!lstatSync(from).isDirectory() || !lstatSync(to, { throwIfNoEntry: false })) continue;
-    for (const file of namesIn(from)) await rename(join(from, file), join(to, file));
-    await rmdir(from);
-  }
-}
-
 export async function replaceData(layout: Layout, task: Task): Promise<void> {
   const { data } = layout.places;
   // No server starts without it.
   const lastFile = basename(systemFilesIn(layout.options)[0] ?? '');
-  if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), join(data, COPY));
-  if (existsSync(join(data, COPY))) {
-    await syncPath(data);
-    await removeSpare(layout, lastFile, task);
-    await rename(join(data, COPY), join(data, REST));
-  }
-  await fillDirectories(data);
-  // It finds nothing more to remove.
-  await placeCopy(data, lastFile);
+  await placeCopyAfter(data, lastFile, (copy) => removeSpare(copy, layout, lastFile, task));
 }
