@@ -1,7 +1,7 @@
 // Tests that root follows no link that another user can make: in scripts, in koi's programs, and in root's steps.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -93,6 +93,34 @@ asRoot('root makes a data directory only where its own files say so', (t) => {
   t.false(makes('private', 'private', 'private/key'), 'it has files of root');
   t.true(makes('data', 'private', 'private/key'));
   t.is(statSync(join(folder, 'data')).uid, 1);
+});
+
+asRoot("MariaDB's and MySQL's data may be where any usual spelling of datadir leads", (t) => {
+  const folder = folderFor(t);
+  // As the real ones, MariaDB's knows the groups of its server, and MySQL's tells its version.
+  const printer = `#!/bin/sh
+    case "$*" in
+      --version) echo 'my_print_defaults  Ver 8.4.3 for Linux' ;;
+      *--mysqld* | *mysqld-8.4*) echo "$OPTION" ;;
+    esac`;
+  writeFileSync(join(folder, 'my_print_defaults'), printer, { mode: 0o755 });
+  for (const [option, data, isAllowed] of [
+    ['--datadir=@/data//', 'data', true],
+    ['--loose-datadir=@/data', 'data', true],
+    ['--DataDir=@/data', 'data', true],
+    ['--loose_datadir=@/data/', 'data', true],
+    ['--datadir=@/link/data', 'private/data', true],
+    ['--datadir=@/link', 'link', true],
+    ['--datadir=@/home/link/data', 'private/data', false],
+    ['--datadir=@/data', 'data/below', false],
+    ['--tmpdir=@/data', 'data', false],
+  ] as const) {
+    for (const database of ['mariadb', 'mysql']) {
+      const settings = { database, KOI_SET_PROGRAMS: folder, OPTION: option.replace('@', folder) };
+      const { status } = inScript('may_hold_data "$1"', [join(folder, data)], settings);
+      t.is(status === 0, isAllowed, `${database}: ${option} for ${data}`);
+    }
+  }
 });
 
 asRoot("PostgreSQL's data may be where its unit says, with or without a last slash", (t) => {

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { placeCopy } from './data-directory.ts';
+import { futureRealPathOf, placeCopy } from './data-directory.ts';
 import { markIn } from './mark-file.ts';
 import { replaceDurably } from './owned-files.ts';
 import { runProgram } from './programs.ts';
@@ -105,6 +105,12 @@ test('a link stays if the copy has an empty directory of its name', async (t) =>
   await placeCopy(data, 'LAST', []);
   t.deepEqual(readdirSync(data), ['dumps']);
   t.is(readFileSync(join(data, 'dumps/monday'), 'utf8'), 'rows');
+});
+
+test('the place of a directory that does not exist yet has no link', (t) => {
+  const [folder, disk] = [directoryFor(t), directoryFor(t)];
+  symlinkSync(disk, join(folder, 'link'));
+  t.is(futureRealPathOf(`${folder}/link//./mysql/data`), join(disk, 'mysql/data'));
 });
 
 test("somebody's draft of a file stays when koi rewrites the file", async (t) => {

@@ -2,7 +2,7 @@
 // mount point stays one.
 import { existsSync, lstatSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Task } from './database.ts';
 import { namesIn, syncPath } from './owned-files.ts';
@@ -33,6 +33,12 @@ export function realPathOf(path: string): string {
 
 export function nearestExisting(path: string): string {
   return existsSync(path) ? path : nearestExisting(dirname(path));
+}
+
+/** The path without links, also if its last parts do not exist yet. */
+export function futureRealPathOf(path: string): string {
+  const existing = nearestExisting(path);
+  return join(realpathSync(existing), relative(existing, path));
 }
 
 /** Writes everything to the disks that have these paths, or had them. That is quicker than a sync of each file. */

@@ -4,7 +4,7 @@ import type { Assignment } from '../core/facts/agent-assignment.ts';
 import type { Mark, Snapshot } from '../core/facts/snapshot.ts';
 import type { Step } from '../core/facts/step.ts';
 import { newRole, withMark } from '../core/mysql/role-text.ts';
-import { makeDirectory } from '../io/data-directory.ts';
+import { futureRealPathOf, makeDirectory } from '../io/data-directory.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import type { Environment } from '../io/stub-link.ts';
 import { wasReplica } from './server/data-facts.ts';
@@ -153,7 +153,8 @@ class SqlDatabase implements Database {
         return;
       case 'begin-repair':
         await endAllServers(instance, task);
-        await makeDirectory(instance.data, task);
+        // Root may have to make it, and takes no path with a link.
+        await makeDirectory(futureRealPathOf(instance.data), task);
         return instance.repair.begin('waits for the master', (job) => copyPrimary(server, job));
       case 'end-jobs':
         return void (await Promise.all([instance.repair.end(), instance.sending.end()]));
