@@ -65,6 +65,11 @@ export class RunDirectory {
   }
 }
 
+/** Whether koi has given a directory this name: the UUID of a process, and a number. */
+export function isRunName(name: string): boolean {
+  return /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+$/.test(name);
+}
+
 export class RunDirectories {
   readonly #directory: string;
   /** Run numbers may repeat after a record was lost, so a random part is added. */
@@ -95,15 +100,17 @@ export class RunDirectories {
 
   /** The orders that earlier processes have left. Incomplete ones are removed. */
   found(): readonly RunDirectory[] {
-    return readdirSync(this.#directory).flatMap((name) => {
-      const path = join(this.#directory, name);
-      try {
-        return [new RunDirectory(path, JSON.parse(readFileSync(join(path, 'order'), 'utf8')))];
-      } catch {
-        // The process was killed before it gave this order to a wrapper.
-        rmSync(path, { recursive: true, force: true });
-        return [];
-      }
-    });
+    return readdirSync(this.#directory)
+      .filter(isRunName)
+      .flatMap((name) => {
+        const path = join(this.#directory, name);
+        try {
+          return [new RunDirectory(path, JSON.parse(readFileSync(join(path, 'order'), 'utf8')))];
+        } catch {
+          // The process was killed before it gave this order to a wrapper.
+          rmSync(path, { recursive: true, force: true });
+          return [];
+        }
+      });
   }
 }

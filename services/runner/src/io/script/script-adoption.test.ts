@@ -1,6 +1,7 @@
 // Tests that scripts survive the end of koi-runner, and that the next one takes them over with their exit code,
 // time limit and output.
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -153,7 +154,7 @@ test('the end of a script without any files is unknown', async (t) => {
 test('an order that no wrapper has followed is cancelled', async (t) => {
   const stage = await Stage.open(t);
   const { stateDirectory } = stage;
-  const runs = new RunDirectories(join(stateDirectory, 'runs'), 'earlier');
+  const runs = new RunDirectories(join(stateDirectory, 'runs'), randomUUID());
   const place = { directory: '/', file: '/bin/true', kind: 'directory' } as const;
   const left = runs.create(
     { ...HANGS, ...place, timeout: 1_000, deadline: uptime() + 1_000 },
@@ -230,13 +231,14 @@ test('files from an earlier boot are removed', async (t) => {
   await stage.until('its end', () => (isRunning(id) ? undefined : true));
 });
 
-test('orders are removed after their end, and unknown files at the next start', async (t) => {
+test('orders are removed after their end, and incomplete ones at the next start', async (t) => {
   const stage = await Stage.open(t);
   const runs = join(stage.stateDirectory, 'runs');
   await stage.ended(stage.run('fails', 'start'));
   t.deepEqual(readdirSync(runs), []);
   stage.scripts.detach();
-  writeFileSync(join(runs, 'nonsense'), '');
+  mkdirSync(join(runs, `${randomUUID()}-1`));
+  writeFileSync(join(runs, 'notes'), '');
   stage.succeed([]);
-  t.false(existsSync(join(runs, 'nonsense')));
+  t.deepEqual(readdirSync(runs), ['notes']);
 });

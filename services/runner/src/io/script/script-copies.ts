@@ -1,6 +1,6 @@
 // Keeps a copy of the scripts that services have of their own, so that a service can still be demoted and stopped when
 // somebody has removed it from the services directory.
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { copyFile, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
@@ -14,6 +14,16 @@ import { quoteForShell } from './script-wrapper.ts';
 /** The state directory is in memory. Larger files are no scripts. */
 const FILE_BYTES_MAX = 256 * 1024;
 const FILES_MAX = 64;
+
+/** An empty file in each copy. Those of earlier releases have only their starters. */
+const MARK = '.koi-copy';
+
+/** Whether koi has made this directory, or nothing is lost with it. */
+export function isCopyDirectory(path: string): boolean {
+  if (!lstatSync(path).isDirectory()) return false;
+  const names = readdirSync(path);
+  return names.length === 0 || names.some((name) => name === MARK || name.endsWith(starterOf('')));
+}
 
 export class ScriptCopies {
   readonly #directory: string;
@@ -66,8 +76,11 @@ export class ScriptCopies {
     if (version === (this.#copied.get(entry.name) ?? 'unknown')) return;
     const target = this.#directoryOf(entry.name);
     const next = `${target}.new`;
+    const foreign = [target, next].find((path) => existsSync(path) && !isCopyDirectory(path));
+    if (foreign !== undefined) throw new Error(`${foreign} is not as koi leaves it: move it away`);
     await rm(next, { recursive: true, force: true });
     await mkdir(next, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    await writeFile(join(next, MARK), '');
     for (const { path } of files) {
       const copy = join(next, basename(path));
       await copyFile(path, copy);

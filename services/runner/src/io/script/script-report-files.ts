@@ -3,6 +3,7 @@
 // script, the kernel reports the new file at once.
 import {
   type FSWatcher,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -29,6 +30,12 @@ const ASK = 'ask';
 
 /** Scripts only append to this file if it exists, so they need no process to create it with the right mode. */
 const HEALTH = 'health';
+
+/** A request for a status is an empty file. */
+export function isRequest(path: string): boolean {
+  const status = lstatSync(path, { throwIfNoEntry: false });
+  return status?.isFile() === true && status.size === 0;
+}
 
 export class ScriptReportFiles {
   readonly #directory: string;
@@ -105,6 +112,7 @@ export class ScriptReportFiles {
     const directory = join(this.#directory, ASK);
     const look = (): void => {
       for (const name of namesIn(directory)) {
+        if (!isRequest(join(directory, name))) continue;
         rmSync(join(directory, name), { force: true });
         const service = this.#names.get(name);
         if (service !== undefined) onAsk(service);

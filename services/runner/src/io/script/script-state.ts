@@ -1,16 +1,16 @@
 // Opens everything that running scripts need in the state directory and on the host: FIFOs for their output,
 // records of running scripts, cgroups, and waiting wrappers.
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
-import { readBootId } from '@koi/lib/loop/uptime';
 import { CgroupTrees } from '../process/cgroup.ts';
 import { openCgroupPlace } from '../process/cgroup-place.ts';
 import { GroupTrees, type ProcessTrees } from '../process/process-tree.ts';
-import { readText, writeText } from '../process/text-file.ts';
+import { readText } from '../process/text-file.ts';
+import { removeEarlierBoot } from './earlier-boot.ts';
 import { RunDirectories } from './run-directory.ts';
 import { ScriptCopies } from './script-copies.ts';
 import { ServiceOutput } from './script-output.ts';
@@ -39,24 +39,13 @@ export function openScriptState(options: ScriptStateOptions) {
   const { stateDirectory, log, home = stateDirectory } = options;
   const path = (name: string): string => join(stateDirectory, name);
   mkdirSync(stateDirectory, { recursive: true, mode: STATE_DIRECTORY_MODE });
-  removeEarlierBoot(stateDirectory);
+  removeEarlierBoot(stateDirectory, log);
   const output = new ServiceOutput(path('output'), log);
   const runs = new RunDirectories(path('runs'), randomUUID());
   const trees = openTrees(options, join(home, 'groups'));
   const wrappers = new WrapperPool(installWrapper(stateDirectory), trees);
   const copies = new ScriptCopies(path('copies'), log);
   return { output, runs, trees, wrappers, copies, reportFiles: new ScriptReportFiles(home) };
-}
-
-/** Removes the files of an earlier boot, because none of their processes still runs. */
-function removeEarlierBoot(stateDirectory: string): void {
-  const file = join(stateDirectory, 'boot');
-  const boot = readBootId();
-  if (readText(file).trim() === boot) return;
-  for (const name of ['cgroup', 'copies', 'deadman', 'fifos', 'groups', 'output', 'runs', 'tell']) {
-    rmSync(join(stateDirectory, name), { recursive: true, force: true });
-  }
-  writeText(file, `${boot}\n`);
 }
 
 function openTrees(options: ScriptStateOptions, groups: string): ProcessTrees {

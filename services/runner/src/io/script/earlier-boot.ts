@@ -1,0 +1,88 @@
+// Removes the files of an earlier boot from the state directory, because none of their processes still runs. An
+// administrator may have chosen a directory with files of its own, so a name alone proves nothing.
+import { lstatSync, readdirSync, rmdirSync, rmSync, type Stats, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { SentenceLog } from '@koi/lib/log/log-throttle';
+import { readBootId } from '@koi/lib/loop/uptime';
+import { readText, writeText } from '../process/text-file.ts';
+import { isRunName } from './run-directory.ts';
+import { isCopyDirectory } from './script-copies.ts';
+import { isRequest } from './script-report-files.ts';
+
+/** koi's files of one line are far smaller, and so are its lists of processes. */
+const BYTES_MAX = 65_536;
+
+/** koi has to write these files. */
+const FILES = { boot: /^[\w-]*\n?$/, cgroup: /^(\/.*\n)?$/ };
+
+const OF_DEADMAN = /^(lease|watch|runner|pid|result|new-lock|lock\.\d+|job\..+)(\.new)?$/;
+
+/** The reports of releases that did not create the file `health` for each service. */
+const REPORT =
+  /^\.?(begun|cgroups|data|declined|pending|replication|rest|until|value)(\.\d+|\.new)?$/;
+
+function hasText(path: string, status: Stats, form: RegExp): boolean {
+  // After a power cut, a file that was not synced may have zeros.
+  return (
+    status.isFile() && status.size <= BYTES_MAX && form.test(readText(path).replaceAll('\0', ''))
+  );
+}
+
+function isReportDirectory(path: string): boolean {
+  const names = readdirSync(path);
+  if (basename(path) === 'ask') return names.every((name) => isRequest(join(path, name)));
+  return names.includes('health') || names.every((name) => REPORT.test(name));
+}
+
+/** For each of koi's directories: whether koi has made an entry in it. */
+const DIRECTORIES: Readonly<Record<string, (path: string, status: Stats) => boolean>> = {
+  copies: (path) => isCopyDirectory(path),
+  deadman: (path, status) => !status.isDirectory() && OF_DEADMAN.test(basename(path)),
+  fifos: (_, status) => status.isFIFO(),
+  groups: (path, status) => hasText(path, status, /^(\d+ \d+\n)*$/),
+  output: (_, status) => status.isFIFO(),
+  runs: (path, status) => status.isDirectory() && isRunName(basename(path)),
+  tell: (path, status) => status.isDirectory() && isReportDirectory(path),
+};
+
+/** Returns the paths that stay. */
+function clear(
+  directory: string,
+  isOwn: (path: string, status: Stats) => boolean,
+): readonly string[] {
+  const status = statSync(directory, { throwIfNoEntry: false });
+  if (status === undefined) return [];
+  if (!status.isDirectory()) return [directory];
+  const staying: string[] = [];
+  for (const path of readdirSync(directory).map((name) => join(directory, name))) {
+    if (isOwn(path, lstatSync(path))) rmSync(path, { recursive: true, force: true });
+    else staying.push(path);
+  }
+  if (staying.length === 0 && lstatSync(directory).isDirectory()) rmdirSync(directory);
+  return staying;
+}
+
+/** Throws if something else has the name of a file that koi has to write. */
+export function removeEarlierBoot(stateDirectory: string, log: Pick<SentenceLog, 'warn'>): void {
+  const pathOf = (name: string) => join(stateDirectory, name);
+  const boot = readBootId();
+  if (readText(pathOf('boot')).trim() === boot) return;
+  const remedy = 'move it away, or give runner.stateDirectory a directory of its own';
+  for (const [name, form] of Object.entries(FILES)) {
+    const status = lstatSync(pathOf(name), { throwIfNoEntry: false });
+    if (status !== undefined && !hasText(pathOf(name), status, form))
+      throw new Error(
+        `${pathOf(name)} is not as koi leaves it, and koi needs that name: ${remedy}`,
+      );
+  }
+  rmSync(pathOf('cgroup'), { force: true });
+  const staying = Object.entries(DIRECTORIES).flatMap(([name, isOwn]) =>
+    clear(pathOf(name), isOwn),
+  );
+  if (staying.length > 0) {
+    const more = staying.length > 20 ? ` and ${staying.length - 20} more` : '';
+    const names = `${staying.slice(0, 20).join(', ')}${more}`;
+    log.warn(`the state directory has files that koi does not recognise, and they stay: ${names}`);
+  }
+  writeText(pathOf('boot'), `${boot}\n`);
+}
