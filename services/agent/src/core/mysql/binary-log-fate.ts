@@ -1,4 +1,4 @@
-// When a server's binary log begins anew or loses its end. Only MariaDB needs that: MySQL's log stays as it is.
+// When a server's binary log is reset or loses its end. Only MariaDB needs that: MySQL's log stays as it is.
 import type { GtidForm, OwnLists, PrimaryList } from './gtid-form.ts';
 import { MARIADB_GTIDS } from './mariadb-gtids.ts';
 

@@ -66,7 +66,7 @@ export interface ReplicaChange {
   readonly isNeeded: boolean;
 }
 
-/** The same for a read replica. It has confirmed nothing, so what it has only received does not count. */
+/** The same for a read replica. It has confirmed nothing, so only its executed transactions count. */
 export function fateAtReplicaChange(
   gtids: GtidForm,
   { executed, primary, isNeeded }: ReplicaChange,

@@ -151,7 +151,7 @@ export function play({ given, seen, effects }: Row) {
 export const ONLY_B = { commits: 'off', members: ['b'], next: [] } as const;
 export const READ_REPLICA = { readReplicas: ['a'], inSync: ONLY_B };
 
-/** Plays a row, and compares the result with what it expects. */
+/** Plays a row, and compares the result with the expected one. */
 export function checkRow(t: ExecutionContext, row: Row): void {
   const { steps, ending, waits, say = '', reports = {} } = play(row);
   t.deepEqual(
