@@ -46,7 +46,7 @@ cutStory('C3: a vote that the elector has stored survives', {
       leaves: 'DamagedRecordError',
     },
     'without the sync of the directory': {
-      edits: [elector('forget a vote.\n  await syncDirectory(directory);', '')],
+      edits: [elector('forget a vote.\n  await syncPath(directory);', '')],
       leaves: 'a in term 1',
     },
   },
@@ -64,7 +64,7 @@ cutStory('C3: a vote that the elector has read survives, even if its writer was 
   survives: 'b in term 2',
   mutants: {
     'without the sync at the start': {
-      edits: [elector('relies on it.\n  await syncDirectory(directory);', '')],
+      edits: [elector('relies on it.\n  await syncPath(directory);', '')],
       leaves: 'a in term 1',
     },
   },

@@ -3,11 +3,12 @@
 // old or the new record is there, complete. The first line has a checksum of the rest, and a file that does not
 // match it is refused.
 import { createHash } from 'node:crypto';
-import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { create, fromJsonString, toJsonString } from '@bufbuild/protobuf';
 import { ElectorRecordSchema } from '@koi/gen/koi/election/v1/charter_pb';
 import { hasCode, isTemporary, messageOf } from '@koi/lib/base/caught-error';
+import { syncPath } from '@koi/lib/base/sync-path';
 import { StartRefusal } from '@koi/lib/daemon/daemon';
 import type { ElectorRecord } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
@@ -49,7 +50,7 @@ export async function readRecord(directory: string): Promise<ElectorRecord> {
   // No other elector has relied on a half-written record.
   await rm(join(directory, TEMPORARY_FILE), { force: true });
   // The last process may have been killed between its rename and its sync, and this one relies on it.
-  await syncDirectory(directory);
+  await syncPath(directory);
   try {
     return decodeRecord(await readFile(file, 'utf8'), file);
   } catch (error) {
@@ -101,12 +102,7 @@ export async function writeRecord(directory: string, record: ElectorRecord): Pro
   await writeFile(temporary, encodeRecord(record), { mode: FILE_MODE, flush: true });
   await rename(temporary, join(directory, RECORD_FILE));
   // Without this, a power cut could bring the old file back, and with it forget a vote.
-  await syncDirectory(directory);
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const folder = await open(directory, 'r');
-  await folder.sync().finally(() => folder.close());
+  await syncPath(directory);
 }
 
 function formatOf({ charter }: ElectorRecord): number {
