@@ -3,7 +3,7 @@ import type { Instant } from '@koi/lib/base/time';
 import type { Reports } from '../core/facts/move.ts';
 
 export function reportLines(reports: Reports, now: Instant): readonly (readonly string[])[] {
-  const { data, durable, position, replicas, keep, pending, progress, rest } = reports;
+  const { data, durable, position, replicas, keep, pending, progress, rest, takeover } = reports;
   const lines: (readonly string[])[] = [];
   if (data !== undefined) lines.push(['data', data]);
   if (durable !== undefined) lines.push(['durable', durable]);
@@ -16,6 +16,10 @@ export function reportLines(reports: Reports, now: Instant): readonly (readonly 
   if (pending !== undefined && pending.length > 0) lines.push(['pending', pending.join(', ')]);
   for (const { host, unflushed, unreplayed } of reports.lags ?? []) {
     lines.push(['lag', host, `${unflushed}`, `${unreplayed}`]);
+  }
+  if (takeover !== undefined) {
+    const times = [takeover.backlog, takeover.promotion].map((time) => `${Math.ceil(time)}`);
+    lines.push(['takeover', ...times, takeover.text ?? '']);
   }
   for (const { name, result, triedAt, text } of reports.checks ?? []) {
     lines.push(['check', name, result, `${Math.max(0, Math.round(now - triedAt))}`, text]);

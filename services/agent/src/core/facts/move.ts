@@ -24,6 +24,15 @@ export interface Lag {
   readonly unreplayed: bigint;
 }
 
+/** How long this standby would need if the master's host died now. */
+export interface Takeover {
+  /** Work that continues by itself, while koi waits for the end of the lease. */
+  readonly backlog: Duration;
+  readonly promotion: Duration;
+  /** The largest part and its remedy, if it is large. */
+  readonly text?: string;
+}
+
 /** The reports of koi-service(7). Positions are in koi's form. */
 export interface Reports {
   readonly data?: string;
@@ -36,6 +45,7 @@ export interface Reports {
   readonly keep?: string;
   readonly pending?: readonly string[];
   readonly lags?: readonly Lag[];
+  readonly takeover?: Takeover;
   readonly checks?: readonly Check[];
   readonly progress?: Repair;
   /** Nothing is under way, so the next status can wait. */

@@ -101,9 +101,19 @@ export interface Primary extends Answering {
   readonly complete: bigint;
 }
 
+/** Work that has to end before a promotion does, such as the rollback of a long statement. */
+export interface Work {
+  readonly duration: Duration;
+  /** What it is, and what helps. */
+  readonly text: string;
+}
+
 export interface Standby extends Answering {
   readonly kind: 'standby';
   readonly replayed: bigint;
+  /** Only if offsets count transactions: how many bytes it has received and not replayed. */
+  readonly backlogBytes?: bigint;
+  readonly work?: readonly Work[];
   /** Identifies the connection by which it receives the log. */
   readonly receiver: number | undefined;
   /** It follows nobody, and `position` is final. */
