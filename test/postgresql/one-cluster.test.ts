@@ -16,5 +16,7 @@ import './untold-secrets.ts';
 import './kept-promises.ts';
 import './other-clients.ts';
 import './agent-process.ts';
+import './compared-hosts.ts';
+import './takeover-time.ts';
 
 test.after.always('remove', closeSharedTrial);

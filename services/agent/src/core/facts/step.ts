@@ -79,3 +79,48 @@ export interface Outcome {
   /** The other host's own words for `refused` and `silent`. Otherwise why this server receives nothing, if known. */
   readonly detail?: string;
 }
+
+/** Why an act does not surprise a takeover. */
+export type Cover =
+  /** It is done before the failure, so the takeover finds nothing to do. */
+  | { readonly beforehand: string }
+  /** It waits until clients write again, or its failure stops nothing. */
+  | { readonly later: string }
+  /** The name of the check that fails if a standby cannot do it now. */
+  | { readonly rehearsedBy: string }
+  /** Why it can have no rehearsal. */
+  | { readonly unrehearsed: string };
+
+/** A statement, a program or a write. */
+export interface Act {
+  readonly what: string;
+  readonly cover: Cover;
+  /** The danger to data for which its failure may end the takeover (T2). */
+  readonly refusesFor?: string;
+}
+
+/** No client waits for these steps after a failure. Every other one, and so every new one, needs its rehearsal. */
+type OutsideTakeover =
+  | 'inspect-host'
+  | 'check-takeover'
+  | 'take-over'
+  | 'create-data'
+  | 'start-server'
+  | 'stop-server'
+  | 'demote'
+  | 'flush'
+  | 'use-archive'
+  | 'forget-copies'
+  | 'ask-master'
+  | 'begin-repair'
+  | 'end-jobs'
+  | 'make-first'
+  | 'tell-errors';
+
+/**
+ * T1: what each step does between the end of the lease and the first commit, or while commits wait for a standby that
+ * has died. `look` is the snapshot. A step that a database never takes has no acts. Redis names its own kinds of steps.
+ */
+export type Rehearsals<Kind extends string = Exclude<Step['kind'], OutsideTakeover>> = Readonly<
+  Record<Kind | 'look', readonly Act[]>
+>;

@@ -1,0 +1,2 @@
+// What koi says if a standby differs from the primary in what clients depend on.
+export {};

@@ -1,0 +1,2 @@
+// The time that koi gives for a takeover.
+export {};
