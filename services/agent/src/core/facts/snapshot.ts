@@ -133,11 +133,24 @@ export interface Standby extends Answering {
   readonly archive: 'none' | 'unused' | 'used';
 }
 
+/**
+ * T3: a standby that gives koi no session, as its files and processes show it. `position` is the end of the last
+ * complete record on its disk. It has replayed at least up to `replayed`.
+ */
+export interface Sessionless extends Standby {
+  /** How long its log has not grown. */
+  readonly stillFor: Duration;
+}
+
 export interface Silent {
   readonly kind: 'silent';
   readonly why: string;
   /** Only koi gets no answer. */
   readonly servesOthers: boolean;
+  /** How long it has been known to serve nobody, also before this call. */
+  readonly silentFor?: Duration;
+  /** Only if it is a standby with consistent data, and a rule may need it. */
+  readonly standby?: Sessionless;
 }
 
 export interface Stopped {
@@ -156,6 +169,8 @@ export interface Probe {
     readonly kind: 'silent' | 'refused';
     readonly why: string;
     readonly since: Instant;
+    /** The attempt has waited for an answer, and has not failed at once. */
+    readonly hasWaited?: boolean;
   };
 }
 

@@ -62,7 +62,9 @@ const SILENT_RULES: readonly Rule<Silent>[] = [
     name: 'silent-primary',
     move: (situation) => {
       const why = `the server has not answered for ${silenceMax / 1000} s: ${situation.log} may say why`;
-      return waitUpTo(situation, silenceMax) ?? end('failed', why);
+      // T6: the time before this call counts.
+      const elapsed = Math.max(situation.elapsed, situation.server.silentFor ?? 0);
+      return waitUpTo({ elapsed }, silenceMax) ?? end('failed', why);
     },
   },
 ];

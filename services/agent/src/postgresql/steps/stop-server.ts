@@ -24,10 +24,12 @@ function isOfReadReplica(
 export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
   // Servers before PostgreSQL 19 write unlogged tables only when they stop.
   const statement = instance.places.version >= 19 ? 'checkpoint (flush_unlogged)' : 'checkpoint';
-  await unlessAborted(
-    instance.withServer(limit, (session) => session.run(statement)),
-    signal,
-  );
+  const flushing = instance.withServer(limit, async (session) => {
+    // The checkpoint continues. Its backend would not notice that koi has left, and each repetition would add one.
+    await session.run(`set statement_timeout = ${Math.ceil(limit)}`);
+    await session.run(statement);
+  });
+  await unlessAborted(flushing, signal);
 }
 
 /** Whether a primary has shut down in order, and only its archiver continues. */
