@@ -1,5 +1,6 @@
 // The decisions for PgBouncer. A fault of the pooler only fails a check: a failed script would take the database of
 // its host down, too, and the same wrong file on all hosts would leave none.
+import type { Action } from '@koi/lib/base/service-action';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Decisions } from '../decisions.ts';
 import type { Assignment } from '../facts/agent-assignment.ts';
@@ -34,30 +35,39 @@ const rest: Duration = 10_000;
 /** The share of its time for which `before-switchover` waits. The rest is for saying who was too slow. */
 const DRAIN_SHARE = 0.9;
 
-function decidePooler(situation: PoolerSituation): PoolerMove {
-  const { assignment, isWanted, pending, memory, now } = situation;
-  switch (assignment.action) {
-    case 'start':
-      return once(situation, { kind: 'begin' }) ?? upkeep(situation) ?? end('ok');
-    case 'status':
-      if (!isWanted) return end('stopped');
-      return (
-        upkeep(situation) ??
-        end('ok', undefined, {
-          checks: poolerChecksOf(situation, now - (memory.unservedSince ?? now), now),
-          pending,
-          rest,
-        })
-      );
-    case 'before-switchover':
-      return drain(situation);
-    case 'master-promoted':
-      return follow(situation) ?? endByOutcomes(situation);
-    case 'stop':
-      return once(situation, { kind: 'end' }) ?? endByOutcomes(situation);
-    default:
-      return end('ok');
+interface PoolerRule {
+  readonly name: string;
+  /** Undefined if the rule does not apply. */
+  readonly move: (situation: PoolerSituation) => PoolerMove | undefined;
+}
+
+const UPKEEP: PoolerRule = { name: 'upkeep', move: upkeep };
+const DONE: PoolerRule = { name: 'done', move: endByOutcomes };
+
+const TABLES: Readonly<Partial<Record<Action, readonly PoolerRule[]>>> = {
+  start: [{ name: 'begin', move: (situation) => once(situation, { kind: 'begin' }) }, UPKEEP],
+  status: [
+    { name: 'not-started', move: ({ isWanted }) => (isWanted ? undefined : end('stopped')) },
+    UPKEEP,
+    { name: 'report', move: report },
+  ],
+  'before-switchover': [{ name: 'hold-clients', move: drain }],
+  'master-promoted': [{ name: 'follow-the-primary', move: follow }, DONE],
+  stop: [{ name: 'stop', move: (situation) => once(situation, { kind: 'end' }) }, DONE],
+};
+
+function decidePooler(situation: PoolerSituation): { rule: string; move: PoolerMove } {
+  for (const { name, move: moveOf } of TABLES[situation.assignment.action] ?? []) {
+    const move = moveOf(situation);
+    if (move !== undefined) return { rule: name, move };
   }
+  return { rule: 'nothing-to-do', move: end('ok') };
+}
+
+function report(situation: PoolerSituation): PoolerMove {
+  const { pending, memory, now } = situation;
+  const checks = poolerChecksOf(situation, now - (memory.unservedSince ?? now), now);
+  return end('ok', undefined, { checks, pending, rest });
 }
 
 function endByOutcomes({ memory }: PoolerSituation): PoolerMove {
@@ -129,7 +139,7 @@ function describeOpen(pools: readonly Pool[]): string {
 export const POOLER_DECISIONS: Decisions<PoolerSnapshot, PoolerStep, object, PoolerMemory> = {
   noMemory: { startedAt: 0, outcomes: [] },
   decide: (snapshot, assignment, memory, now) => ({
-    move: decidePooler({ ...snapshot, assignment, memory, now, elapsed: now - memory.startedAt }),
+    ...decidePooler({ ...snapshot, assignment, memory, now, elapsed: now - memory.startedAt }),
     memory: {
       ...memory,
       unservedSince:
