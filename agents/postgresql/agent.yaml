@@ -43,6 +43,12 @@ settings:
       the number of the timeline whose confirmed commits may be lost; `koi-admin promote HOST --accept-loss` does the same
     type: number
     example: 7
+  differs:
+    summary: |
+      the settings, files, extensions and locales in which a standby may differ from the primary, as the checks name them
+    type: text
+    many: true
+    example: shared_buffers
   cluster:
     summary: |
       the server's version and name, as shown by Debian's pg_lsclusters; elsewhere only the version, if several are

@@ -1,12 +1,13 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
-// It also looks for tables that a takeover would empty.
+// It also looks for tables that a takeover would empty, and compares a standby with its primary.
 import type { Duration } from '@koi/lib/base/time';
-import type { Probe, Probes } from '../core/facts/snapshot.ts';
+import type { Check, Probe, Probes } from '../core/facts/snapshot.ts';
 import type { Unlogged } from '../core/postgresql/postgres-checks.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
+import { PostgresComparison } from './postgres-comparison.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
 import { PEER, type Peer, textsFrom } from './server/server-questions.ts';
@@ -26,8 +27,14 @@ const DATABASE_NAMES = textsFrom(
 /** Each login costs both hosts a process and a hash. Changes that koi can see bring the next one at once. */
 const loginEvery: Duration = 20_000;
 
+/** A primary whose main process hangs keeps its old clients, so only a new connection shows that. */
+const primaryClientEvery: Duration = 5_000;
+
 /** While this host waits for something that the other one has to show. */
 const urgentEvery: Duration = 1_000;
+
+/** While this host differs from the master, where the remedy may be. */
+const differingEvery: Duration = 4_000;
 
 /** Backups and pg_rewind leave out files whose names begin like this. */
 const PROBE_FILE = 'pgsql_tmp.koi';
@@ -38,6 +45,7 @@ export class PostgresProbes {
   readonly #client: RepeatedProbe;
   readonly #search: RepeatedProbe<readonly string[]>;
   #searchTime: Duration = 0;
+  readonly #comparison: PostgresComparison;
   readonly #logins = new Map<string, RepeatedProbe<Peer>>();
 
   constructor(instance: Instance) {
@@ -49,6 +57,7 @@ export class PostgresProbes {
     );
     this.#client = new RepeatedProbe(async () => (await openLocal(instance.address)).close(), wake);
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
+    this.#comparison = new PostgresComparison(instance);
   }
 
   get results(): Probes {
@@ -56,6 +65,11 @@ export class PostgresProbes {
       result ? [[host, result]] : [],
     );
     return { disk: this.#disk.result, client: this.#client.result, logins: new Map(logins) };
+  }
+
+  /** How this server differs from the primary. */
+  get checks(): readonly Check[] {
+    return this.#comparison.checks;
   }
 
   /** Undefined until a search on this primary has ended. */
@@ -80,12 +94,13 @@ export class PostgresProbes {
     if (look?.isStandby === false)
       void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
+    this.#comparison.refresh();
     if (look === undefined) {
       this.#client.forget();
     } else {
       attempts.push(
         this.#client.refresh(
-          loginEvery,
+          look.isStandby ? loginEvery : primaryClientEvery,
           `${writtenAt(this.#instance.places.rules)} ${look.loadedAt}`,
         ),
       );
@@ -100,13 +115,13 @@ export class PostgresProbes {
         tlsDomain,
         verifier,
         assignment.value,
+        this.#comparison.revision,
       ].join(' ');
+      const differs = this.checks.some(({ result }) => result === 'failed');
       for (const host of peers) {
+        const every = differs && host === assignment.master?.name ? differingEvery : loginEvery;
         attempts.push(
-          this.#loginTo(host).refresh(
-            urgent.includes(host) ? urgentEvery : loginEvery,
-            circumstances,
-          ),
+          this.#loginTo(host).refresh(urgent.includes(host) ? urgentEvery : every, circumstances),
         );
       }
     }
@@ -136,7 +151,12 @@ export class PostgresProbes {
         'If this host connects from another address than koi knows, add that to the setting peer-networks',
     };
     const peer = await this.#instance
-      .withPeer(host, 5_000, (session) => session.ask(PEER))
+      .withPeer(host, 5_000, async (session) => {
+        const answer = await session.ask(PEER);
+        const isPrimary = host === this.#instance.assignment.master?.name && !answer.isStandby;
+        if (isPrimary && answer.hasRights) await this.#comparison.hear(host, session);
+        return answer;
+      })
       .catch((error) => {
         const remedy = remedies[codeOf(error) ?? ''];
         throw remedy === undefined ? error : new Refusal(`${error.message}. ${remedy}`);

@@ -5,6 +5,7 @@ import type { Environment } from '../../io/stub-link.ts';
 
 export interface Settings {
   readonly passfile: string;
+  readonly differs: readonly string[];
   readonly cluster: string;
   readonly programs: string;
   readonly restore: string;
@@ -25,6 +26,7 @@ export function settingsIn(environment: Environment): Settings {
   const text = (name: string): string => environment[name] ?? '';
   return {
     passfile: text('KOI_SET_PASSFILE'),
+    differs: wordsIn(text('KOI_SET_DIFFERS')),
     cluster: text('KOI_SET_CLUSTER'),
     programs: text('KOI_SET_PROGRAMS'),
     restore: text('KOI_SET_RESTORE'),

@@ -1,0 +1,50 @@
+// Reads a server's certificate and the CAs that it trusts, for the comparison with the primary (T5).
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { Profile } from '../core/postgresql/server-profile.ts';
+
+export interface TlsFacts extends Pick<Profile, 'certificate' | 'clientAuthorities'> {
+  /** When the certificate expires, by the clock of the calendar. */
+  readonly endsAt: number;
+}
+
+/** The check configuration-starts reports a file that the server cannot use. */
+async function certificatesIn(file: string | undefined): Promise<readonly X509Certificate[]> {
+  if (file === undefined) return [];
+  try {
+    const text = await readFile(file, 'latin1');
+    const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+    return blocks.map((block) => new X509Certificate(block));
+  } catch {
+    return [];
+  }
+}
+
+function oneLine(name: string | undefined): string {
+  return (name ?? '').replaceAll('\n', ', ');
+}
+
+export async function readTlsFiles(
+  file: string | undefined,
+  authorities: string | undefined,
+): Promise<TlsFacts> {
+  const chain = await certificatesIn(file);
+  const [own] = chain;
+  if (own === undefined || file === undefined)
+    return { certificate: null, clientAuthorities: [], endsAt: Number.POSITIVE_INFINITY };
+  const endsAt = own.validToDate.getTime();
+  const names = (own.subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g);
+  return {
+    endsAt,
+    certificate: {
+      file,
+      isExpired: Date.now() > endsAt,
+      authority: own.subject === own.issuer ? null : oneLine(chain.at(-1)?.issuer),
+      names: [...names].map(([, name = '']) => name),
+    },
+    clientAuthorities: (await certificatesIn(authorities)).map(({ subject, publicKey }) => ({
+      name: oneLine(subject),
+      key: publicKey.export({ type: 'spki', format: 'der' }).toString('base64'),
+    })),
+  };
+}

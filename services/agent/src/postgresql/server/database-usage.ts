@@ -1,0 +1,64 @@
+// Finds which extensions, libraries and locales the databases of this host's server use (T5).
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Usage } from '../../core/postgresql/installed-differences.ts';
+import type { Profile } from '../../core/postgresql/server-profile.ts';
+import { type LocalAddress, openLocal } from './local-session.ts';
+import { USED } from './profile-questions.ts';
+import { codeOf, type Session } from './session.ts';
+
+const answerMax: Duration = 10_000;
+
+const INVALID_VALUE = '22023';
+const NO_DATABASE = '3D000';
+
+/** The server itself tries each: one that was generated after its start may be in `locale -a`, and yet fail. */
+export async function unusableAmong(
+  session: Session,
+  locales: readonly string[],
+): Promise<readonly string[]> {
+  const unusable: string[] = [];
+  for (const locale of new Set(locales)) {
+    if (locale === 'C' || locale === 'POSIX') continue;
+    await session.run(`select set_config('lc_time', $1, true)`, [locale]).catch((error) => {
+      if (codeOf(error) !== INVALID_VALUE) throw error;
+      unusable.push(locale);
+    });
+  }
+  return unusable;
+}
+
+/** A backend that waits for a lock does not notice that koi has left. So it gives up first. */
+export async function withShortSession<Value>(
+  address: LocalAddress,
+  work: (session: Session) => Promise<Value>,
+): Promise<Value> {
+  const session = await openLocal(address);
+  return await session.use(answerMax, async () => {
+    await session.run(`set lock_timeout = ${answerMax / 2}`);
+    return await work(session);
+  });
+}
+
+export interface Usages {
+  readonly usages: readonly Usage[];
+  /** About the first database that could not be read. */
+  readonly failure: string | undefined;
+}
+
+export async function readUsages(address: LocalAddress, own: Profile): Promise<Usages> {
+  const usages: Usage[] = [];
+  let failure: string | undefined;
+  for (const { name: database, locales } of own.databases) {
+    if (locales.some((locale) => own.unusableLocales.includes(locale))) continue;
+    await withShortSession({ ...address, database }, async (session) => {
+      const used = await session.ask(USED);
+      const wanted = used.collations.flatMap(({ locale }) => locale ?? []);
+      usages.push({ ...used, database, unusableLocales: await unusableAmong(session, wanted) });
+    }).catch((error) => {
+      if (codeOf(error) !== NO_DATABASE)
+        failure ??= `the database ${database}: ${messageOf(error)}`;
+    });
+  }
+  return { usages, failure };
+}

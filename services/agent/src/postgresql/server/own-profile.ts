@@ -1,0 +1,137 @@
+// Describes this host's server, and keeps that in a file which its standbys read (T5). The server is asked only after
+// a reload, or if one of the files behind the description has changed.
+import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { isOn } from '../../core/postgresql/configuration-facts.ts';
+import { libraryName, type Profile, ruleFileAfter } from '../../core/postgresql/server-profile.ts';
+import { isComparedSetting } from '../../core/postgresql/setting-differences.ts';
+import { runProgram } from '../../io/programs.ts';
+import { readTlsFiles } from '../../io/tls-files.ts';
+import { now } from '../../io/waiting.ts';
+import { unusableAmong, withShortSession } from './database-usage.ts';
+import type { Instance } from './instance.ts';
+import { DESCRIPTION, PROFILE_FILE, publishedIn } from './profile-questions.ts';
+
+/** For changes that no watched file shows. */
+const profileAgeMax: Duration = 120_000;
+
+/** A takeover reloads too, and needs the processors first. */
+const afterReload: Duration = 500;
+
+const localesMax: Duration = 5_000;
+
+const LOCALES = ['/usr/lib/locale', '/usr/lib/locale/locale-archive'];
+
+interface Described {
+  readonly loadedAt: string;
+  readonly profile: Profile;
+}
+
+export class OwnProfile {
+  readonly #instance: Instance;
+  #described: Described | undefined;
+  #watched: readonly string[] = [];
+  #certificateEndsAt = Number.POSITIVE_INFINITY;
+  #last: { readonly stamp: string; readonly at: Instant } | undefined;
+  /** Counts the changes of the profile. */
+  revision = 0;
+
+  constructor(instance: Instance) {
+    this.#instance = instance;
+  }
+
+  get profile(): Profile | undefined {
+    return this.#described?.profile;
+  }
+
+  async update(): Promise<void> {
+    const last = this.#last;
+    const isCurrent = last !== undefined && now() - last.at < profileAgeMax;
+    if (isCurrent && (await this.#stamp()) === last.stamp) return;
+    if (isCurrent) await sleep(afterReload);
+    const stamp = await this.#stamp();
+    const described = await this.#describe();
+    const hasChanged = JSON.stringify(described.profile) !== JSON.stringify(this.profile);
+    if (hasChanged) this.revision += 1;
+    this.#described = described;
+    await this.#publish(described);
+    this.#last = { stamp, at: now() };
+  }
+
+  async #stamp(): Promise<string> {
+    const times = this.#watched.map((path) =>
+      stat(path).then(
+        ({ ino, ctimeMs }) => `${ino} ${ctimeMs}`,
+        () => '',
+      ),
+    );
+    const hasExpired = Date.now() > this.#certificateEndsAt;
+    return [this.#instance.look?.loadedAt, hasExpired, ...(await Promise.all(times))].join();
+  }
+
+  async #describe(): Promise<Described> {
+    const instance = this.#instance;
+    const { data, places } = instance;
+    const { loadedAt, settings, access, mappings, extensionDirectory, ...answered } =
+      await withShortSession(instance.address, async (session) => {
+        const description = await session.ask(DESCRIPTION);
+        const locales = description.databases.flatMap((database) => database.locales);
+        return { ...description, unusableLocales: await unusableAmong(session, locales) };
+      });
+    const valueFor = (name: string) => settings.find((one) => one.name === name)?.value;
+    const [certificate, authorities] = ['ssl_cert_file', 'ssl_ca_file'].map((name) => {
+      const file = valueFor(name);
+      return isOn(valueFor('ssl')) && file ? resolve(data, file) : undefined;
+    });
+    const { endsAt, ...tls } = await readTlsFiles(certificate, authorities);
+    const libraries = (await readdir(answered.libraryDirectory)).filter((one) =>
+      one.endsWith('.so'),
+    );
+    // A host without that program has no locales to compare.
+    const { out: locales } = await runProgram('locale', ['-a'], { limit: localesMax });
+    this.#certificateEndsAt = endsAt;
+    this.#watched = [
+      ...[access.file, mappings.file, certificate, authorities].filter(
+        (file) => file !== undefined,
+      ),
+      join(places.configuration, 'postgresql.conf'),
+      ...['base', 'pg_tblspc'].map((name) => instance.inData(name)),
+      extensionDirectory,
+      answered.libraryDirectory,
+      ...LOCALES,
+    ];
+    const before = this.#described ?? (await this.#published());
+    const hasReloaded = before?.loadedAt !== loadedAt;
+    const profile = {
+      ...answered,
+      ...tls,
+      version: places.version,
+      settings: settings.filter(({ name }) => isComparedSetting(name)),
+      access: ruleFileAfter(before?.profile.access, access, hasReloaded),
+      mappings: ruleFileAfter(before?.profile.mappings, mappings, hasReloaded),
+      libraries: libraries.map(libraryName),
+      locales: locales.split('\n').filter(Boolean),
+    };
+    return { loadedAt, profile };
+  }
+
+  /** What an earlier agent has seen, if there was one. */
+  async #published(): Promise<Described | undefined> {
+    return publishedIn(await readFile(this.#instance.inData(PROFILE_FILE), 'utf8').catch(() => ''));
+  }
+
+  /** If the disk is full, standbys must not compare with the last profile. */
+  async #publish(described: Described): Promise<void> {
+    const file = this.#instance.inData(PROFILE_FILE);
+    const draft = file.replace(/stat$/, 'tmp');
+    try {
+      await writeFile(draft, JSON.stringify(described), { mode: 0o600 });
+      await rename(draft, file);
+    } catch (error) {
+      await Promise.all([draft, file].map((one) => rm(one, { force: true })));
+      throw error;
+    }
+  }
+}
