@@ -120,18 +120,12 @@ koi_tell_pending() { # max_connections
   fi
 }
 
-# The next three report the service's health in `status`, with any exit code. A status that does not repeat a report
+# The next four report the service's health in `status`, with any exit code. A status that does not repeat a report
 # takes it back.
 #
 # Reports a named check, and how many milliseconds ago it was tried. A host with a failed check does not count as ready.
 koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy
-  koi_told=${1:-}
-  # In some locales the range of the lower-case letters has capitals in it.
-  case $koi_told in -* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*) koi_told='' ;; esac
-  if [ -z "$koi_told" ] || [ "${#koi_told}" -gt 64 ]; then
-    koi_complain "koi_tell_check wants a name such as disk-takes-writes instead of \"${1:-}\""
-    return 1
-  fi
+  koi_is_name koi_tell_check disk-takes-writes "${1:-}" || return 1
   case ${2:-} in
     passed | warning | failed) ;;
     *)
@@ -159,6 +153,20 @@ koi_tell_lag() { # host, bytes, bytes if known
 koi_tell_progress() { # copies the data of a; bytes done, if known; bytes in all, if known
   koi_is_number koi_tell_progress bytes "${2:-0}" && koi_is_number koi_tell_progress bytes "${3:-0}" || return 1
   koi_tell_health koi_tell_progress "progress ${2:--} ${3:--} ${1:-}"
+}
+
+# On a standby: reports how long this service would need if the master's host died now. The backlog is work that
+# continues by itself while koi waits for the end of the lease. The promotion is the time of `promote` after that.
+koi_tell_takeover() { # backlog in milliseconds; promotion in milliseconds; the largest part and its remedy
+  koi_is_number koi_tell_takeover milliseconds "${1:-}" || return 1
+  koi_is_number koi_tell_takeover milliseconds "${2:-}" || return 1
+  koi_tell_health koi_tell_takeover "takeover $1 $2 ${3:-}"
+}
+
+# In any script: names the rule that has decided how it ends. `koi-admin why` shows it.
+koi_tell_rule() { # follows-the-master
+  koi_is_name koi_tell_rule follows-the-master "${1:-}" || return 1
+  koi_tell_health koi_tell_rule "rule $1"
 }
 
 # Makes koi run `status` at once. Programs that the service has started can call this, too.
@@ -257,6 +265,16 @@ koi_tell_health() { # which of them, line
     esac
   done
   printf '%s\n' "$koi_told" >>"$KOI_TELL/health"
+}
+
+koi_is_name() { # which of them, example, text
+  koi_told=$3
+  # In some locales the range of the lower-case letters has capitals in it.
+  case $koi_told in -* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*) koi_told='' ;; esac
+  if [ -z "$koi_told" ] || [ "${#koi_told}" -gt 64 ]; then
+    koi_complain "$1 wants a name such as $2 instead of \"$3\""
+    return 1
+  fi
 }
 
 koi_is_number() { # which of them, unit, text

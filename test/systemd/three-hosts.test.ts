@@ -71,7 +71,10 @@ here('the lines typed by hand make three hosts a cluster', async (t) => {
     const verdicts = await Promise.all(guestNames.map(ask));
     const said = new Set(verdicts.map(({ out }) => out));
     const [one = ''] = said;
-    const ready = /^READY: [abc] is master of koi \(epoch \d+\), [abc] leads\n$/.test(one);
+    const ready =
+      /^READY: [abc] is master of koi \(epoch \d+\), [abc] leads, a takeover would take about \d+ s\n$/.test(
+        one,
+      );
     return (said.size === 1 && ready) || undefined;
   });
 });

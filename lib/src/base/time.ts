@@ -46,3 +46,9 @@ export function describeDuration(duration: Duration): string {
   if (duration < 7_200_000) return `${Math.round(duration / 60_000)} min`;
   return `${(duration / 3_600_000).toFixed(1)} h`;
 }
+
+/** An estimate, without the digits that nobody can know: "about 3 s", "about 12 min". */
+export function describeEstimate(duration: Duration): string {
+  const seconds = Math.max(1, Math.round(duration / 1_000));
+  return `about ${seconds < 120 ? `${seconds} s` : describeDuration(seconds * 1_000)}`;
+}

@@ -49,6 +49,8 @@ const timing = v.pipe(
     initialPromotion: v.optional(value.duration(0), '10s'),
     /** A runner that was silent for this long is forgotten. */
     forgetAfter: v.optional(value.duration(1), '30m'),
+    /** If a takeover would take longer, koi is not READY. By default it follows from the protocol times. */
+    takeoverLimit: v.exactOptional(value.duration(1)),
   }),
   // A single key overrides the preset.
   v.transform(({ preset, ...own }) => ({ ...PRESETS[preset], ...own })),
@@ -217,6 +219,7 @@ export const RELOADED: Readonly<Record<Daemon, readonly string[]>> = {
   elector: [
     'timing.initialPromotion',
     'timing.forgetAfter',
+    'timing.takeoverLimit',
     'recovery.promotionHold',
     'notify',
     ...CERTIFICATES,

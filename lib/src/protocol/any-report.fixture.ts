@@ -67,6 +67,10 @@ const readings = fc.record({
   progress: fc.option(fc.record({ text: fc.string(), doneBytes: bytes, totalBytes: bytes }), {
     nil: undefined,
   }),
+  takeover: fc.option(fc.record({ backlog: duration, promotion: duration, text: fc.string() }), {
+    nil: undefined,
+  }),
+  rules: fc.constantFrom(undefined, [{ action: 'status', rule: 'follows' }]),
 });
 
 const service = fc.record({

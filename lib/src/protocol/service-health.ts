@@ -1,13 +1,13 @@
-// What a status reports about the health of its service: named checks, the lag of standbys, and the progress of long
-// work. Each report of a runner has the checks that have not passed, because the verdict rests on them. The readings
-// change with each status and decide nothing, so they are sent only when they are new.
+// What a status reports about the health of its service: named checks, the lag of standbys, the progress of long work,
+// and the time of a takeover. Each report of a runner has the checks that have not passed. The readings change with
+// each status, so they cause no report of their own, and are sent only when they are new.
 import type { Duration } from '../base/time.ts';
 
 /** The worst comes first. */
 export const CHECK_RESULTS = ['failed', 'warning', 'passed'] as const;
 export type CheckResult = (typeof CHECK_RESULTS)[number];
 
-/** koi_tell_check in koi-service.sh accepts the same names. */
+/** Also for rules. koi_is_name in koi-service.sh accepts the same names. */
 export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
 
 /** The most checks and lags that are kept of one service. */
@@ -42,10 +42,26 @@ export interface Progress {
   readonly totalBytes: number | undefined;
 }
 
+/** How long a service on a standby would need if the master's host died now. */
+export interface Takeover {
+  /** Work that continues by itself while the leader waits for the end of the lease. */
+  readonly backlog: Duration;
+  readonly promotion: Duration;
+  /** The largest part and its remedy. Empty: no part is large. */
+  readonly text: string;
+}
+
+/** The rule of a service that has decided how one of its scripts ended. */
+export interface ScriptRule {
+  readonly action: string;
+  readonly rule: string;
+}
+
 export interface Health {
   readonly checks: readonly Check[];
   readonly lags: readonly Lag[];
   readonly progress: Progress | undefined;
+  readonly takeover?: Takeover | undefined;
 }
 
 /** The health of a service by its last status. */
@@ -53,6 +69,8 @@ export interface Readings extends Health {
   readonly service: string;
   /** How long ago that status ended. */
   readonly statusAge: Duration;
+  /** Those of its last status and of its last other script. Absent: it has named none. */
+  readonly rules?: readonly ScriptRule[] | undefined;
 }
 
 /** As in "check disk has failed: it is full". */

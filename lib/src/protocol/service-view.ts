@@ -5,7 +5,7 @@ import { READINGS_AGE_MAX, type Readings } from './service-health.ts';
 
 /** A service with all its checks and their ages. */
 export type ServiceView = ServiceReport &
-  Partial<Pick<Readings, 'lags' | 'progress' | 'statusAge'>>;
+  Partial<Pick<Readings, 'lags' | 'progress' | 'statusAge' | 'takeover' | 'rules'>>;
 
 interface Circumstances {
   /** The time since the readings were made. */
@@ -42,5 +42,7 @@ export function viewService(
     checks: [...notPassed, ...passed],
     lags: state === 'promoted' ? readings.lags : [],
     progress: readings.progress,
+    ...(readings.takeover && state === 'started' && { takeover: readings.takeover }),
+    ...(readings.rules && { rules: readings.rules }),
   };
 }

@@ -1,8 +1,9 @@
-// Translates the checks, lags and progress of services between the cores' types and protobuf.
+// Translates the checks and readings of services between the cores' types and protobuf.
 import {
   type Check as WireCheck,
   CheckResult as WireCheckResult,
 } from '@koi/gen/koi/cluster/v1/service_pb';
+import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import * as w from '../rpc/wire-table.ts';
 import { enumCodec } from '../rpc/wire-value.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type Check,
   type CheckResult,
   LAGS_MAX,
+  type Readings,
 } from './service-health.ts';
 
 const check = w.message('check', {
@@ -38,10 +40,30 @@ export const progress = w.maybe(
   }),
 );
 
-export const readings = w.message('readings', {
+export const takeover = w.maybe(
+  w.message('takeover', {
+    backlog: w.needed(w.duration),
+    promotion: w.needed(w.duration),
+    text: w.text,
+  }),
+);
+
+/** This release sends two. */
+const RULES_MAX = 16;
+
+export const rules = w.listOf(w.message('rule', { action: w.word, rule: w.text }), RULES_MAX);
+
+const serviceReadings = w.message('readings', {
   service: w.serviceName,
   statusAge: w.needed(w.duration),
   checks,
   lags,
   progress,
+  takeover,
+  rules: w.orMissing(rules, []),
 });
+
+export function readingsUpTo(max: number) {
+  type Init = ReturnType<typeof serviceReadings.toWire>;
+  return w.listOf<Readings, WireReadings, Init>(serviceReadings, max);
+}

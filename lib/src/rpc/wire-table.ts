@@ -120,3 +120,15 @@ export function message<Table extends Fields>(title: string, table: Table) {
     },
   };
 }
+
+/** A text or list that may be missing. In protobuf it is then empty. */
+export function orMissing<Value, Wire extends { readonly length: number }, Init>(
+  { toWire, fromWire }: Codec<Value, Wire, Init>,
+  empty: Init,
+) {
+  return {
+    toWire: (value: Value | undefined) => (value === undefined ? empty : toWire(value)),
+    fromWire: (wire: Wire, field: string) =>
+      wire.length === 0 ? undefined : fromWire(wire, field),
+  };
+}

@@ -18,7 +18,13 @@ import { line, type Page, section, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { LOST_FOR_GOOD } from '../electors/api-failure.ts';
 import { askCluster, showAnswer } from '../electors/ask-elector.ts';
-import { clusterPage, electorRow, obstacles, runnerRow } from '../render/cluster-page.ts';
+import {
+  clusterPage,
+  electorRow,
+  obstacles,
+  runnerRow,
+  takeoverClause,
+} from '../render/cluster-page.ts';
 import { print } from '../render/print.ts';
 
 export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
@@ -70,7 +76,8 @@ function verdictOn(cluster: Cluster | undefined) {
     return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };
   }
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
-  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${warnings}`;
+  const time = takeoverClause(cluster.takeover, ...groups.map(({ takeover }) => takeover));
+  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}`;
   return { text, exit: EXIT.DONE };
 }
 

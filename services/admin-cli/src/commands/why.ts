@@ -37,7 +37,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section('if one thing fails now', forecasts),
-    !past && readinessLine(blocked),
+    !past && readinessLine(blocked, response.takeover),
   ];
 }
 

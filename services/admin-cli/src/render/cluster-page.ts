@@ -1,6 +1,7 @@
 // Shows a cluster in text output: leader, master, electors, runners and their services, and whether a failover would
 // succeed. Groups of services are shown like clusters of their own.
 
+import { type Duration, durationMs } from '@bufbuild/protobuf/wkt';
 import {
   type Cluster,
   type Elector,
@@ -10,6 +11,7 @@ import {
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { describeEstimate } from '@koi/lib/base/time';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import { asClause } from '@koi/lib/terminal/command-failure';
 import type { Line, Span } from '@koi/lib/terminal/page';
@@ -70,7 +72,7 @@ function masterBlocks(cluster: Cluster, live: boolean): Page {
     ...replicatedLines(cluster),
     ...warnings.map((text) => warning(`warning: ${text}`)),
     waiting !== '' && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
-    readinessLine(obstacles({ ...cluster, groups: [] })),
+    readinessLine(obstacles({ ...cluster, groups: [] }), live ? undefined : cluster.takeover),
   ];
 }
 
@@ -195,7 +197,7 @@ export function serviceRow(service: Service, wide: boolean, live = false): Row {
 export function clusterOf(cluster: Cluster, group: string): Cluster {
   const found = cluster.groups.find(({ name }) => name === group);
   if (found === undefined) return cluster;
-  const { waitingFor: _, $typeName, name, ...whole } = cluster;
+  const { waitingFor: _, takeover: __, $typeName, name, ...whole } = cluster;
   return { ...whole, ...found, $typeName, name, groups: [] };
 }
 
@@ -220,8 +222,15 @@ export function obstacles(cluster: Cluster): readonly string[] {
   });
 }
 
-export function readinessLine(reasons: readonly string[]): Line {
+/** The words after READY, for the longest of these times. Empty if one is missing, as from an earlier release. */
+export function takeoverClause(...times: readonly (Duration | undefined)[]): string {
+  const known = times.filter((time) => time !== undefined).map(durationMs);
+  if (known.length < times.length) return '';
+  return `, a takeover would take ${describeEstimate(Math.max(...known))}`;
+}
+
+export function readinessLine(reasons: readonly string[], takeover: Duration | undefined): Line {
   const title = 'automatic failover: ';
-  if (reasons.length === 0) return line(title, span('READY', 'good'));
+  if (reasons.length === 0) return line(title, span('READY', 'good'), takeoverClause(takeover));
   return line(title, span('BLOCKED', 'bad'), `: ${reasons.map(asClause).join('; ')}`);
 }

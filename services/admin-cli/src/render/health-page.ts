@@ -1,4 +1,5 @@
-// Shows the health of a service in text output: its checks, the lag of its standbys, and the progress of its work.
+// Shows the health of a service in text output: its checks, the lag of its standbys, the progress of its work, its
+// part in a takeover, and the rules that have decided its scripts.
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import {
   type Check,
@@ -6,6 +7,7 @@ import {
   type Lag,
   type Progress,
   type Service,
+  type Takeover,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { type Span, span } from '@koi/lib/terminal/page';
@@ -14,7 +16,7 @@ import { writeAge, writeBytes } from './format.ts';
 /** Lags and progress that are older than this show their age. */
 const RECENT: Duration = 10_000;
 
-/** `live`: only what does not change all the time. `full`: with the checks that have passed. */
+/** `live`: only what does not change all the time. `full`: with what is well, too. */
 export type Detail = 'live' | 'usual' | 'full';
 
 export function healthLines(service: Service, detail: Detail): readonly Span[] {
@@ -26,8 +28,21 @@ export function healthLines(service: Service, detail: Detail): readonly Span[] {
   const isOld = statusAge !== undefined && durationMs(statusAge) > RECENT;
   const when = isOld ? ` (${writeAge(statusAge)} ago)` : '';
   const work = [...(progress ? [describeProgress(progress)] : []), ...lags.map(describeLag)];
-  const passed = detail === 'full' ? passedLines(checks) : [];
-  return [...notPassed, ...work.map((text) => span(`${text}${when}`)), ...passed];
+  const rest = detail === 'full' ? [...passedLines(checks), ...backgroundLines(service)] : [];
+  return [...notPassed, ...work.map((text) => span(`${text}${when}`)), ...rest];
+}
+
+function backgroundLines({ takeover, rules }: Service): readonly Span[] {
+  const decided = rules.map(({ action, rule }) => `${action} by the rule ${rule}`).join(', ');
+  return [takeover ? describeTakeover(takeover) : '', decided && `last decided: ${decided}`]
+    .filter(Boolean)
+    .map((text) => span(text, 'quiet'));
+}
+
+function describeTakeover({ backlog, promotion, text }: Takeover): string {
+  if (backlog === undefined || promotion === undefined) return '';
+  const times = `${writeAge(backlog)} for its backlog, ${writeAge(promotion)} for its promotion`;
+  return `in a takeover: ${times}${text === '' ? '' : `: ${text}`}`;
 }
 
 export function hasFailedCheck({ checks }: Service): boolean {

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/cluster.proto.
  */
 export const file_koi_cluster_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItsDCgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIoCgdyZXN0YXJ0GBIgASgLMhcua29pLmNsdXN0ZXIudjEuUmVzdGFydCKhAQoHUmVzdGFydBIOCgZudW1iZXIYASABKAQSDQoFZ3JvdXAYAiABKAkSKQoEc3RlcBgDIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJlc3RhcnRTdGVwEgwKBGxlZnQYBCADKAkSDAoEZG9uZRgFIAMoCRIPCgdmYWlsdXJlGAYgASgJEg4KBnN5bmNlZBgHIAMoCRIPCgdyZXZpZXdzGAggASgIIn4KEVJlcGxpY2F0ZWRTZXJ2aWNlEg8KB3NlcnZpY2UYASABKAkSDwoHaW5fc3luYxgCIAMoCRIpCgVzaW5jZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEdGV4dBgEIAEoCRIOCgZudW1iZXIYBSABKAQihgIKBUdyb3VwEgwKBG5hbWUYASABKAkSDgoGbWFzdGVyGAIgASgJEg0KBWVwb2NoGAMgASgEEg4KBm1hbnVhbBgEIAEoCBIOCgZ0YXJnZXQYBSABKAkSJwoHcnVubmVycxgGIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAcgASgJEi4KC3dhaXRpbmdfZm9yGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYCSADKAkSNQoKcmVwbGljYXRlZBgKIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlKpYBCgtFbGVjdG9yUm9sZRIcChhFTEVDVE9SX1JPTEVfVU5TUEVDSUZJRUQQABIZChVFTEVDVE9SX1JPTEVfRk9MTE9XRVIQARIaChZFTEVDVE9SX1JPTEVfQ0FORElEQVRFEAISGQoVRUxFQ1RPUl9ST0xFX0NMQUlNQU5UEAMSFwoTRUxFQ1RPUl9ST0xFX0xFQURFUhAEKr8BCgtSZXN0YXJ0U3RlcBIcChhSRVNUQVJUX1NURVBfVU5TUEVDSUZJRUQQABIWChJSRVNUQVJUX1NURVBfQkVHSU4QARIbChdSRVNUQVJUX1NURVBfU1dJVENIT1ZFUhACEhUKEVJFU1RBUlRfU1RFUF9TVE9QEAMSFgoSUkVTVEFSVF9TVEVQX1NUQVJUEAQSFwoTUkVTVEFSVF9TVEVQX1JFVklFVxAFEhUKEVJFU1RBUlRfU1RFUF9PVkVSEAZiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIpsECgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIoCgdyZXN0YXJ0GBIgASgLMhcua29pLmNsdXN0ZXIudjEuUmVzdGFydBIrCgh0YWtlb3ZlchgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYFCABKAkioQEKB1Jlc3RhcnQSDgoGbnVtYmVyGAEgASgEEg0KBWdyb3VwGAIgASgJEikKBHN0ZXAYAyABKA4yGy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0U3RlcBIMCgRsZWZ0GAQgAygJEgwKBGRvbmUYBSADKAkSDwoHZmFpbHVyZRgGIAEoCRIOCgZzeW5jZWQYByADKAkSDwoHcmV2aWV3cxgIIAEoCCJ+ChFSZXBsaWNhdGVkU2VydmljZRIPCgdzZXJ2aWNlGAEgASgJEg8KB2luX3N5bmMYAiADKAkSKQoFc2luY2UYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRleHQYBCABKAkSDgoGbnVtYmVyGAUgASgEIsYCCgVHcm91cBIMCgRuYW1lGAEgASgJEg4KBm1hc3RlchgCIAEoCRINCgVlcG9jaBgDIAEoBBIOCgZtYW51YWwYBCABKAgSDgoGdGFyZ2V0GAUgASgJEicKB3J1bm5lcnMYBiADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgHIAEoCRIuCgt3YWl0aW5nX2ZvchgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGAkgAygJEjUKCnJlcGxpY2F0ZWQYCiADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIrCgh0YWtlb3ZlchgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYDCABKAkqlgEKC0VsZWN0b3JSb2xlEhwKGEVMRUNUT1JfUk9MRV9VTlNQRUNJRklFRBAAEhkKFUVMRUNUT1JfUk9MRV9GT0xMT1dFUhABEhoKFkVMRUNUT1JfUk9MRV9DQU5ESURBVEUQAhIZChVFTEVDVE9SX1JPTEVfQ0xBSU1BTlQQAxIXChNFTEVDVE9SX1JPTEVfTEVBREVSEAQqvwEKC1Jlc3RhcnRTdGVwEhwKGFJFU1RBUlRfU1RFUF9VTlNQRUNJRklFRBAAEhYKElJFU1RBUlRfU1RFUF9CRUdJThABEhsKF1JFU1RBUlRfU1RFUF9TV0lUQ0hPVkVSEAISFQoRUkVTVEFSVF9TVEVQX1NUT1AQAxIWChJSRVNUQVJUX1NURVBfU1RBUlQQBBIXChNSRVNUQVJUX1NURVBfUkVWSUVXEAUSFQoRUkVTVEFSVF9TVEVQX09WRVIQBmIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
 
 /**
  * An elector as the answering elector sees it.
@@ -204,8 +204,8 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
 
   /**
    * Why no automatic failover would happen if the master's host died now, one sentence each: "no other runner is
-   * electable", "maintenance is on". A failed check that puts a failover in doubt counts too.
-   * Empty: one would (READY).
+   * electable", "maintenance is on". A failed check that puts a failover in doubt counts too, and so does a takeover that
+   * would take longer than `timing.takeoverLimit`. Empty: one would (READY).
    *
    * @generated from field: repeated string blocked = 14;
    */
@@ -239,6 +239,21 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
    * @generated from field: koi.cluster.v1.Restart restart = 18;
    */
   restart?: Restart | undefined;
+
+  /**
+   * About how long it would take from the death of the master's host until all services of the successor are promoted. It
+   * counts as an age for WatchCluster. Absent: `blocked` has a reason, or the elector has an earlier version of koi.
+   *
+   * @generated from field: google.protobuf.Duration takeover = 19;
+   */
+  takeover?: Duration | undefined;
+
+  /**
+   * The runner that this estimate is for. Empty if `takeover` is absent.
+   *
+   * @generated from field: string successor = 20;
+   */
+  successor: string;
 };
 
 /**
@@ -442,6 +457,20 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
    * @generated from field: repeated koi.cluster.v1.ReplicatedService replicated = 10;
    */
   replicated: ReplicatedService[];
+
+  /**
+   * As in Cluster.
+   *
+   * @generated from field: google.protobuf.Duration takeover = 11;
+   */
+  takeover?: Duration | undefined;
+
+  /**
+   * As in Cluster.
+   *
+   * @generated from field: string successor = 12;
+   */
+  successor: string;
 };
 
 /**

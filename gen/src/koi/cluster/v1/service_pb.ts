@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/service.proto.
  */
 export const file_koi_cluster_v1_service: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSKZBAoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIQgsKCV9wcmlvcml0eUIKCghfZGlnZXN0cyJ4CgVDaGVjaxIMCgRuYW1lGAEgASgJEisKBnJlc3VsdBgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkNoZWNrUmVzdWx0EgwKBHRleHQYAyABKAkSJgoDYWdlGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIk4KA0xhZxIMCgRob3N0GAEgASgJEg0KBWJ5dGVzGAIgASgEEhkKDHJlcGxheV9ieXRlcxgDIAEoBEgAiAEBQg8KDV9yZXBsYXlfYnl0ZXMiagoIUHJvZ3Jlc3MSDAoEdGV4dBgBIAEoCRIXCgpkb25lX2J5dGVzGAIgASgESACIAQESGAoLdG90YWxfYnl0ZXMYAyABKARIAYgBAUINCgtfZG9uZV9ieXRlc0IOCgxfdG90YWxfYnl0ZXMihwIKC1JlcGxpY2F0aW9uEg4KBnNlYWxlZBgBIAEoBBIQCghpbl9mb3JjZRgCIAEoBBItCgdjb21taXRzGAMgASgOMhwua29pLmNsdXN0ZXIudjEuQ29tbWl0UG9saWN5EhAKCHJlcGxpY2FzGAQgAygJEg0KBWVuZGVkGAUgASgEEhAKCHBvc2l0aW9uGAYgASgJEhQKDGFjY2VwdHNfbG9zcxgHIAEoCBIPCgdkdXJhYmxlGAggASgJEhUKDWR1cmFibGVfZXBvY2gYCSABKAQSNgoMcmVhZF9yZXBsaWNhGAogASgOMiAua29pLmNsdXN0ZXIudjEuUmVhZFJlcGxpY2FTdGF0ZSInCglEYXRhUG9pbnQSDAoEZGF0YRgBIAEoCRIMCgRob3N0GAIgASgJIs0BCglJblN5bmNTZXQSDwoHc2VydmljZRgBIAEoCRIOCgZudW1iZXIYAiABKAQSDwoHbWVtYmVycxgDIAMoCRIMCgRuZXh0GAQgAygJEi0KB2NvbW1pdHMYBSABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSKQoGbmVlZGVkGAYgASgLMhkua29pLmNsdXN0ZXIudjEuRGF0YVBvaW50EiYKA2VuZBgHIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkRhdGFQb2ludCIqCglLZXB0VmFsdWUSDwoHc2VydmljZRgBIAEoCRIMCgR0ZXh0GAIgASgJKqUCCgxTZXJ2aWNlU3RhdGUSHQoZU0VSVklDRV9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNFUlZJQ0VfU1RBVEVfRkFJTEVEEAESGQoVU0VSVklDRV9TVEFURV9GQUlMSU5HEAISGQoVU0VSVklDRV9TVEFURV9TVE9QUEVEEAMSGgoWU0VSVklDRV9TVEFURV9TVE9QUElORxAEEhoKFlNFUlZJQ0VfU1RBVEVfU1RBUlRJTkcQBRIZChVTRVJWSUNFX1NUQVRFX1NUQVJURUQQBhIaChZTRVJWSUNFX1NUQVRFX0RFTU9USU5HEAcSGwoXU0VSVklDRV9TVEFURV9QUk9NT1RJTkcQCBIaChZTRVJWSUNFX1NUQVRFX1BST01PVEVEEAkqdwoLQ2hlY2tSZXN1bHQSHAoYQ0hFQ0tfUkVTVUxUX1VOU1BFQ0lGSUVEEAASFwoTQ0hFQ0tfUkVTVUxUX1BBU1NFRBABEhgKFENIRUNLX1JFU1VMVF9XQVJOSU5HEAISFwoTQ0hFQ0tfUkVTVUxUX0ZBSUxFRBADKnsKDENvbW1pdFBvbGljeRIdChlDT01NSVRfUE9MSUNZX1VOU1BFQ0lGSUVEEAASGwoXQ09NTUlUX1BPTElDWV9BVkFJTEFCTEUQARIYChRDT01NSVRfUE9MSUNZX1NUUklDVBACEhUKEUNPTU1JVF9QT0xJQ1lfT0ZGEAMqtQEKEFJlYWRSZXBsaWNhU3RhdGUSIgoeUkVBRF9SRVBMSUNBX1NUQVRFX1VOU1BFQ0lGSUVEEAASHgoaUkVBRF9SRVBMSUNBX1NUQVRFX1VOUkVBRFkQARIeChpSRUFEX1JFUExJQ0FfU1RBVEVfU0VSVklORxACEh4KGlJFQURfUkVQTElDQV9TVEFURV9ERUxBWUVEEAMSHQoZUkVBRF9SRVBMSUNBX1NUQVRFX1BBVVNFRBAEYgZwcm90bzM", [file_google_protobuf_duration]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSLwBAoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIEioKCHRha2VvdmVyGBQgASgLMhgua29pLmNsdXN0ZXIudjEuVGFrZW92ZXISKQoFcnVsZXMYFSADKAsyGi5rb2kuY2x1c3Rlci52MS5TY3JpcHRSdWxlQgsKCV9wcmlvcml0eUIKCghfZGlnZXN0cyJyCghUYWtlb3ZlchIqCgdiYWNrbG9nGAEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCXByb21vdGlvbhgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIMCgR0ZXh0GAMgASgJIioKClNjcmlwdFJ1bGUSDgoGYWN0aW9uGAEgASgJEgwKBHJ1bGUYAiABKAkieAoFQ2hlY2sSDAoEbmFtZRgBIAEoCRIrCgZyZXN1bHQYAiABKA4yGy5rb2kuY2x1c3Rlci52MS5DaGVja1Jlc3VsdBIMCgR0ZXh0GAMgASgJEiYKA2FnZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJOCgNMYWcSDAoEaG9zdBgBIAEoCRINCgVieXRlcxgCIAEoBBIZCgxyZXBsYXlfYnl0ZXMYAyABKARIAIgBAUIPCg1fcmVwbGF5X2J5dGVzImoKCFByb2dyZXNzEgwKBHRleHQYASABKAkSFwoKZG9uZV9ieXRlcxgCIAEoBEgAiAEBEhgKC3RvdGFsX2J5dGVzGAMgASgESAGIAQFCDQoLX2RvbmVfYnl0ZXNCDgoMX3RvdGFsX2J5dGVzIocCCgtSZXBsaWNhdGlvbhIOCgZzZWFsZWQYASABKAQSEAoIaW5fZm9yY2UYAiABKAQSLQoHY29tbWl0cxgDIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIQCghyZXBsaWNhcxgEIAMoCRINCgVlbmRlZBgFIAEoBBIQCghwb3NpdGlvbhgGIAEoCRIUCgxhY2NlcHRzX2xvc3MYByABKAgSDwoHZHVyYWJsZRgIIAEoCRIVCg1kdXJhYmxlX2Vwb2NoGAkgASgEEjYKDHJlYWRfcmVwbGljYRgKIAEoDjIgLmtvaS5jbHVzdGVyLnYxLlJlYWRSZXBsaWNhU3RhdGUiJwoJRGF0YVBvaW50EgwKBGRhdGEYASABKAkSDAoEaG9zdBgCIAEoCSLNAQoJSW5TeW5jU2V0Eg8KB3NlcnZpY2UYASABKAkSDgoGbnVtYmVyGAIgASgEEg8KB21lbWJlcnMYAyADKAkSDAoEbmV4dBgEIAMoCRItCgdjb21taXRzGAUgASgOMhwua29pLmNsdXN0ZXIudjEuQ29tbWl0UG9saWN5EikKBm5lZWRlZBgGIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkRhdGFQb2ludBImCgNlbmQYByABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQiKgoJS2VwdFZhbHVlEg8KB3NlcnZpY2UYASABKAkSDAoEdGV4dBgCIAEoCSqlAgoMU2VydmljZVN0YXRlEh0KGVNFUlZJQ0VfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTRVJWSUNFX1NUQVRFX0ZBSUxFRBABEhkKFVNFUlZJQ0VfU1RBVEVfRkFJTElORxACEhkKFVNFUlZJQ0VfU1RBVEVfU1RPUFBFRBADEhoKFlNFUlZJQ0VfU1RBVEVfU1RPUFBJTkcQBBIaChZTRVJWSUNFX1NUQVRFX1NUQVJUSU5HEAUSGQoVU0VSVklDRV9TVEFURV9TVEFSVEVEEAYSGgoWU0VSVklDRV9TVEFURV9ERU1PVElORxAHEhsKF1NFUlZJQ0VfU1RBVEVfUFJPTU9USU5HEAgSGgoWU0VSVklDRV9TVEFURV9QUk9NT1RFRBAJKncKC0NoZWNrUmVzdWx0EhwKGENIRUNLX1JFU1VMVF9VTlNQRUNJRklFRBAAEhcKE0NIRUNLX1JFU1VMVF9QQVNTRUQQARIYChRDSEVDS19SRVNVTFRfV0FSTklORxACEhcKE0NIRUNLX1JFU1VMVF9GQUlMRUQQAyp7CgxDb21taXRQb2xpY3kSHQoZQ09NTUlUX1BPTElDWV9VTlNQRUNJRklFRBAAEhsKF0NPTU1JVF9QT0xJQ1lfQVZBSUxBQkxFEAESGAoUQ09NTUlUX1BPTElDWV9TVFJJQ1QQAhIVChFDT01NSVRfUE9MSUNZX09GRhADKrUBChBSZWFkUmVwbGljYVN0YXRlEiIKHlJFQURfUkVQTElDQV9TVEFURV9VTlNQRUNJRklFRBAAEh4KGlJFQURfUkVQTElDQV9TVEFURV9VTlJFQURZEAESHgoaUkVBRF9SRVBMSUNBX1NUQVRFX1NFUlZJTkcQAhIeChpSRUFEX1JFUExJQ0FfU1RBVEVfREVMQVlFRBADEh0KGVJFQURfUkVQTElDQV9TVEFURV9QQVVTRUQQBGIGcHJvdG8z", [file_google_protobuf_duration]);
 
 /**
  * One service of one runner. The runner reports it, and electors add its latest readings (koi.runner.v1.Readings).
@@ -159,6 +159,21 @@ export type Service = Message<"koi.cluster.v1.Service"> & {
    * @generated from field: bool proxy = 19;
    */
   proxy: boolean;
+
+  /**
+   * On a standby: how long it would need in a takeover, by its last status. Absent: it does not report this, or the readings
+   * are out of date.
+   *
+   * @generated from field: koi.cluster.v1.Takeover takeover = 20;
+   */
+  takeover?: Takeover | undefined;
+
+  /**
+   * The rules that have decided its last status and its last other script. Empty if the readings are out of date.
+   *
+   * @generated from field: repeated koi.cluster.v1.ScriptRule rules = 21;
+   */
+  rules: ScriptRule[];
 };
 
 /**
@@ -167,6 +182,69 @@ export type Service = Message<"koi.cluster.v1.Service"> & {
  */
 export const ServiceSchema: GenMessage<Service> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_service, 0);
+
+/**
+ * How long a service on a standby would need if the master's host died now.
+ *
+ * @generated from message koi.cluster.v1.Takeover
+ */
+export type Takeover = Message<"koi.cluster.v1.Takeover"> & {
+  /**
+   * Work that continues by itself while the leader waits for the end of the lease, such as a replay.
+   *
+   * @generated from field: google.protobuf.Duration backlog = 1;
+   */
+  backlog?: Duration | undefined;
+
+  /**
+   * The time of its promote script after that work.
+   *
+   * @generated from field: google.protobuf.Duration promotion = 2;
+   */
+  promotion?: Duration | undefined;
+
+  /**
+   * The largest part and its remedy, for people. Empty: no part is large.
+   *
+   * @generated from field: string text = 3;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Takeover.
+ * Use `create(TakeoverSchema)` to create a new message.
+ */
+export const TakeoverSchema: GenMessage<Takeover> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 1);
+
+/**
+ * The rule of a service that has decided how one of its scripts ended.
+ *
+ * @generated from message koi.cluster.v1.ScriptRule
+ */
+export type ScriptRule = Message<"koi.cluster.v1.ScriptRule"> & {
+  /**
+   * The script: status, promote, …
+   *
+   * @generated from field: string action = 1;
+   */
+  action: string;
+
+  /**
+   * The rule's name: lower-case letters, digits and hyphens.
+   *
+   * @generated from field: string rule = 2;
+   */
+  rule: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.ScriptRule.
+ * Use `create(ScriptRuleSchema)` to create a new message.
+ */
+export const ScriptRuleSchema: GenMessage<ScriptRule> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 2);
 
 /**
  * Something that a service tries again and again, because its work or a takeover depends on it.
@@ -208,7 +286,7 @@ export type Check = Message<"koi.cluster.v1.Check"> & {
  * Use `create(CheckSchema)` to create a new message.
  */
 export const CheckSchema: GenMessage<Check> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 1);
+  messageDesc(file_koi_cluster_v1_service, 3);
 
 /**
  * How far a standby is behind, as the master's service sees it.
@@ -243,7 +321,7 @@ export type Lag = Message<"koi.cluster.v1.Lag"> & {
  * Use `create(LagSchema)` to create a new message.
  */
 export const LagSchema: GenMessage<Lag> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 2);
+  messageDesc(file_koi_cluster_v1_service, 4);
 
 /**
  * Long work of a service, such as a copy of the master's data.
@@ -278,7 +356,7 @@ export type Progress = Message<"koi.cluster.v1.Progress"> & {
  * Use `create(ProgressSchema)` to create a new message.
  */
 export const ProgressSchema: GenMessage<Progress> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 3);
+  messageDesc(file_koi_cluster_v1_service, 5);
 
 /**
  * A report to the leader by a service that replicates its data (rules D1 to D5).
@@ -364,7 +442,7 @@ export type Replication = Message<"koi.cluster.v1.Replication"> & {
  * Use `create(ReplicationSchema)` to create a new message.
  */
 export const ReplicationSchema: GenMessage<Replication> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 4);
+  messageDesc(file_koi_cluster_v1_service, 6);
 
 /**
  * A position in a service's data, and a host that has all data up to it.
@@ -392,7 +470,7 @@ export type DataPoint = Message<"koi.cluster.v1.DataPoint"> & {
  * Use `create(DataPointSchema)` to create a new message.
  */
 export const DataPointSchema: GenMessage<DataPoint> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 5);
+  messageDesc(file_koi_cluster_v1_service, 7);
 
 /**
  * The hosts that together have every confirmed commit of a service (rule D1).
@@ -455,7 +533,7 @@ export type InSyncSet = Message<"koi.cluster.v1.InSyncSet"> & {
  * Use `create(InSyncSetSchema)` to create a new message.
  */
 export const InSyncSetSchema: GenMessage<InSyncSet> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 6);
+  messageDesc(file_koi_cluster_v1_service, 8);
 
 /**
  * A small text that a service on the master stores in the cluster, for the same service on all hosts.
@@ -483,7 +561,7 @@ export type KeptValue = Message<"koi.cluster.v1.KeptValue"> & {
  * Use `create(KeptValueSchema)` to create a new message.
  */
 export const KeptValueSchema: GenMessage<KeptValue> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 7);
+  messageDesc(file_koi_cluster_v1_service, 9);
 
 /**
  * The state of a service, as its runner last knew it.

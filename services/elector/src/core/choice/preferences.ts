@@ -20,10 +20,13 @@ export function heldBack(report: Report, promotionHold: Duration): string | unde
   return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
 }
 
-/** A candidate, with the number of other groups of which it is master, and the master's services that it lacks. */
 export type Candidate = ReportedEntry & {
+  /** The number of other groups of which it is master. */
   readonly roles: number;
+  /** The master's services that it lacks. */
   readonly lacks: readonly string[];
+  /** Whether its takeover would take longer than the limit. */
+  readonly isSlow: boolean;
 };
 
 interface Preference {
@@ -54,6 +57,13 @@ export const PREFERENCES: readonly Preference[] = [
     reason: () => 'none of its checks has failed',
     behind: (report) => `it has failed checks (${namesOf(failedChecks(report))})`,
     compare: (a, b) => Number(hasFailedCheck(b.report)) - Number(hasFailedCheck(a.report)),
+  },
+  {
+    // After the data: a host with less would first have to fetch the rest from the slow one (D4), or lose it.
+    name: 'quick-takeover',
+    reason: () => 'it takes over within timing.takeoverLimit',
+    behind: () => 'its takeover would take longer than timing.takeoverLimit',
+    compare: (a, b) => Number(b.isSlow) - Number(a.isSlow),
   },
   {
     name: 'highest-priority',

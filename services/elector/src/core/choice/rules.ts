@@ -8,6 +8,7 @@ import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
+import { slownessOf } from './takeover-time.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -34,7 +35,8 @@ export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
   const { now, charter } = input;
   const report = { ...entry.report, uptime: uptimeNow(entry, now) };
   const roles = (charter.otherMasters ?? []).filter((master) => master === entry.name).length;
-  return { ...entry, report, roles, lacks: missedServices(report, lastMasterOf(input)?.report) };
+  const lacks = missedServices(report, lastMasterOf(input)?.report);
+  return { ...entry, report, roles, lacks, isSlow: slownessOf(entry.name, input) !== undefined };
 }
 
 export function choose(input: RuleInput): Choice {
@@ -52,6 +54,23 @@ export function choose(input: RuleInput): Choice {
   const best = prefer(preferred);
   if (best === undefined) return { chosen: undefined, rejections };
   return { ...best, rejections: [...rejections, ...held] };
+}
+
+/**
+ * The runner that would be chosen if the master's host died now. Hosts in sync report their data at different moments,
+ * and usually seal with the same. So their differences do not count here.
+ */
+export function likelySuccessor(input: RuleInput): string | undefined {
+  const { master, target, inSync } = input.charter;
+  const others = electable(input).filter(({ name }) => name !== master);
+  if (others.some(({ name }) => name === target)) return target;
+  const levelled = others.map(({ report, ...candidate }) => {
+    const services = report.services.map((one) =>
+      inSync.some(({ service }) => service === one.name) ? { ...one, data: undefined } : one,
+    );
+    return { ...candidate, report: { ...report, services } };
+  });
+  return prefer(withoutDrawbacks(levelled, input.options.promotionHold).preferred)?.chosen.name;
 }
 
 /** Why a runner is chosen only if no better one is left, the gravest reason first. */

@@ -41,6 +41,7 @@ const PREFERENCE_RULES = [
   'not-declined',
   'most-data',
   'no-failed-check',
+  'quick-takeover',
   'highest-priority',
   'fewest-roles',
   'longest-uptime',

@@ -103,6 +103,9 @@ export interface ClusterView extends CharterView {
    * there would be one.
    */
   readonly blocked: readonly string[];
+  /** The runner that would take over, and about how long that would take. Absent if anything blocks it. */
+  readonly successor?: string | undefined;
+  readonly takeover?: Duration | undefined;
   /** What an administrator should put right on the hosts, one sentence each. Absent: nothing. */
   readonly warnings?: readonly string[];
   /** Sorted by the runners' wall clocks, the oldest first. */
@@ -168,7 +171,7 @@ export interface CandidateView {
   readonly since: WallTime | undefined;
   /** 1 for the runner that would be chosen first. 0 if it cannot be master. */
   readonly rank: number;
-  /** Those of its services that have checks, lags or progress. */
+  /** Those of its services that have checks or readings. */
   readonly services: readonly ServiceView[];
 }
 
@@ -184,7 +187,7 @@ export interface LeaseReserve extends LeaseLow {
  * The explanation of `koi-admin why`: why the cluster is in its present state, or what happened in an earlier epoch.
  */
 export interface ExplainView
-  extends Pick<ClusterView, 'master' | 'epoch' | 'waiting' | 'blocked' | 'warnings'> {
+  extends Pick<ClusterView, 'master' | 'epoch' | 'waiting' | 'blocked' | 'takeover' | 'warnings'> {
   readonly kind: 'explained';
   /** The decision that started the epoch. Undefined if the timeline no longer has it. */
   readonly decision: Decision | undefined;

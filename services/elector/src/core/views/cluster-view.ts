@@ -17,7 +17,7 @@ import type {
   RunnerView,
 } from '../facts/view.ts';
 import { outranks, type Peers } from '../leadership/peers.ts';
-import { blockedBy } from './failover-readiness.ts';
+import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
 import type { ViewSource } from './view-source.ts';
 
@@ -45,7 +45,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     waiting,
     runners: [...names].sort().map((name) => viewRunner(name, source)),
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
-    blocked: blockedBy(source, electors),
+    ...readinessOf(source, electors),
     warnings: serviceWarnings(source),
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter),

@@ -39,6 +39,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     decisions,
     waiting,
     blocked,
+    takeover,
     replicated,
     runners,
     warnings = [],
@@ -55,6 +56,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     epoch,
     waiting,
     blocked,
+    takeover,
     replicated,
     warnings,
     leaseReserve: leaseReserve(source),
@@ -108,7 +110,8 @@ function candidatesOf(
     const master = name === charter.master;
     const all = runners.find((runner) => runner.name === name)?.report?.services ?? [];
     const services = all.filter(
-      ({ checks, lags, progress }) => checks?.length || lags?.length || progress,
+      ({ checks, lags, progress, takeover, rules }) =>
+        checks?.length || lags?.length || progress || takeover || rules,
     );
     const common = { runner: name, master, electable: against === undefined, rank, services };
     if (master) {

@@ -1,18 +1,33 @@
-// Finds out whether there would be an automatic failover if the master's host died now, and otherwise why not.
+// Finds out whether there would be an automatic failover if the master's host died now, and how long it would take,
+// or else why not.
 
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
+import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { lastMasterOf, missedServices } from '../choice/service-differences.ts';
+import { slownessOf, takeoverTime } from '../choice/takeover-time.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
-import type { ElectorView } from '../facts/view.ts';
+import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
 import type { ViewSource } from './view-source.ts';
 
+type Readiness = Pick<ClusterView, 'blocked' | 'successor' | 'takeover'>;
+
+export function readinessOf(source: ViewSource, electors: readonly ElectorView[]): Readiness {
+  const { charter } = source;
+  const blocked = blockedBy(source, electors);
+  if (blocked.length > 0 || charter === undefined) return { blocked };
+  const input = { ...source, charter };
+  const successor = likelySuccessor(input);
+  if (successor === undefined) return { blocked };
+  return { blocked, successor, takeover: takeoverTime(successor, input) };
+}
+
 /** Why there would be no failover, one sentence for each reason. Empty if there would be one. */
-export function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readonly string[] {
+function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readonly string[] {
   const { charter, leader } = source;
   if (leader === undefined || charter === undefined) return ['nobody leads'];
   if (charter.maintenance) return ['maintenance is on: nobody is elected'];
@@ -22,6 +37,7 @@ export function blockedBy(source: ViewSource, electors: readonly ElectorView[]):
     ...masterFindings(charter, source),
     ...successors,
     ...checkFindings(input, successors.length > 0),
+    ...(successors.length > 0 ? [] : slowFindings(input)),
     ...dataBlockingFailover(input),
     ...electorFindings(source, electors),
   ];
@@ -45,14 +61,17 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
   return found;
 }
 
-/** The reasons of all other runners, if each of them cannot be master, has a failed check or lacks a service. */
+/** The reasons of all other runners, if each of them cannot be master, has a failed check, lacks a service or is slow. */
 function successorFindings(input: RuleInput): readonly string[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
   const reasons = others.flatMap((name) => {
     const reason =
-      rejectionOf(name, input)?.reason ?? checkFailureOf(name, input) ?? lackOf(name, input);
+      rejectionOf(name, input)?.reason ??
+      checkFailureOf(name, input) ??
+      lackOf(name, input) ??
+      slownessOf(name, input);
     return reason === undefined ? [] : `${name}: ${reason}`;
   });
   if (reasons.length < others.length) return [];
@@ -77,6 +96,19 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
     if (areSuccessorsNamed && rejectionOf(name, input) === undefined) return [];
     const isInSync = inSync.some(({ members, next }) => [...members, ...next].includes(name));
     return isInSync ? `a takeover may need ${name}, which is in sync: ${failure}` : [];
+  });
+}
+
+/** A slow host in sync may seal with the most data. Then it is chosen, or the next master has to wait for it (D4). */
+function slowFindings(input: RuleInput): readonly string[] {
+  const { runners, master, inSync } = input.charter;
+  const successor = likelySuccessor(input);
+  return runners.flatMap((name) => {
+    const slowness = name === master ? undefined : slownessOf(name, input);
+    if (slowness === undefined) return [];
+    if (name === successor) return `${name} would be the next master: ${slowness}`;
+    const isInSync = inSync.some(({ members }) => members.includes(name));
+    return isInSync ? `a takeover may need ${name}, which is in sync: ${slowness}` : [];
   });
 }
 

@@ -14,6 +14,10 @@ export const METRICS = {
   epoch: metric('gauge', 'The number of the last promotion.'),
   maintenance: metric('gauge', 'Whether the cluster is in maintenance.'),
   failover_possible: metric('gauge', 'Whether another host would take over if the master failed.'),
+  takeover_seconds: metric(
+    'gauge',
+    'About how long a takeover would take if the host of the master died; only while one is possible.',
+  ),
   failovers_total: metric(
     'counter',
     'Changes of the master since this koi-elector started.',

@@ -134,6 +134,10 @@ function metricsText(
   add('maintenance', view.maintenance);
   const ready = each(({ blocked }) => blocked.length === 0);
   add('failover_possible', ready);
+  const takeovers = groups.flatMap(({ takeover, labels }): Sample[] =>
+    takeover === undefined ? [] : [[Math.round(takeover) / 1_000, labels]],
+  );
+  add('takeover_seconds', takeovers);
   const inSyncHosts = groups.flatMap(({ replicated, labels }) =>
     replicated.map(({ service, inSync }): Sample => [inSync.length, { ...labels, service }]),
   );

@@ -46,6 +46,8 @@ export interface ScriptReport {
   /** What takes effect only after a restart of the service. */
   readonly pendingRestart?: string | undefined;
   readonly health?: Health | undefined;
+  /** The rule of the service that has decided how the script ends. */
+  readonly rule?: string | undefined;
   /** For how long the service needs no status, because it asks for one when something changes. */
   readonly rest?: Duration | undefined;
   /** The last lines that it has printed. */

@@ -124,3 +124,29 @@ test('a remark about the files of a service is a warning', (t) => {
   const [service] = Trial.standby({ ...definition('web'), remark }).runner.services;
   t.deepEqual(service?.checks, [{ name: 'service-files', result: 'warning', text: remark }]);
 });
+
+test('the time of a takeover causes no report, and ends with the role for which it was told', (t) => {
+  const trial = Trial.standby(WEB);
+  const takeover = { backlog: 900, promotion: 50, text: '' };
+  t.deepEqual(reports(tell(trial, { takeover })), []);
+  t.deepEqual(reports(trial.pass(200))[0]?.readings?.[0]?.takeover, takeover);
+  trial.promote(1);
+  trial.end('web');
+  t.is(trial.report?.readings?.[0]?.takeover, undefined);
+});
+
+test('the readings have the rules of the last status and of the last other script', (t) => {
+  const trial = Trial.standby(WEB);
+  const endBy = (rule: string) => {
+    const end = { kind: 'exited', code: 0 } as const;
+    trial.feed({ kind: 'script-ended', run: trial.script('web').run, end, reported: { rule } });
+  };
+  trial.promote(1);
+  endBy('first-primary');
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  endBy('serves');
+  t.deepEqual(trial.runner.serviceViews[0]?.rules, [
+    { action: 'status', rule: 'serves' },
+    { action: 'promote', rule: 'first-primary' },
+  ]);
+});

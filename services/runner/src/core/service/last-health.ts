@@ -1,4 +1,4 @@
-// Keeps the checks, lags and progress that the last status of a service has reported.
+// Keeps the health that the last status of a service has reported, and the rules that its scripts have named.
 import type { Instant } from '@koi/lib/base/time';
 import {
   CHECK_RESULTS,
@@ -7,6 +7,7 @@ import {
   type Health,
   LAGS_MAX,
   type Readings,
+  type ScriptRule,
 } from '@koi/lib/protocol/service-health';
 
 /**
@@ -27,6 +28,8 @@ export class LastHealth {
   #notPassed: readonly Check[] = [];
   #work: Omit<Health, 'checks'> = NOTHING;
   #statusAt: Instant = 0;
+  #statusRule: ScriptRule | undefined;
+  #otherRule: ScriptRule | undefined;
 
   /**
    * Takes in the end of a status, and returns the checks whose result has changed. A status that was interrupted takes
@@ -34,7 +37,7 @@ export class LastHealth {
    */
   note(reported: Health | undefined, isComplete: boolean, now: Instant): readonly CheckChange[] {
     if (reported === undefined && (this.version === 0 || !isComplete)) return [];
-    const { checks, lags, progress } = reported ?? NOTHING;
+    const { checks, lags, ...work } = reported ?? NOTHING;
     const before = this.#checks;
     const fresh = checks.map(({ age = 0, ...check }) => ({ ...check, triedAt: now - age }));
     const kept = isComplete ? [] : before.filter(({ name }) => !named(fresh, name));
@@ -43,11 +46,22 @@ export class LastHealth {
       .filter(({ result }) => result !== 'passed')
       .map(({ name, result, text }) => ({ name, result, text }));
     if (isComplete || this.version === 0) {
-      this.#work = { lags: lags.slice(0, LAGS_MAX), progress };
+      this.#work = { ...work, lags: lags.slice(0, LAGS_MAX) };
       this.#statusAt = now;
     }
     this.version += 1;
     return changesBetween(before, this.#checks);
+  }
+
+  /** Takes in the end of any script that was not interrupted. */
+  noteRule(action: string, rule: string | undefined, now: Instant): void {
+    const before = action === 'status' ? this.#statusRule : this.#otherRule;
+    if (rule === undefined && before === undefined) return;
+    const found = rule === undefined ? undefined : { action, rule };
+    if (action === 'status') this.#statusRule = found;
+    else this.#otherRule = found;
+    if (this.version === 0) this.#statusAt = now;
+    this.version += 1;
   }
 
   /** The service has changed its role, so the work of the last one is over. The checks stay until the next status. */
@@ -63,13 +77,15 @@ export class LastHealth {
   }
 
   readings(share: number, now: Instant): Omit<Readings, 'service'> {
+    const rules = [this.#statusRule, this.#otherRule].filter((rule) => rule !== undefined);
     return {
+      ...this.#work,
+      ...(rules.length > 0 && { rules }),
       statusAge: now - this.#statusAt,
       checks: this.#checks
         .slice(0, share)
         .map(({ name, result, triedAt }) => ({ name, result, text: '', age: now - triedAt })),
       lags: this.#work.lags.slice(0, share),
-      progress: this.#work.progress,
     };
   }
 }

@@ -188,6 +188,7 @@ export class Supervision {
     } else if (result.moved) {
       service.health.endWork();
     }
+    if (end.kind === 'exited') service.health.noteRule(action, reported?.rule, now);
     sayResult(this.#say, service, result, describeDuration(took));
     if (result.kill) this.kills.request(name, result.text);
     const { output } = reported ?? {};

@@ -65,6 +65,15 @@ for (const shell of ['/bin/dash', '/bin/bash']) {
     t.is(statSync(file).mode & 0o777, 0o600);
   });
 
+  test(`${shell}: the time of a takeover and the last rule are read, and a huge time is cut`, (t) => {
+    const { run, take } = open(t, shell);
+    run('koi_tell_takeover 1200 80 "it replays"\nkoi_tell_rule one\nkoi_tell_rule follows');
+    const takeover = { backlog: 1_200, promotion: 80, text: 'it replays' };
+    t.like(take(), { rule: 'follows', health: { takeover } });
+    run(`koi_tell_takeover ${'9'.repeat(40)} 0`);
+    t.deepEqual(take().health?.takeover, { backlog: 604_800_000, promotion: 0, text: '' });
+  });
+
   test(`${shell}: a text of several lines is one report`, (t) => {
     const { run, take } = open(t, shell);
     const text = 'no\ncheck disk passed 0\r\nlag b 0 0\t\\n %s $(id) *\n';
@@ -90,6 +99,9 @@ for (const shell of ['/bin/dash', '/bin/bash']) {
       ['koi_tell_lag', 'b', '1', '1\n'],
       ['koi_tell_progress', 'copies', '1 GB'],
       ['koi_tell_progress', 'copies', '1', '\t'],
+      ['koi_tell_takeover', '1.5', '0'],
+      ['koi_tell_takeover', '1'],
+      ['koi_tell_rule', 'a\ntakeover 0 0'],
       ['koi_tell_durable', '1.2\naccept-loss'],
     ];
     for (const call of calls) {

@@ -20,7 +20,7 @@ import { type CommitPolicy, READ_REPLICA_STATES } from '@koi/lib/protocol/in-syn
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
 import { fileNameOf, readText, writeText } from '../process/text-file.ts';
-import { healthIn } from './health-lines.ts';
+import { healthIn, ruleIn } from './health-lines.ts';
 
 /** The most characters that are kept of a text for people. */
 const REASON_MAX = 400;
@@ -93,6 +93,7 @@ export class ScriptReportFiles {
     if (pendingRestart) writeText(join(directory, 'pending'), '');
     const health = read(HEALTH, true);
     if (health !== '') provide(join(directory, HEALTH), 'w');
+    const rule = ruleIn(health ?? '');
     const replication = read('replication');
     const rest = Number(read('rest'));
     read('until');
@@ -103,6 +104,7 @@ export class ScriptReportFiles {
       ...(rest > 0 && { rest }),
       ...(pendingRestart && { pendingRestart }),
       ...(health && { health: healthIn(health) }),
+      ...(rule && { rule }),
       ...(replication !== undefined && { replication: replicationIn(replication) }),
     };
   }

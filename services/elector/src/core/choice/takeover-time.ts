@@ -1,0 +1,108 @@
+// Estimates how long a runner would need to take over if the master's host died now, and whether that is too long.
+//
+//   max(the leader's wait for the old lease, the backlog of each service) + the promotions in their order
+import { type Duration, describeDuration, describeEstimate } from '@koi/lib/base/time';
+import { awaitedServices } from '@koi/lib/protocol/report';
+import type { Takeover } from '@koi/lib/protocol/service-health';
+import { type ServiceView, viewService } from '@koi/lib/protocol/service-view';
+import { downWithin } from '../facts/lease-lengths.ts';
+import type { ElectorOptions, Times } from '../facts/options.ts';
+import type { RosterEntry } from './roster.ts';
+import type { RuleInput } from './rule-input.ts';
+
+/** By default services may need this much more than koi's own times. */
+const SERVICES_ALLOWANCE: Duration = 10_000;
+
+/** `leader`: absent if this elector leads. */
+export type TakeoverInput = RuleInput & { readonly leader?: string | undefined };
+
+/** The part of one service in a takeover. */
+interface Part extends Takeover {
+  readonly service: ServiceView;
+}
+
+/** The time from the death of the master's host until all services of this runner are promoted. */
+export function takeoverTime(runner: string, input: TakeoverInput): Duration {
+  return timeOf(partsOf(runner, input), input);
+}
+
+/** Why a takeover by this runner would take too long. Undefined if it would not. */
+export function slownessOf(runner: string, input: TakeoverInput): string | undefined {
+  const { options } = input;
+  const all = partsOf(runner, input);
+  // A script that has always been slow may be so on purpose. So only a limit that the user has set applies to it.
+  const parts = all.filter(
+    ({ service }) => service.takeover !== undefined || options.takeoverLimit !== undefined,
+  );
+  const limit = limitOf(options);
+  if (timeOf(parts, input) <= limit) return undefined;
+  const time = describeEstimate(timeOf(all, input));
+  const excess = `a takeover would take ${time}, and timing.takeoverLimit is ${describeDuration(limit)}`;
+  return `${excess}: ${describeCause(parts, waitOf(input), limit)}`;
+}
+
+function limitOf({ takeoverLimit, times }: ElectorOptions): Duration {
+  return takeoverLimit ?? Math.ceil(ownWait(times, true) / 1_000) * 1_000 + SERVICES_ALLOWANCE;
+}
+
+/** M2. The next leader's wait ends as late, apart from its election, which takes a heartbeat if nothing disturbs it. */
+function ownWait(times: Times, leaderDies: boolean): Duration {
+  return downWithin(times.masterLease, times) + (leaderDies ? times.heartbeat : 0);
+}
+
+function waitOf({ options, charter, leader = options.name }: TakeoverInput): Duration {
+  return ownWait(options.times, leader === charter.master);
+}
+
+function timeOf(parts: readonly Part[], input: TakeoverInput): Duration {
+  return Math.max(waitOf(input), ...parts.map(({ backlog }) => backlog)) + promotionsOf(parts);
+}
+
+/** Services of one priority are promoted together, and those without a priority wait for no other. */
+function promotionsOf(parts: readonly Part[]): Duration {
+  const longest = new Map<number | undefined, Duration>();
+  for (const { service, promotion } of parts) {
+    longest.set(service.priority, Math.max(promotion, longest.get(service.priority) ?? 0));
+  }
+  const unordered = longest.get(undefined) ?? 0;
+  longest.delete(undefined);
+  const ordered = [...longest.values()].reduce((sum, time) => sum + time, 0);
+  return Math.max(unordered, ordered);
+}
+
+function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly Part[] {
+  const entry = roster.get(runner);
+  if (!roster.fresh(entry, now)) return [];
+  const { all = [], at = now } = entry.readings ?? {};
+  return awaitedServices(entry.report.services).map((reported) => {
+    const service = viewService(reported, all, { elapsed: now - at, isHeard: true });
+    if (service.takeover !== undefined) return { ...service.takeover, service };
+    const promotion =
+      usualPromotion(service.name, entry) ??
+      usualPromotion(service.name, roster.get(charter.master));
+    return { service, backlog: 0, promotion: promotion ?? 0, text: '' };
+  });
+}
+
+/** The average time of a service's promote script on a host. Undefined if it has not run there. */
+function usualPromotion(service: string, host: RosterEntry | undefined): Duration | undefined {
+  const times = host?.scriptTimes?.find(
+    (one) => one.service === service && one.action === 'promote',
+  );
+  const runs = times?.counts.reduce((sum, count) => sum + count, 0) ?? 0;
+  return times === undefined || runs === 0 ? undefined : times.total / runs;
+}
+
+/** Names the service that adds most to the leader's wait. */
+function describeCause(parts: readonly Part[], wait: Duration, limit: Duration): string {
+  const added = ({ backlog, promotion }: Part) => Math.max(0, backlog - wait) + promotion;
+  const [largest] = parts.toSorted((a, b) => added(b) - added(a));
+  if (largest === undefined || wait > limit)
+    return `the wait for the master's lease alone takes ${describeDuration(wait)}, so raise the limit`;
+  const { service, backlog, promotion, text } = largest;
+  const plain =
+    backlog - wait > promotion
+      ? `its backlog takes ${describeEstimate(backlog)}`
+      : `its promote script takes ${describeEstimate(promotion)}`;
+  return `${service.name}: ${text || plain}`;
+}
