@@ -292,7 +292,7 @@ export class SimulatedScripts {
   #exits(running: Running, code: number, reported?: ScriptReport): void {
     const { service } = running.order;
     const truth = this.#truth(service);
-    if (code === EXIT.declined) {
+    if (code === EXIT.declined && running.order.action === 'promote') {
       // A promotion that declines changes nothing, so the service is not promoted.
       truth.promoted = false;
       this.#events.promotionChanged();
