@@ -1,2 +1,61 @@
 // What koi says if a standby differs from the primary in what clients depend on.
-export {};
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { HOSTS } from '../agents/replicated-trial.ts';
+import { test } from './namespaced-test.ts';
+import { settledTrial } from './shared-trial.ts';
+
+const SERVES = 'serves-same-clients';
+const SAME = 'same-settings';
+
+test('T5: a line of pg_hba.conf and a setting that a standby lacks are named, without secrets', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const rule =
+    'host all billing all ldap ldapserver=x ldapbasedn=y ldapbinddn=z ldapbindpasswd=hush';
+  const undoRule = trial.configure(a, 'pg_hba.conf', rule);
+  // The server goes on with the line, although its view no longer shows it.
+  const file = trial.fileOf(a, 'configuration/pg_hba.conf');
+  const published = () => readFileSync(trial.fileOf(a, 'data/pg_stat_tmp/koi.stat'), 'utf8');
+  await trial.until('a describes its rules', () => published().includes('billing'), [a]);
+  writeFileSync(file, readFileSync(file, 'utf8').replace(`${rule}\n`, ''));
+  const undoSetting = trial.configure(b, 'postgresql.conf', "work_mem = '9MB'");
+  const text = await trial.untilCheck(b, SERVES, 'failed', [a, b]);
+  t.regex(
+    text,
+    /admits clients by "host all billing all ldap .*pg_hba\.conf:\d+\), but no line here/,
+  );
+  t.notRegex(`${text} ${published()}`, /hush/);
+  t.regex(await trial.untilCheck(b, SAME, 'warning'), /^work_mem is 9MB here, and 4MB on /);
+  trial.enter(b, [], { differs: 'pg_hba.conf\nwork_mem' });
+  await trial.untilCheck(b, SERVES, 'passed');
+  await trial.untilCheck(b, SAME, 'passed');
+  trial.enter(b);
+  undoRule();
+  undoSetting();
+  await trial.untilCheck(b, SERVES, 'passed', [...HOSTS]);
+});
+
+test('T5: an extension and a locale that a standby lacks are named once a database uses them', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const shared = trial.sql(a, "select setting from pg_config where name = 'SHAREDIR'");
+  const [extensions, locales] = [trial.fileOf(b, 'extensions'), trial.fileOf(b, 'locales')];
+  cpSync(`${shared}/extension`, extensions, { recursive: true, dereference: true });
+  rmSync(`${extensions}/citext.control`);
+  // The C library then finds this locale only under its other spelling.
+  cpSync('/usr/lib/locale', locales, { recursive: true, dereference: true });
+  renameSync(`${locales}/C.utf8`, `${locales}/C.UTF-8`);
+  const mounts = `mount --bind ${extensions} ${shared}/extension && mount --bind ${locales} /usr/lib/locale`;
+  const restart = async (words: readonly string[]) => {
+    trial.run(b, 'stop');
+    trial.enter(b, words);
+    await trial.untilFollows(b);
+  };
+  trial.sql(a, 'create extension citext');
+  trial.sql(a, "create database unicode template template0 encoding 'UTF8' locale 'C.utf8'");
+  await restart(['unshare', '--mount', 'sh', '-c', `${mounts} && exec "$@"`, 'sh']);
+  const text = () => trial.health(b).checks.find(({ name }) => name === SERVES)?.text ?? '';
+  await trial.until('b names both', () => /unicode.*citext/.test(text()), [a, b]);
+  t.regex(text(), /^the database unicode uses the locale C\.utf8, .* Further differences: citext$/);
+  trial.sql(a, 'drop database unicode');
+  trial.sql(a, 'drop extension citext');
+  await restart([]);
+});

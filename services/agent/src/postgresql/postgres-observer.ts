@@ -240,6 +240,6 @@ export class PostgresObserver {
         ? { wanted: master?.isStandby === false ? master.failoverSlots : undefined, usable }
         : undefined,
     };
-    return postgresChecks(facts, details.configuration.readAt);
+    return [...postgresChecks(facts, details.configuration.readAt), ...this.#probes.checks];
   }
 }
