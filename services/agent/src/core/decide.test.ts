@@ -200,7 +200,7 @@ const STANDBY: readonly Row[] = [
   ],
   [
     'is not ready with much to replay',
-    standby({ position: { ...AT, offset: FAR } }),
+    standby({ position: { ...AT, offset: 20n * FAR } }),
     ON_B,
     ends('live'),
   ],

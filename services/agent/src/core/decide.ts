@@ -15,7 +15,8 @@ import { replicaChecks, replicaStateOf } from './rules/replica-reports.ts';
 import { remember } from './rules/replication-progress.ts';
 import { START_RULES } from './rules/start-rules.ts';
 import { MASTER_CHANGED_RULES, STATUS_RULES } from './rules/status-rules.ts';
-import { BEFORE_DEMOTE_RULES, DEMOTE_RULES, FAILED_RULES, STOP_RULES } from './rules/stop-rules.ts';
+import { DEMOTE_RULES, FAILED_RULES, STOP_RULES } from './rules/stop-rules.ts';
+import { BEFORE_DEMOTE_RULES } from './rules/switchover-rules.ts';
 
 const TABLES: Readonly<Record<Action, readonly Rule[]>> = {
   start: START_RULES,

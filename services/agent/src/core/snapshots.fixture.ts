@@ -2,7 +2,7 @@
 import { decide } from './decide.ts';
 import type { Assignment } from './facts/agent-assignment.ts';
 import { atCallStart, type Memory, NO_MEMORY, withOutcome } from './facts/agent-memory.ts';
-import type { Move } from './facts/move.ts';
+import type { Move, Taken } from './facts/move.ts';
 import type { Data, Follower, Primary, Snapshot, Standby } from './facts/snapshot.ts';
 import type { Outcome } from './facts/step.ts';
 import { POSTGRES_TRAITS } from './facts/traits.ts';
@@ -131,7 +131,7 @@ export interface Course {
   /** The moments of earlier looks that have seen the same, or something else. */
   readonly before?: readonly (number | readonly [number, Snapshot])[];
   /** How the first steps of the call end. They change nothing that the agent sees. */
-  readonly outcomes?: readonly Omit<Outcome, 'step'>[];
+  readonly outcomes?: readonly Omit<Outcome & Taken, 'step'>[];
   /** What the agent sees instead while it orders those steps. */
   readonly atFirst?: Snapshot;
   readonly now?: number;

@@ -60,6 +60,7 @@ export function assignmentIn(action: Action, environment: Environment): Assignme
     master: master.address === '' || master.name === host ? undefined : master,
     reason: text('KOI_REASON'),
     timeLimit: numberIn(text('KOI_TIME')) ?? DEFAULT_TIME,
+    isTimeFixed: text('KOI_TIME_SET') === '1',
     isSealing: text('KOI_SEAL') === '1',
     inSync: text('KOI_IN_SYNC_NUMBER') === '' ? undefined : inSync,
     needed: neededIn(text('KOI_DATA_NEEDED'), text('KOI_DATA_HOST')),

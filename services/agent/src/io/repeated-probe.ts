@@ -10,6 +10,9 @@ const retryAfter: Duration = 2_000;
 /** An attempt that has not ended by then counts as failed, until it does end. */
 const answerMax: Duration = 5_000;
 
+/** An error that comes sooner is an answer of some kind, and no time limit. */
+const waitMin: Duration = 1_000;
+
 /** An answer that will not change by itself, unlike silence. */
 export class Refusal extends Error {}
 
@@ -32,9 +35,10 @@ export class RepeatedProbe<Value = void> {
     const since = this.#running?.since;
     if (since === undefined || now() - since < answerMax) return this.#result;
     const before = this.#result?.failure?.since ?? since;
+    const why = new NoAnswer(answerMax).message;
     return {
       triedAt: since,
-      failure: { kind: 'silent', why: new NoAnswer(answerMax).message, since: before },
+      failure: { kind: 'silent', why, since: before, hasWaited: true },
     };
   }
 
@@ -72,6 +76,7 @@ export class RepeatedProbe<Value = void> {
         kind,
         why: messageOf(error),
         since: before?.kind === kind ? before.since : triedAt,
+        hasWaited: now() - triedAt >= waitMin,
       };
       this.value = undefined;
     }

@@ -43,6 +43,7 @@ export function gistOf(reports: Reports): string {
     keep,
     pending,
     progress,
+    takeover,
     checks = [],
   } = reports;
   const results = checks.map(({ name, result }) => `${name} ${result}`);
@@ -55,6 +56,7 @@ export function gistOf(reports: Reports): string {
     pending,
     reports.readReplica,
     progress?.activity,
+    takeover && Math.round((takeover.backlog + takeover.promotion) / 1_000),
     results,
   ]);
 }

@@ -224,8 +224,11 @@ export class Resident<Seen, Act extends AnyStep, Found, Known extends CallMemory
       if (move.kind === 'wait') await pause(move.duration, call.signal);
       if (move.kind !== 'step') continue;
       if (move.say !== undefined) call.say(move.say);
+      if (move.needsTime !== undefined) call.send([['need-time', `${move.needsTime}`]]);
+      const start = now();
       const outcome = await this.#perform(move.step, assignment, call);
-      this.#memory = this.#decisions.withOutcome(this.#memory, outcome);
+      const duration = now() - start;
+      this.#memory = this.#decisions.withOutcome(this.#memory, { ...outcome, duration });
     }
   }
 
@@ -233,7 +236,7 @@ export class Resident<Seen, Act extends AnyStep, Found, Known extends CallMemory
     const isStopping = action === 'demote' || action === 'stop' || action === 'failed';
     const look = this.#database.observe(
       isStopping ? answerMaxBeforeStop : answerMax,
-      action === 'status',
+      action === 'status' || action === 'before-demote',
     );
     this.#snapshot = await unlessAborted(look, task.signal);
     return this.#snapshot;

@@ -43,6 +43,8 @@ export interface Assignment {
   /** Why a service is demoted or stopped, such as `planned` or `failure`. */
   readonly reason: string;
   readonly timeLimit: Duration;
+  /** The configuration sets that limit, so the call cannot ask for more. */
+  readonly isTimeFixed?: boolean;
   readonly isSealing: boolean;
   /** Undefined while the leader keeps no set. */
   readonly inSync: InSync | undefined;

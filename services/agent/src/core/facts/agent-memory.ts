@@ -1,15 +1,31 @@
 // What the decisions remember from one look to the next. A new agent process starts without it, so no promise rests
 // on it: it only measures how long something has been so.
-import type { Instant } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Taken } from './move.ts';
 import type { Source } from './snapshot.ts';
-import type { Outcome } from './step.ts';
+import type { Outcome, Step } from './step.ts';
 
 export interface FollowerMemory {
   /** How many bytes of the log it has got. */
   readonly reached: bigint;
   /** Since when it lacks a part of the log without getting any further. */
   readonly owesSince: Instant | undefined;
+  /** An earlier end of the primary's log that it has not reached yet, and when the log ended there. */
+  readonly awaited: { readonly offset: bigint; readonly since: Instant } | undefined;
+  /** How long it has needed for the last such end; undefined before the first. */
+  readonly lastDelay: Duration | undefined;
+}
+
+/** The look at which the present sample of a standby's replay has started, and the samples before it. */
+export interface ReplayMemory {
+  readonly at: Instant;
+  readonly replayed: bigint;
+  readonly received: bigint;
+  /** How far the replay has got in how much time. Older samples count for less. */
+  readonly done: number;
+  readonly time: Duration;
+  readonly samples: number;
+  readonly isHeldUp: boolean;
 }
 
 export interface FollowingMemory {
@@ -36,9 +52,10 @@ export interface CallMemory<Result extends Taken = Taken> {
   readonly said?: string | undefined;
 }
 
-export interface Memory extends CallMemory<Outcome> {
+export interface Memory extends CallMemory<Outcome & Taken<Step>> {
   /** Of a standby. */
   readonly following: FollowingMemory | undefined;
+  readonly replay: ReplayMemory | undefined;
   /** Of a primary. */
   readonly followers: ReadonlyMap<string, FollowerMemory>;
   /** Its position when commits began to wait for these hosts: they have to get that far (D2). */
@@ -54,6 +71,7 @@ export const NO_MEMORY: Memory = {
   outcomes: [],
   said: undefined,
   following: undefined,
+  replay: undefined,
   followers: new Map(),
   barrier: undefined,
   written: undefined,

@@ -71,9 +71,17 @@ export interface Taken<Act extends AnyStep = AnyStep> {
   readonly step: Act;
   readonly failure?: string;
   readonly isHarmless?: boolean;
+  /** How long it has taken. */
+  readonly duration?: Duration;
 }
 
 export type Move<Act extends AnyStep = Step> =
-  | { readonly kind: 'step'; readonly step: Act; readonly say?: string }
+  | {
+      readonly kind: 'step';
+      readonly step: Act;
+      readonly say?: string;
+      /** The call asks koi for so much time from now on. */
+      readonly needsTime?: Duration;
+    }
   | { readonly kind: 'wait'; readonly duration: Duration }
   | End;

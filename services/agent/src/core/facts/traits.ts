@@ -1,6 +1,14 @@
 // The ways in which databases differ that the rules have to know.
+import type { Duration } from '@koi/lib/base/time';
+
+export type OffsetUnit = 'bytes' | 'transactions';
 
 export interface Traits {
+  readonly offsetUnit: OffsetUnit;
+  /** How much a standby replays in a second, as long as koi has not measured that. */
+  readonly usualReplay: Readonly<Partial<Record<OffsetUnit, number>>>;
+  /** How long the promotion of a standby takes that has replayed everything. */
+  readonly promotionTime: Duration;
   /** Whether a primary can become a standby while it runs. */
   readonly demotesInPlace: boolean;
   /** So many hosts can be in sync: the server cannot wait for a majority of more. */
@@ -17,6 +25,9 @@ export interface Traits {
 }
 
 export const POSTGRES_TRAITS: Traits = {
+  offsetUnit: 'bytes',
+  usualReplay: { bytes: 50e6 },
+  promotionTime: 200,
   demotesInPlace: false,
   inSyncMax: Number.POSITIVE_INFINITY,
   numbersByEpoch: false,
@@ -28,6 +39,9 @@ export const POSTGRES_TRAITS: Traits = {
 
 /** MariaDB and MySQL. */
 export const MYSQL_TRAITS: Traits = {
+  offsetUnit: 'transactions',
+  usualReplay: { transactions: 1_000, bytes: 10e6 },
+  promotionTime: 200,
   demotesInPlace: true,
   inSyncMax: 3,
   numbersByEpoch: true,

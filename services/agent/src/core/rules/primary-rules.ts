@@ -2,6 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { isMaster, type Situation } from '../facts/agent-situation.ts';
 import { valueText } from '../facts/kept-value.ts';
+import { lagOf } from '../facts/lag.ts';
 import type { Reports } from '../facts/move.ts';
 import { positionText } from '../facts/position.ts';
 import type { Primary } from '../facts/snapshot.ts';
@@ -10,8 +11,11 @@ import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
 import { diskHangsSince, REST } from './readiness.ts';
 import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
 
-/** A primary that takes no write or no client for so long gives up its role, if a standby can take it (A4). */
-const uselessMax: Duration = 30_000;
+/** A primary whose disk takes no write for so long gives up its role, if a standby can take it (A4). */
+const diskSilenceMax: Duration = 30_000;
+
+/** The same for one that answers no new client. */
+const clientSilenceMax: Duration = 15_000;
 
 /** While the leader keeps no set, the primary itself continues alone after this time. */
 const aloneAfter: Duration = 2_000;
@@ -34,11 +38,10 @@ function startOf({ kept, data: { identity }, server, assignment: { epoch } }: Si
 
 function reportsOf(situation: Situation<Primary>): Reports {
   const { position, followers, pending, complete } = situation.server;
-  const lags = followers.map(({ host, flushed, replayed, bytes }) => ({
-    host,
-    unflushed: bytes?.unflushed ?? (position.offset > flushed ? position.offset - flushed : 0n),
-    unreplayed: bytes?.unreplayed ?? (position.offset > replayed ? position.offset - replayed : 0n),
-  }));
+  const lags = followers.map((follower) => {
+    const { unflushed, unreplayed } = lagOf(situation.server, follower);
+    return { host: follower.host, unflushed: unflushed.count, unreplayed: unreplayed.count };
+  });
   return {
     data: positionText(position),
     durable: positionText({ ...position, offset: complete }),
@@ -46,6 +49,15 @@ function reportsOf(situation: Situation<Primary>): Reports {
     lags,
     replicas: { commits: situation.assignment.commits, hosts: workingStandbys(situation) },
   };
+}
+
+/** A server whose log grows still serves somebody. */
+function idleFor({ memory, now }: Situation): Duration {
+  return now - (memory.written?.since ?? now);
+}
+
+function hasSuccessor(situation: Situation<Primary>): boolean {
+  return workingStandbys(situation).some((host) => situation.inSync.members.includes(host));
 }
 
 export const PRIMARY_RULES: readonly Rule<Primary>[] = [
@@ -60,20 +72,25 @@ export const PRIMARY_RULES: readonly Rule<Primary>[] = [
     },
   },
   {
-    // A server whose log grows still serves somebody.
-    name: 'give-up-what-serves-nobody',
+    name: 'give-up-a-disk-that-hangs',
     move: (situation) => {
-      const { memory, inSync, now, data, probes, log } = situation;
-      const hasLasted = (since = now) =>
-        now - Math.max(since, memory.written?.since ?? now) >= uselessMax;
-      if (!workingStandbys(situation).some((host) => inSync.members.includes(host)))
-        return undefined;
-      const time = `${uselessMax / 1000} s`;
-      if (hasLasted(diskHangsSince(situation))) {
-        return end('failed', `the disk of ${data.directory} has taken no write for ${time}`);
-      }
+      const { now, data } = situation;
+      const silentFor = Math.min(now - (diskHangsSince(situation) ?? now), idleFor(situation));
+      if (silentFor < diskSilenceMax || !hasSuccessor(situation)) return undefined;
+      const time = `${diskSilenceMax / 1000} s`;
+      return end('failed', `the disk of ${data.directory} has taken no write for ${time}`);
+    },
+  },
+  {
+    name: 'give-up-what-admits-nobody',
+    move: (situation) => {
+      const { now, probes, log } = situation;
       const failure = probes.client?.failure;
-      if (failure?.kind !== 'silent' || !hasLasted(failure.since)) return undefined;
+      if (failure?.kind !== 'silent' || now - failure.since < clientSilenceMax) return undefined;
+      // An error at once may concern koi alone, as when somebody has removed the server's socket.
+      const servesOthers = !failure.hasWaited && idleFor(situation) < 2 * clientSilenceMax;
+      if (servesOthers || !hasSuccessor(situation)) return undefined;
+      const time = `${Math.floor((now - failure.since) / 1000)} s`;
       return end('failed', `the server has answered no new client for ${time}: ${log} may say why`);
     },
   },

@@ -7,9 +7,12 @@ import {
   lastOutcome,
   type Situation,
 } from '../facts/agent-situation.ts';
+import { amountText, lagOf } from '../facts/lag.ts';
 import { isReadReplica } from '../facts/read-replica.ts';
 import type { Check, Probe, Probes } from '../facts/snapshot.ts';
 import { areConfirmersInForce } from './confirmers.ts';
+import { delayOf } from './replication-progress.ts';
+import { isFarBehind, replayWork } from './takeover-estimate.ts';
 
 /**
  * The time between two statuses while nothing changes. The agent looks each second, and asks for one if something does.
@@ -27,6 +30,9 @@ const replayStillMax: Duration = 60_000;
 
 /** If a takeover has to wait for the replay, and nothing limits that: so two looks in a row are enough. */
 const awaitedReplayStillMax: Duration = 900;
+
+/** Commits that wait so long for the standbys have stalled. */
+const commitDelayMax: Duration = 4_000;
 
 /** Undefined if the check does not apply now. */
 type Result = Pick<Check, 'triedAt'> & { readonly failure: string | undefined };
@@ -140,6 +146,24 @@ export const CHECKS: readonly CheckRule[] = [
     },
   },
   {
+    name: 'commits-flow',
+    result: (situation) => {
+      const { server, now } = situation;
+      if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
+      const { needed = 0, hosts = [] } = server.confirmers ?? {};
+      const awaited = server.followers.filter(({ host }) => hosts.includes(host));
+      const slow = awaited.filter(({ host }) => delayOf(situation, host) >= commitDelayMax);
+      const [first] = slow;
+      if (first === undefined || awaited.length - slow.length >= needed)
+        return { triedAt: now, failure: undefined };
+      const time = `${Math.floor(delayOf(situation, first.host) / 1_000)} s`;
+      const lag = amountText(lagOf(server, first).unflushed);
+      const remedy = 'Its link or its disk is too slow for the writes, or a copy fills the link';
+      const failure = `commits have waited ${time} for ${first.host}, which lacks ${lag}. ${remedy}`;
+      return { triedAt: now, failure };
+    },
+  },
+  {
     name: 'only-own-standbys',
     result: (situation) => {
       const { server, now } = situation;
@@ -191,6 +215,16 @@ function failedChores({ memory, chores, now }: Situation): readonly Check[] {
   });
 }
 
+/** Another standby can fetch commits from it without that replay, unless its steps wait for the replay. */
+function backlogChecks(situation: Situation): readonly Check[] {
+  const { server, assignment, traits, now } = situation;
+  if (server.kind !== 'standby' || isReadReplica(assignment)) return [];
+  const check = { name: 'keeps-up', triedAt: now };
+  if (!isFarBehind({ ...situation, server })) return [{ ...check, result: 'passed', text: '' }];
+  const { text } = replayWork({ ...situation, server });
+  return [{ ...check, result: traits.stepsAwaitReplay ? 'failed' : 'warning', text }];
+}
+
 export function checksOf(situation: Situation): readonly Check[] {
   const { repair, data, now } = situation;
   // The server that runs then is pg_upgrade's.
@@ -205,5 +239,5 @@ export function checksOf(situation: Situation): readonly Check[] {
       { name, result: failure === undefined ? 'passed' : 'failed', triedAt, text: failure ?? '' },
     ];
   });
-  return [...situation.checks, ...common, ...failedChores(situation)];
+  return [...situation.checks, ...common, ...backlogChecks(situation), ...failedChores(situation)];
 }

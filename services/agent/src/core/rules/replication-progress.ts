@@ -3,8 +3,10 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { FollowerMemory, FollowingMemory, Memory } from '../facts/agent-memory.ts';
 import type { Situation } from '../facts/agent-situation.ts';
-import type { Primary, Standby } from '../facts/snapshot.ts';
+import { type Amount, lagOf } from '../facts/lag.ts';
+import type { Follower, Primary, Standby } from '../facts/snapshot.ts';
 import { areConfirmersInForce } from './confirmers.ts';
+import { replayOf } from './takeover-estimate.ts';
 
 /** A standby that lacks a part of the log, and gets no further for so long, does not work. */
 const stallMax: Duration = 5_000;
@@ -12,25 +14,35 @@ const stallMax: Duration = 5_000;
 /** A connection that has lasted so long was not refused or given up at once. */
 const receiverMin: Duration = 200;
 
-/** More than this to receive would stall commits when a standby joins, and more to replay would delay a promotion. */
-export const LAG_MAX = 16n * 1024n * 1024n;
+/** When a standby joins, commits wait until it has what it lacks. Any link carries so much in a moment. */
+const SMALL_LAG: Amount<'bytes'> = { unit: 'bytes', count: 64n * 1024n };
+
+/** With a larger lag it has to show that it gets the log within this time. */
+const joiningDelayMax: Duration = 2_000;
+
+/** For how long this follower has lacked a part of the log. Commits that wait for it wait at least so long. */
+export function delayOf({ memory, now }: Situation, host: string): Duration {
+  return now - (memory.followers.get(host)?.awaited?.since ?? now);
+}
+
+function mayJoin(situation: Situation<Primary>, follower: Follower): boolean {
+  if (!follower.isStreaming) return false;
+  if (lagOf(situation.server, follower).unflushed.count <= SMALL_LAG.count) return true;
+  const lastDelay = situation.memory.followers.get(follower.host)?.lastDelay ?? Infinity;
+  return Math.max(lastDelay, delayOf(situation, follower.host)) <= joiningDelayMax;
+}
 
 /** The standbys that commits may wait for. One that is in sync stays, however far behind it is, while it works (A8). */
-export function workingStandbys({
-  assignment,
-  server,
-  memory,
-  inSync,
-  now,
-  traits,
-}: Situation<Primary>): readonly string[] {
-  const working = server.followers.filter(({ host, flushed, isStreaming, isPaused }) => {
+export function workingStandbys(situation: Situation<Primary>): readonly string[] {
+  const { assignment, server, memory, inSync, now, traits } = situation;
+  const working = server.followers.filter((follower) => {
+    const { host, isPaused } = follower;
     if (assignment.readReplicas.includes(host)) return false;
     const owesSince = memory.followers.get(host)?.owesSince;
     // One whose replay is paused has everything on disk, but could not become the primary.
     if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
     if (inSync.members.includes(host) || inSync.next.includes(host)) return true;
-    return isStreaming && server.position.offset - flushed < LAG_MAX;
+    return mayJoin(situation, follower);
   });
   const hosts = working.map(({ host }) => host);
   const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
@@ -67,25 +79,44 @@ export function remember(situation: Situation): Memory {
     case 'primary':
       return rememberPrimary({ ...situation, server });
     case 'standby':
-      return { ...memory, ...withoutPrimary, following: followingOf({ ...situation, server }) };
+      return {
+        ...memory,
+        ...withoutPrimary,
+        following: followingOf({ ...situation, server }),
+        replay: replayOf({ ...situation, server }),
+      };
     case 'silent':
       return { ...memory, barrier: undefined };
     case 'stopped':
-      return { ...memory, ...withoutPrimary, following: undefined };
+      return { ...memory, ...withoutPrimary, following: undefined, replay: undefined };
   }
+}
+
+function rememberFollower(
+  { server, memory, now }: Situation<Primary>,
+  { host, flushed, bytes }: Follower,
+): FollowerMemory {
+  const { offset } = server.position;
+  const before = memory.followers.get(host);
+  // A large transaction takes a while to arrive.
+  const reached = bytes?.received ?? flushed;
+  if (flushed >= offset)
+    return { reached, owesSince: undefined, awaited: undefined, lastDelay: undefined };
+  const owesSince = (before?.reached === reached ? before.owesSince : undefined) ?? now;
+  const { awaited, lastDelay } = before ?? {};
+  if (awaited !== undefined && flushed < awaited.offset)
+    return { reached, owesSince, awaited, lastDelay };
+  // A follower that had everything at the last look says nothing about the burst since.
+  const delay = awaited && now - awaited.since;
+  return { reached, owesSince, awaited: { offset, since: now }, lastDelay: delay };
 }
 
 function rememberPrimary(situation: Situation<Primary>): Memory {
   const { server, memory, inSync, now } = situation;
   const { offset } = server.position;
-  const followers = new Map<string, FollowerMemory>();
-  for (const { host, flushed, bytes } of server.followers) {
-    const before = memory.followers.get(host);
-    // A large transaction takes a while to arrive.
-    const reached = bytes?.received ?? flushed;
-    const since = before?.reached === reached ? before.owesSince : undefined;
-    followers.set(host, { reached, owesSince: flushed >= offset ? undefined : (since ?? now) });
-  }
+  const followers = new Map(
+    server.followers.map((follower) => [follower.host, rememberFollower(situation, follower)]),
+  );
   const hosts = `${inSync.commits}: ${inSync.members.join(' ')}, then ${inSync.next.join(' ')}`;
   const barrier = memory.barrier?.hosts === hosts ? memory.barrier : { hosts, offset };
   const working = workingStandbys({ ...situation, memory: { ...memory, followers } });
@@ -93,6 +124,7 @@ function rememberPrimary(situation: Situation<Primary>): Memory {
   return {
     ...memory,
     following: undefined,
+    replay: undefined,
     followers,
     barrier: areConfirmersInForce(situation) ? barrier : undefined,
     written: memory.written?.offset === offset ? memory.written : { offset, since: now },

@@ -21,7 +21,8 @@ import {
   waitForReplay,
 } from './follow-rules.ts';
 import { diskHangsSince, REST } from './readiness.ts';
-import { isFollowing, LAG_MAX } from './replication-progress.ts';
+import { isFollowing } from './replication-progress.ts';
+import { isFarBehind, takeoverOf } from './takeover-estimate.ts';
 
 /** A standby connects to a new source within this time if nothing is wrong. */
 const connectMax: Duration = 700;
@@ -120,17 +121,14 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
 
 function mendLost(situation: Situation<Standby>, master: Master): Move | undefined {
   const { server, memory, now, traits } = situation;
-  const finding = lastOutcome(situation, 'compare')?.finding;
+  const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
   if (finding === undefined) {
     const last = { history: server.position.history, offset: server.replayed };
     return once(situation, compareStep(situation, last, server.position.offset));
   }
   if (finding === 'diverged') {
-    return condemn(
-      situation,
-      'astray',
-      `this server has changes that ${master.name} does not have`,
-    );
+    const why = detail ?? `this server has changes that ${master.name} does not have`;
+    return condemn(situation, 'astray', why);
   }
   const isNewSource = finding === 'follows' && memory.following?.followedAt === undefined;
   if (
@@ -220,6 +218,17 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     },
   },
   {
+    // It is not promoted before it has replayed most of that, so the promotion would never end the queries.
+    name: 'unblock-a-long-replay',
+    move: (situation) => {
+      const { assignment, server } = situation;
+      const isDue = assignment.isSealing && !isReadReplica(assignment) && !server.isPaused;
+      return isDue && isFarBehind(situation)
+        ? once(situation, { kind: 'unblock-replay' })
+        : undefined;
+    },
+  },
+  {
     name: 'rewind-changes-by-hand',
     move: (situation) => {
       const { master, isSealing } = situation.assignment;
@@ -298,12 +307,13 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
       }
       if (server.isPaused) return end('live', PAUSED, reports);
       const awaitsRewind = isChangedByHand(situation) && assignment.master !== undefined;
-      const isBehind = server.position.offset - server.replayed >= LAG_MAX;
-      const isReady = !awaitsRewind && !isBehind && diskHangsSince(situation) === undefined;
+      const isReady =
+        !awaitsRewind && !isFarBehind(situation) && diskHangsSince(situation) === undefined;
       const check = { name: 'follows', result: 'passed', triedAt: now, text: '' } as const;
       const checks = isFollowing(situation) ? [check] : [];
       const mayRise = isReady && !isKeptFromRole(assignment, situation.inSync);
-      return end(mayRise ? 'standby' : 'live', undefined, { ...reports, checks });
+      const takeover = takeoverOf(situation);
+      return end(mayRise ? 'standby' : 'live', undefined, { ...reports, checks, takeover });
     },
   },
 ];

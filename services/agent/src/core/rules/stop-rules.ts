@@ -1,18 +1,8 @@
-// `before-demote`, `demote`, `stop` and `failed`. After a lost lease the stub kills the agent and the server instead.
+// `demote`, `stop` and `failed`. After a lost lease the stub kills the agent and the server instead.
 import { isChangedByHand, lastOutcome } from '../facts/agent-situation.ts';
 import { valueWithEnd } from '../facts/kept-value.ts';
 import { positionText } from '../facts/position.ts';
 import { end, MARK_BY_HAND, once, type Rule, STEP_FAILED, stopStep } from './agent-rule.ts';
-
-export const BEFORE_DEMOTE_RULES: readonly Rule[] = [
-  {
-    // Nobody can write to the database during the shutdown.
-    name: 'flush',
-    move: (situation) =>
-      once(situation, { kind: 'flush', patience: situation.assignment.timeLimit }),
-  },
-  { name: 'flushed', move: ({ memory }) => end('ok', memory.outcomes[0]?.failure) },
-];
 
 /** A primary that does not become a standby while it runs is stopped, and `start` starts it as one. */
 export const DEMOTE_RULES: readonly Rule[] = [

@@ -1,0 +1,97 @@
+// Tests when a primary gives up its role, which standbys it lets join, and when it reports stalled commits.
+import test from 'ava';
+import type { Snapshot } from '../facts/snapshot.ts';
+import {
+  AT,
+  ends,
+  follower,
+  inSync,
+  moveAfter,
+  ON_A,
+  primary,
+  type Row,
+} from '../snapshots.fixture.ts';
+
+const MB = 1_000_000n;
+const ALONE = { ...ON_A, ...inSync('a') };
+const PAIR = { ...ON_A, ...inSync('ab') };
+
+const withoutClients = (offset: bigint, hasWaited: boolean): Snapshot => ({
+  ...primary({ position: { ...AT, offset } }),
+  probes: {
+    ...primary().probes,
+    client: { triedAt: 0, failure: { kind: 'silent', why: '', since: 0, hasWaited } },
+  },
+});
+
+const joining = (flushed: bigint, offset: bigint, more = {}) =>
+  primary({
+    position: { ...AT, offset },
+    confirmers: { needed: 0, hosts: [] },
+    followers: [follower('b', { flushed, ...more })],
+  });
+
+const joins = (...hosts: readonly string[]) => ends('promoted', { replicas: { hosts } });
+
+const ROWS: readonly Row[] = [
+  [
+    'that lets new clients wait gives up, although its open sessions write',
+    withoutClients(4_999n, true),
+    ON_A,
+    ends('failed'),
+    { before: [[0, withoutClients(4_000n, true)]], now: 15_000 },
+  ],
+  [
+    "that writes stays if koi's login fails at once",
+    withoutClients(4_999n, false),
+    ON_A,
+    ends('promoted'),
+    { before: [[0, withoutClients(4_000n, false)]], now: 60_000 },
+  ],
+  ['lets a standby join at once that lacks little', joining(0n, 5_000n), ALONE, joins('b')],
+  ['lets none join before it has seen its speed', joining(0n, 10n * MB), ALONE, joins()],
+  [
+    'lets one join that has got everything of a second ago',
+    joining(10n * MB, 40n * MB),
+    ALONE,
+    joins('b'),
+    { before: [[0, joining(0n, 10n * MB)]] },
+  ],
+  [
+    'lets none join over a link that needs longer',
+    joining(10n * MB, 12n * MB),
+    ALONE,
+    joins(),
+    { before: [[0, joining(0n, 10n * MB)]], now: 8_000 },
+  ],
+  [
+    'judges one by bytes whose offsets count transactions',
+    joining(0n, 3n, { bytes: { received: 0n, unflushed: 900n * MB, unreplayed: 900n * MB } }),
+    ALONE,
+    joins(),
+  ],
+];
+
+for (const [title, snapshot, assignment, move, course] of ROWS) {
+  test(`a primary ${title}`, (t) => {
+    t.like(moveAfter(snapshot, assignment, course), move);
+  });
+}
+
+test('a check fails while commits wait long for a standby that gets further', (t) => {
+  const look = (flushed: bigint, hosts: readonly string[]) =>
+    primary({
+      position: { ...AT, offset: 20n * MB },
+      confirmers: { needed: 1, hosts },
+      followers: [follower('b', { flushed }), follower('c', { flushed: 20n * MB })],
+    });
+  const checkAt = (now: number, hosts: readonly string[]) => {
+    const before = [[0, look(0n, hosts)] as const];
+    const move = moveAfter(look(MB, hosts), hosts.length === 1 ? PAIR : ON_A, { before, now });
+    const checks = move.kind === 'end' ? move.reports?.checks : [];
+    return checks?.find(({ name }) => name === 'commits-flow');
+  };
+  t.is(checkAt(3_000, ['b'])?.result, 'passed');
+  t.regex(checkAt(4_000, ['b'])?.text ?? '', /^commits have waited 4 s for b, which lacks 18 MB/);
+  t.is(checkAt(4_000, ['b', 'c'])?.result, 'passed');
+});

@@ -1,0 +1,94 @@
+// `before-demote`: does the work of the demotion while clients still write. If the rest cannot be quick, it gives the
+// switchover up.
+import type { Duration } from '@koi/lib/base/time';
+import { lastOutcome, type Situation } from '../facts/agent-situation.ts';
+import type { Taken } from '../facts/move.ts';
+import type { Primary } from '../facts/snapshot.ts';
+import type { Step } from '../facts/step.ts';
+import { end, ofServer, type Rule } from './agent-rule.ts';
+import { diskHangsSince } from './readiness.ts';
+import { workingStandbys } from './replication-progress.ts';
+
+/** A shutdown takes about as long as the last flush. Each attempt gets a second more, up to this time. */
+const quickMax: Duration = 5_000;
+
+const preparationMax: Duration = 300_000;
+
+/** For the last look, and the answer. */
+const reserve: Duration = 1_000;
+
+/** The server continues with such a flush, so the next one has less to write. */
+function hasRunOut({ step, failure, duration = 0 }: Taken<Step>): boolean {
+  return step.kind === 'flush' && failure !== undefined && duration >= step.patience * 0.9;
+}
+
+/** Only a planned demotion can wait, or be given up. */
+function mayAskForTime({ assignment }: Situation): boolean {
+  return assignment.reason === 'planned' && !assignment.isTimeFixed;
+}
+
+function timeLeft(situation: Situation): Duration {
+  const limit = mayAskForTime(situation) ? preparationMax : situation.assignment.timeLimit;
+  return Math.floor(limit - reserve - situation.elapsed);
+}
+
+const PRIMARY_RULES: readonly Rule<Primary>[] = [
+  {
+    // Its clients lose nothing by a slow demotion, and an administrator has to get them away from it.
+    name: 'leave-a-sick-host-at-once',
+    move: (situation) =>
+      diskHangsSince(situation) !== undefined || situation.probes.client?.failure?.hasWaited
+        ? end('ok')
+        : undefined,
+  },
+  {
+    // No status runs meanwhile, and only that lets commits continue without a standby.
+    name: 'let-commits-continue',
+    move: (situation) => {
+      const { needed = 0, hosts = [] } = situation.server.confirmers ?? {};
+      const working = workingStandbys(situation).filter((host) => hosts.includes(host));
+      return lastOutcome(situation, 'flush') && working.length < needed
+        ? end('declined', 'a standby has failed meanwhile, and commits wait for it')
+        : undefined;
+    },
+  },
+  {
+    name: 'flush-until-it-is-quick',
+    move: (situation) => {
+      const attempts = situation.memory.outcomes.length;
+      const left = timeLeft(situation);
+      if (attempts > 0 && left < reserve) return undefined;
+      const patience = Math.min(1_000 * (attempts + 1), quickMax, Math.max(left, reserve / 2));
+      return {
+        kind: 'step',
+        step: { kind: 'flush', patience },
+        ...(attempts === 1 && {
+          say: 'writes its changed pages to disk first, while clients still work',
+          ...(mayAskForTime(situation) && { needsTime: left + reserve }),
+        }),
+      };
+    },
+  },
+  {
+    name: 'flush-stays-slow',
+    move: ({ elapsed }) => {
+      const fact = `its disk has not taken the changed pages in ${Math.round(elapsed / 1_000)} s`;
+      const remedy = 'Try again when there are fewer writes, or type koi-admin demote first';
+      return end('declined', `${fact}, and clients would wait for the rest. ${remedy}`);
+    },
+  },
+];
+
+export const BEFORE_DEMOTE_RULES: readonly Rule[] = [
+  {
+    // A flush only saves time, so an error of koi's own stops no switchover.
+    name: 'flushed',
+    move: (situation) => {
+      const last = lastOutcome(situation, 'flush');
+      if (last === undefined || hasRunOut(last)) return undefined;
+      return end(last.isHarmless ? 'declined' : 'ok', last.failure);
+    },
+  },
+  ...ofServer('primary', PRIMARY_RULES),
+  { name: 'nothing-to-flush', move: () => end('ok') },
+];

@@ -1,0 +1,82 @@
+// How long a standby would need for a takeover: for the replay of what it has received, and for its promotion.
+import type { Duration } from '@koi/lib/base/time';
+import type { ReplayMemory } from '../facts/agent-memory.ts';
+import type { Situation } from '../facts/agent-situation.ts';
+import { type Amount, amountText, backlogOf } from '../facts/lag.ts';
+import type { Takeover } from '../facts/move.ts';
+import type { Standby, Work } from '../facts/snapshot.ts';
+
+/** The looks within one call follow each other too closely to show a speed. */
+const sampleMin: Duration = 500;
+
+/** The weight of all earlier samples when another one is added. */
+const FADING = 0.7;
+
+/** `promote` cannot wait for a longer replay. */
+const backlogMax: Duration = 15_000;
+
+/** A promotion ends the queries that hold up the replay after this time. */
+const unblockTime: Duration = 500;
+
+/** A shorter part is not worth a sentence. */
+const namedFrom: Duration = 1_000;
+
+/** The memory after one more look. Only a replay that had work all the time between two looks shows its speed. */
+export function replayOf({ server, memory, now, traits }: Situation<Standby>): ReplayMemory {
+  const { replay: before } = memory;
+  const start = { at: now, replayed: server.replayed, received: server.position.offset };
+  const unmeasured = { ...start, done: 0, time: 0, samples: 0, isHeldUp: false };
+  if (before === undefined || server.replayed < before.replayed) return unmeasured;
+  if (server.replayed >= before.received) return unmeasured;
+  const [done, time] = [Number(server.replayed - before.replayed), now - before.at];
+  if (time < sampleMin) return before;
+  // Only a statement takes so long by itself. A record waits for a query, which a takeover ends.
+  if (done === 0 && traits.offsetUnit === 'bytes') return { ...unmeasured, isHeldUp: true };
+  return {
+    ...start,
+    done: FADING * before.done + done,
+    time: FADING * before.time + time,
+    samples: before.samples + 1,
+    isHeldUp: false,
+  };
+}
+
+function replayTime({ unit, count }: Amount, { memory, traits }: Situation): Duration {
+  const { done = 0, time = 0, samples = 0 } = memory.replay ?? {};
+  // The first sample may end where a query has begun to hold the replay up.
+  const isMeasured = unit === traits.offsetUnit && samples >= 2 && done > 0;
+  const perSecond = isMeasured ? (1_000 * done) / time : traits.usualReplay[unit];
+  return perSecond === undefined ? 0 : (1_000 * Number(count)) / perSecond;
+}
+
+export function replayWork(situation: Situation<Standby>): Work {
+  const amounts = backlogOf(situation.server, situation.traits);
+  const duration = Math.max(...amounts.map((amount) => replayTime(amount, situation)));
+  const [first, ...others] = amounts.map(amountText);
+  const size = others.length === 0 ? first : `${first} (${others.join(', ')})`;
+  const remedy = situation.memory.replay?.isHeldUp
+    ? 'A query on this standby probably holds that up: end it'
+    : 'Wait, or find out why it is slower than the primary';
+  return {
+    duration,
+    text: `it needs about ${Math.ceil(duration / 1_000)} s to replay ${size}. ${remedy}`,
+  };
+}
+
+export function isFarBehind(situation: Situation<Standby>): boolean {
+  return replayWork(situation).duration >= backlogMax;
+}
+
+export function takeoverOf(situation: Situation<Standby>): Takeover {
+  const { server, traits, memory } = situation;
+  const replay = replayWork(situation);
+  const { work = [] } = server;
+  const promotion = work.reduce((sum, { duration }) => sum + duration, traits.promotionTime);
+  const [largest = replay] = [replay, ...work].toSorted((one, two) => two.duration - one.duration);
+  return {
+    ...(memory.replay?.isHeldUp
+      ? { backlog: 0, promotion: promotion + unblockTime + replay.duration }
+      : { backlog: replay.duration, promotion }),
+    ...(largest.duration >= namedFrom && { text: largest.text }),
+  };
+}
