@@ -1,4 +1,4 @@
-// Tests that a switchover waits for a slow checkpoint while clients write, and gives up if that does not end.
+// Tests the time that a standby gives for its takeover, and a switchover that cannot be quick.
 import { signalProcess } from '../cluster/host-processes.ts';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -16,4 +16,21 @@ test('a switchover gives up if no checkpoint ends, and leaves no session waiting
   t.is(code, 94);
   t.regex(said, /has not taken the changed pages/);
   t.is(trial.run(a, 'before-demote', planned).code, 0);
+});
+
+test('a standby tells how long its takeover would take, also behind a replay that stands still', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  const total = () => {
+    const { backlog = Number.NaN, promotion = 0 } = trial.health(b).takeover ?? {};
+    return backlog + promotion;
+  };
+  await trial.until('b needs only its promotion', () => total() === 200, [b]);
+  const startup = trial.sql(b, "select pid from pg_stat_activity where backend_type = 'startup'");
+  signalProcess(Number(startup), 'SIGSTOP');
+  trial.sql(a, "select pg_logical_emit_message(true, 'load', repeat('x', 60000000))");
+  await trial.until('b counts its replay', () => total() > 1_800, [b]);
+  const { text = '' } = trial.health(b).takeover ?? {};
+  signalProcess(Number(startup), 'SIGCONT');
+  t.regex(text, /^it needs about 2 s to replay 57 MB\./);
+  await trial.until('b has replayed it', () => total() === 200, [b]);
 });

@@ -15,7 +15,7 @@ export interface Decisions<Seen, Act extends AnyStep, Found, Known> {
     assignment: Assignment,
     memory: Known,
     now: Instant,
-  ): { readonly move: Move<Act>; readonly memory: Known };
+  ): { readonly rule: string; readonly move: Move<Act>; readonly memory: Known };
   withOutcome(memory: Known, outcome: Taken<Act> | (Taken<Act> & Found)): Known;
   /** Whether there is a server of koi to watch. */
   hasServer(snapshot: Seen): boolean;

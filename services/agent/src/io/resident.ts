@@ -191,10 +191,10 @@ export class Resident<Seen, Act extends AnyStep, Found, Known extends CallMemory
       await step(call);
       this.#forRoot.shift();
     }
-    const end = await this.#converge(assignment, call);
+    const { end, rule } = await this.#converge(assignment, call);
     // The stub logs why a host declines.
     if (end.say !== undefined && end.ending !== 'declined') call.say(end.say);
-    call.send(reportLines(end.reports ?? {}, now()));
+    call.send([...reportLines(end.reports ?? {}, now()), ['rule', rule]]);
     if (end.ending === 'declined') call.send([['declined', end.say ?? '']]);
     this.#told = action === 'status' ? toldBy(end) : '';
     const isOver = action === 'stop' && end.ending === 'ok';
@@ -214,13 +214,18 @@ export class Resident<Seen, Act extends AnyStep, Found, Known extends CallMemory
     this.#leave();
   }
 
-  async #converge(assignment: Assignment, call: StubCall): Promise<End> {
+  async #converge(assignment: Assignment, call: StubCall): Promise<{ end: End; rule: string }> {
     this.#memory = atCallStart(this.#memory, now());
     for (;;) {
       const snapshot = await this.#observe(assignment, call);
-      const { move, memory } = this.#decisions.decide(snapshot, assignment, this.#memory, now());
+      const { rule, move, memory } = this.#decisions.decide(
+        snapshot,
+        assignment,
+        this.#memory,
+        now(),
+      );
       this.#memory = memory;
-      if (move.kind === 'end') return move;
+      if (move.kind === 'end') return { end: move, rule };
       if (move.kind === 'wait') await pause(move.duration, call.signal);
       if (move.kind !== 'step') continue;
       if (move.say !== undefined) call.say(move.say);
