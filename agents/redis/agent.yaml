@@ -37,6 +37,11 @@ settings:
     summary: the number of the epoch whose data may be lost, as shown in koi's log
     type: number
     example: 7
+  differs:
+    summary: the settings, users, modules and commands in which a replica may differ from the master, as the checks name them
+    type: text
+    many: true
+    example: maxmemory
   configuration:
     summary: the server's configuration file; by default that of the installed package
     type: path

@@ -15,9 +15,13 @@ const askEvery: Duration = 20;
 export async function promote({ connection, run }: RedisInstance, task: Task): Promise<void> {
   if (!(await task.asRoot('has-lease')))
     throw new Declined('its lease has ended before the promotion');
-  await connection.use(answerMax, (own) => {
+  await connection.use(answerMax, async (own) => {
     task.signal.throwIfAborted();
-    return own.send('REPLICAOF', 'NO', 'ONE');
+    // Redis 7 does not show a pause, which would hold all writes. The check has-rights reports a refusal.
+    await Promise.all([
+      own.send('CLIENT', 'UNPAUSE').catch(unlessRefused),
+      own.send('REPLICAOF', 'NO', 'ONE'),
+    ]);
   });
   run.remove('loaded', 'foreign', 'writable');
 }

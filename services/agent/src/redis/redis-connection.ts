@@ -37,7 +37,7 @@ function silenceOf(error: unknown): Silence {
   if (error.code === 'BUSY') return 'busy';
   if (['NOAUTH', 'WRONGPASS', 'NOPERM'].includes(error.code)) return 'denied';
   // This error has no code of its own.
-  return error.message.startsWith('ERR max number of clients') ? 'full' : 'mute';
+  return error.message.startsWith('ERR max number of clients') ? 'full' : 'error';
 }
 
 export function unansweredBy(error: unknown): Unanswered {
@@ -90,6 +90,17 @@ export class RedisConnection implements Disposable {
     const info = typeof text === 'string' ? infoIn(text) : undefined;
     if (info === undefined) throw new Error('its answer to INFO is not that of Redis');
     return { ...info, refusal };
+  }
+
+  /** Its settings; undefined without the command CONFIG. */
+  async config(): Promise<ReadonlyMap<string, string> | undefined> {
+    const words = await this.send('CONFIG', 'GET', '*').catch(unlessRefused);
+    if (!Array.isArray(words)) return undefined;
+    return new Map(
+      words.flatMap((name, place) =>
+        place % 2 === 0 ? [[`${name}`, `${words[place + 1] ?? ''}`] as const] : [],
+      ),
+    );
   }
 
   /** A server that cannot save its data says so in its answer to PING. Its other errors there are no faults. */

@@ -2,6 +2,7 @@
 import type { Assignment } from '../core/facts/agent-assignment.ts';
 import type { Endpoint, RedisSettings, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import { BootFiles } from '../io/boot-files.ts';
+import { wordsIn } from '../io/call-environment.ts';
 import type { Agent } from '../io/database.ts';
 import { processText } from '../io/server-processes.ts';
 import type { Environment } from '../io/stub-link.ts';
@@ -59,6 +60,7 @@ function settingsIn(environment: Environment): RedisSettings {
     passwordFile: text('KOI_SET_PASSWORD_FILE'),
     password: text('AGENT_PASSWORD'),
     user: text('KOI_SET_USER'),
+    differs: wordsIn(text('KOI_SET_DIFFERS')),
     program: text('KOI_SET_PROGRAM'),
     port: Number(text('KOI_SET_PORT')),
     minReplicas: Number(text('KOI_SET_MIN_REPLICAS_TO_WRITE')),
@@ -102,6 +104,10 @@ export class RedisInstance {
     const { KOI_DATA_NEEDED: position = '', KOI_DATA_HOST: host = '' } =
       this.#call?.environment ?? {};
     return { position, host };
+  }
+
+  get successor(): string {
+    return this.#call?.environment['KOI_SUCCESSOR'] ?? '';
   }
 
   get endpoint(): Endpoint {

@@ -1,5 +1,5 @@
 // Takes the snapshot of a Redis server.
-import { stat, statfs } from 'node:fs/promises';
+import { access, constants, stat, statfs } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
@@ -8,7 +8,7 @@ import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { fileSettingsIn, pointOf } from './data-files.ts';
 import { configurationIn, wantsLog } from './redis-configuration.ts';
-import { type RedisConnection, unansweredBy, unlessRefused } from './redis-connection.ts';
+import { unansweredBy } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
 import { RedisProbes } from './redis-probes.ts';
 
@@ -21,18 +21,6 @@ const GROWTH = 65_536;
 
 /** The states of a process that is stopped, or waits for a disk. */
 const STALLED = ['D', 'T', 't'];
-
-async function configOf(
-  connection: RedisConnection,
-): Promise<ReadonlyMap<string, string> | undefined> {
-  const words = await connection.send('CONFIG', 'GET', '*').catch(unlessRefused);
-  if (!Array.isArray(words)) return undefined;
-  return new Map(
-    words.flatMap((name, place) =>
-      place % 2 === 0 ? [[`${name}`, `${words[place + 1] ?? ''}`] as const] : [],
-    ),
-  );
-}
 
 export class RedisObserver {
   readonly #instance: RedisInstance;
@@ -50,12 +38,12 @@ export class RedisObserver {
   }
 
   async observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
-    const { settings, demand, run, login, assignment } = this.#instance;
+    const { settings, demand, successor, run, login, assignment } = this.#instance;
     const server = await this.#look(Math.min(patience, answerMax));
     if (server.kind === 'stopped') this.#probes.forget();
     if (server.kind === 'answering' && isThorough) {
       void this.#room.refresh(answerMax);
-      await this.#probes.refresh(server.config);
+      await this.#probes.refresh(server);
     }
     const [since, fromLog] = run.read('loaded').trim().split(' ');
     const given = run.has('old-password') ? 'both' : 'given';
@@ -64,6 +52,7 @@ export class RedisObserver {
     return {
       settings,
       demand,
+      successor,
       server,
       loaded: run.has('loaded')
         ? {
@@ -102,7 +91,7 @@ export class RedisObserver {
     const sampler = setInterval(sample, sampleEvery);
     try {
       const [answer, config] = await instance.connection.use(patience, (own) =>
-        Promise.all([own.ask(), configOf(own)]),
+        Promise.all([own.ask(), own.config()]),
       );
       this.#config = config;
       return { kind: 'answering', ...answer, config, hasRoom: this.#room.value };
@@ -119,8 +108,12 @@ export class RedisObserver {
     const [directory, name] = [this.#config?.get('dir'), this.#config?.get('dbfilename')];
     if (directory === undefined || name === undefined) return undefined;
     const { bavail, bsize } = await statfs(directory);
+    const isWritable = await access(directory, constants.W_OK).then(
+      () => true,
+      () => false,
+    );
     // There may be no dump yet.
     const dump = await stat(join(directory, name)).catch(() => undefined);
-    return bavail * bsize > (dump?.size ?? 0) + GROWTH;
+    return isWritable && bavail * bsize > (dump?.size ?? 0) + GROWTH;
   }
 }

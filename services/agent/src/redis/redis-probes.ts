@@ -1,9 +1,10 @@
 // Tries again and again what a takeover needs of Redis (A4).
 import type { Duration } from '@koi/lib/base/time';
-import type { Answer, Endpoint, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
+import type { Answer, Answering, Endpoint, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { NoAnswer, within } from '../io/waiting.ts';
+import { RedisComparison } from './redis-comparison.ts';
 import { ServerError, unansweredBy } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
 import { visit } from './redis-peers.ts';
@@ -28,6 +29,7 @@ export class RedisProbes {
   readonly #client: RepeatedProbe<Answer>;
   readonly #rights: RepeatedProbe<boolean>;
   readonly #logins = new Map<string, RepeatedProbe<Answer>>();
+  readonly #comparison: RedisComparison;
   #passwords = '';
 
   constructor(instance: RedisInstance) {
@@ -36,6 +38,7 @@ export class RedisProbes {
       `Let koi's user in with the password of ${instance.settings.passwordFile}, or write the new one there`;
     this.#client = this.#probe(() => this.#logIn(instance.endpoint, remedy()));
     this.#rights = this.#probe(() => this.#tryRights());
+    this.#comparison = new RedisComparison(instance);
   }
 
   get results(): RedisSnapshot['probes'] {
@@ -44,12 +47,14 @@ export class RedisProbes {
     );
     const rights = this.#rights.value === false ? undefined : this.#rights.result;
     const master = this.#logins.get(this.#instance.assignment.master?.name ?? '')?.value;
-    return { client: this.#client.result, rights, logins: new Map(logins), master };
+    const comparison = this.#comparison.result;
+    return { client: this.#client.result, rights, logins: new Map(logins), master, comparison };
   }
 
-  /** `config`: the server's settings. If somebody has changed its passwords, the last results say nothing. */
-  async refresh(config: ReadonlyMap<string, string> | undefined): Promise<void> {
+  /** If somebody has changed the server's passwords, the last results say nothing. */
+  async refresh({ config, isLinked }: Answering): Promise<void> {
     const { assignment, login } = this.#instance;
+    this.#comparison.refresh(isLinked);
     const peers = peersOf({
       assignment,
       inSync: assignment.inSync ?? { commits: 'off', members: [], next: [] },
@@ -75,6 +80,7 @@ export class RedisProbes {
   forget(): void {
     this.#client.forget();
     this.#rights.forget();
+    this.#comparison.forget();
   }
 
   #probe<Value>(attempt: () => Promise<Value>): RepeatedProbe<Value> {
@@ -102,6 +108,7 @@ export class RedisProbes {
     } catch (error) {
       const { silence, why } = unansweredBy(error);
       if (silence === 'denied') throw new Refusal(`${why.replace(/\.$/, '')}. ${remedy}`);
+      if (silence === 'error') throw new Refusal(why);
       throw silence === 'full' ? new Refusal(`${why}. Raise maxclients`) : error;
     }
   }

@@ -97,6 +97,10 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
         return await connection.send('BGSAVE', 'SCHEDULE');
       case 'end-script':
         return await endScript(instance);
+      case 'unpause':
+        return await connection.send('CLIENT', 'UNPAUSE');
+      case 'drop-clients':
+        return await connection.send('CLIENT', 'KILL', 'TYPE', 'normal');
       case 'follow':
         run.write('source', step.source.address);
         return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);

@@ -1,6 +1,8 @@
 // The checks of a Redis server that have to pass for READY (A4). Each says what is wrong and what helps.
-import type { Instant } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { isReadReplica } from '../facts/read-replica.ts';
 import type { Check } from '../facts/snapshot.ts';
+import { differenceChecks } from '../rules/differences.ts';
 import { loginResult, resultOf } from '../rules/readiness.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
 import { lastingMaster, type RedisSituation } from './redis-situation.ts';
@@ -17,6 +19,9 @@ interface RedisCheck {
     situation: RedisSituation<Answering>,
   ) => { readonly triedAt?: Instant; readonly failure: string | undefined } | undefined;
 }
+
+/** A large transaction may need a moment to arrive. */
+const stuckMax: Duration = 5_000;
 
 const CHECKS: readonly RedisCheck[] = [
   { name: 'answers', result: () => ({ failure: undefined }) },
@@ -82,6 +87,17 @@ const CHECKS: readonly RedisCheck[] = [
       return { failure: failed > 0n ? text : undefined };
     },
   },
+  {
+    // A paused replica still answers its master, and so stays in sync.
+    name: 'applies-writes',
+    result: ({ server, memory: { stuck }, now }) => {
+      if (!server.isLinked) return undefined;
+      const text =
+        "the server receives the master's writes, but does not apply them. If somebody has paused it, " +
+        'type CLIENT UNPAUSE there';
+      return { failure: stuck !== undefined && now - stuck.since >= stuckMax ? text : undefined };
+    },
+  },
   { name: 'newest-data', result: (situation) => ({ failure: whyOutdated(situation) }) },
   {
     name: 'takes-new-password',
@@ -132,7 +148,7 @@ const CHECKS: readonly RedisCheck[] = [
 ];
 
 export function redisChecksOf(situation: RedisSituation): readonly Check[] {
-  const { server, now } = situation;
+  const { server, now, probes, settings, assignment } = situation;
   if (server.kind === 'stopped') return [];
   if (server.kind === 'silent') {
     return [
@@ -144,11 +160,13 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
       },
     ];
   }
-  return CHECKS.flatMap(({ name, isWarning, result }): readonly Check[] => {
+  const own = CHECKS.flatMap(({ name, isWarning, result }): readonly Check[] => {
     const found = result({ ...situation, server });
     if (found === undefined) return [];
     const { triedAt = now, failure } = found;
     if (failure === undefined) return [{ name, result: 'passed', triedAt, text: '' }];
     return [{ name, result: isWarning ? 'warning' : 'failed', triedAt, text: failure }];
   });
+  const intentions = { differs: settings.differs, isReadReplica: isReadReplica(assignment) };
+  return probes.comparison ? [...own, ...differenceChecks(probes.comparison, intentions)] : own;
 }

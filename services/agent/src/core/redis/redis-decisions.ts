@@ -10,18 +10,20 @@ import { replicaChecks } from '../rules/replica-reports.ts';
 import { redisReplicaStateOf } from './read-replica-rules.ts';
 import { redisChecksOf } from './redis-checks.ts';
 import { REDIS_PROMOTE_RULES } from './redis-promote-rules.ts';
-import { holdingsOf, progressOf } from './redis-reports.ts';
-import type { RedisMemory, RedisMove, RedisRule, RedisSituation } from './redis-situation.ts';
+import { holdingsOf, progressOf, takeoverOf } from './redis-reports.ts';
+import type {
+  Lasting,
+  RedisMemory,
+  RedisMove,
+  RedisRule,
+  RedisSituation,
+} from './redis-situation.ts';
 import type { RedisSnapshot } from './redis-snapshot.ts';
 import { REDIS_START_RULES } from './redis-start-rules.ts';
 import { REDIS_STATUS_RULES } from './redis-status-rules.ts';
 import type { RedisFindings, RedisStep } from './redis-step.ts';
-import {
-  REDIS_BEFORE_DEMOTE_RULES,
-  REDIS_DEMOTE_RULES,
-  REDIS_FAILED_RULES,
-  REDIS_STOP_RULES,
-} from './redis-stop-rules.ts';
+import { REDIS_DEMOTE_RULES, REDIS_FAILED_RULES, REDIS_STOP_RULES } from './redis-stop-rules.ts';
+import { laggardsAfter, REDIS_BEFORE_DEMOTE_RULES } from './redis-switchover-rules.ts';
 import { redisValueIn } from './redis-value.ts';
 import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
@@ -49,18 +51,29 @@ const PENDING = {
   both: ['the end of the old password'],
 } as const;
 
+function lasting(before: Lasting | undefined, value: bigint, now: Instant): Lasting {
+  return before?.value === value ? before : { value, since: now };
+}
+
 export function decideRedis(
   snapshot: RedisSnapshot,
   assignment: Assignment,
   before: RedisMemory,
   now: Instant,
 ): { readonly rule: string; readonly move: RedisMove; readonly memory: RedisMemory } {
+  const answer = snapshot.server.kind === 'answering' ? snapshot.server : undefined;
   const memory = {
     ...before,
     silentSince: snapshot.server.kind === 'silent' ? (before.silentSince ?? now) : undefined,
     savedAt: before.outcomes.at(-1)?.step.kind === 'save' ? now : before.savedAt,
     keyDifference: keyDifferenceOf(snapshot, before.keyDifference),
     failedBeforeLink: failedBeforeLinkOf(snapshot, before.failedBeforeLink),
+    changes: answer && lasting(before.changes, answer.changes, now),
+    stuck:
+      answer?.isLinked && answer.unapplied > 0n
+        ? lasting(before.stuck, answer.offset, now)
+        : undefined,
+    laggards: laggardsAfter(assignment, before, now),
   };
   const situation: RedisSituation = {
     ...snapshot,
@@ -101,6 +114,7 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
     ...progressOf(answered),
     data: holdingsOf(answered).data,
     pending: PENDING[password],
+    ...(ending === 'standby' && { takeover: takeoverOf(server) }),
     ...(isSettled && { rest }),
   });
 }
@@ -113,6 +127,9 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     savedAt: undefined,
     keyDifference: undefined,
     failedBeforeLink: 0n,
+    changes: undefined,
+    stuck: undefined,
+    laggards: undefined,
   },
   decide: decideRedis,
   withOutcome,

@@ -16,12 +16,17 @@ export function infoIn(text: string): Info | undefined {
   };
   // Without a link so far, this is -1, or counts from 1970.
   const downFor = wholeIn(fields, 'master_link_down_since_seconds');
+  const offset = wholeIn(fields, `${role}_repl_offset`) ?? 0n;
+  const received = wholeIn(fields, 'slave_read_repl_offset') ?? 0n;
+  const connections =
+    (wholeIn(fields, 'connected_clients') ?? 0n) + (wholeIn(fields, 'connected_slaves') ?? 0n);
   return {
     source: role === 'slave' ? source : undefined,
     isLinked: fields.get('master_link_status') === 'up',
     wasLinked: downFor !== undefined && downFor <= (wholeIn(fields, 'uptime_in_seconds') ?? 0n),
     unheardFor: Number(wholeIn(fields, 'master_last_io_seconds_ago') ?? downFor ?? 0),
-    offset: wholeIn(fields, `${role}_repl_offset`) ?? 0n,
+    offset,
+    unapplied: received > offset ? received - offset : 0n,
     history: fields.get('master_replid') ?? '',
     formerHistory: fields.get('master_replid2') ?? '',
     replicas: named(/^slave\d+$/).map(([, line]) => replicaIn(line)),
@@ -34,6 +39,9 @@ export function infoIn(text: string): Info | undefined {
     ),
     isWritableReplica: fields.get('slave_read_only') === '0',
     failedWrites: wholeIn(fields, 'unexpected_error_replies') ?? 0n,
+    changes: wholeIn(fields, 'rdb_changes_since_last_save') ?? 0n,
+    freeConnections:
+      Number(wholeIn(fields, 'maxclients') ?? Number.POSITIVE_INFINITY) - Number(connections),
     loading: isOn('loading')
       ? bytesIn(fields, 'loading_loaded_bytes', 'loading_total_bytes')
       : undefined,

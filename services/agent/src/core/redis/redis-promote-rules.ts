@@ -8,14 +8,32 @@ import {
   hasCopy,
   hasLostData,
   ofRedis,
+  type RedisMove,
   type RedisRule,
   type RedisSituation,
+  waitWhileSilent,
 } from './redis-situation.ts';
-import type { Answering } from './redis-snapshot.ts';
+import type { Answering, Unanswered } from './redis-snapshot.ts';
 import { askRivals, passedOverBy, whyOutdated } from './rival-data.ts';
 
 const answerMax: Duration = 2_000;
 const promotionMax: Duration = 5_000;
+
+/** T2: a script on a replica only reads, so it gives way. */
+export function endScriptForTakeover(situation: RedisSituation<Unanswered>): RedisMove | undefined {
+  if (situation.server.silence !== 'busy') return undefined;
+  if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
+  const why = 'a script blocks the server, and would delay a takeover: koi ends the script';
+  return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, answerMax);
+}
+
+/** T2: the server's readers give way to the application. If that fails, the server stays promoted. */
+function admitClients(situation: RedisSituation<Answering>): RedisMove | undefined {
+  const why = 'the server has no connection left for the application: koi disconnects its readers';
+  // The other hosts take the last connections.
+  const isFull = situation.server.freeConnections <= situation.assignment.members.length;
+  return isFull ? once(situation, { kind: 'drop-clients' }, why) : undefined;
+}
 
 /** koi's demand was for the first promotion in this epoch. */
 function isRepeated({ kept, assignment }: RedisSituation): boolean {
@@ -110,10 +128,14 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
       if (outcome.failure !== undefined)
         return end('failed', `the server cannot be promoted: ${outcome.failure}`);
       if (server.kind === 'answering' && server.source === undefined) {
-        return end(
-          'ok',
-          undefined,
-          masterReports({ ...situation, server }, outcome.step.passedOver),
+        const promoted = { ...situation, server };
+        return (
+          admitClients(promoted) ??
+          end(
+            'ok',
+            lastOutcome(situation, 'drop-clients')?.failure,
+            masterReports(promoted, outcome.step.passedOver),
+          )
         );
       }
       const wait = server.kind === 'silent' ? waitUpTo(situation, promotionMax) : undefined;
@@ -130,13 +152,14 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
       },
     },
   ]),
+  ...ofRedis('silent', [{ name: 'end-a-script', move: endScriptForTakeover }]),
   {
     name: 'no-answer',
     move: (situation) => {
       const { server } = situation;
       const wait =
         server.kind === 'silent' && server.silence === 'mute'
-          ? waitUpTo(situation, answerMax)
+          ? waitWhileSilent(situation, answerMax)
           : undefined;
       return wait ?? end('declined', 'its server does not answer');
     },

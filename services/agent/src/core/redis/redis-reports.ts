@@ -1,5 +1,6 @@
 // What a server's host tells koi about its data and its replicas.
-import type { Reports } from '../facts/move.ts';
+import type { Duration } from '@koi/lib/base/time';
+import type { Reports, Takeover } from '../facts/move.ts';
 import { aloneAtOf } from './lone-master.ts';
 import {
   followersOf,
@@ -14,6 +15,21 @@ import { othersStartWithin, whyOutdated } from './rival-data.ts';
 
 /** A log does not tell its offset. It is newer than any dump. */
 const OFFSET_OF_LOG = 1n << 60n;
+
+/** REPLICAOF NO ONE returns at once. This is for the scripts around it. */
+const promotionTime: Duration = 100;
+
+/** A cautious speed of a replica that applies writes. */
+const BYTES_PER_MILLISECOND = 20_000;
+
+const largeBacklog: Duration = 1_000;
+
+/** T4: a replica applies writes as they arrive, so it has a backlog only during a pause. */
+export function takeoverOf({ unapplied }: Answering): Takeover {
+  const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
+  const text = `${unapplied / 1_000_000n} MB of writes are not applied yet: end a CLIENT PAUSE on this replica`;
+  return { backlog, promotion: promotionTime, ...(backlog >= largeBacklog && { text }) };
+}
 
 /** How much data this host has, and the position with which it seals. */
 export function holdingsOf(situation: RedisSituation<Answering>): {

@@ -5,6 +5,7 @@ import { withOutcome } from '../facts/agent-memory.ts';
 import type { Ending, Reports } from '../facts/move.ts';
 import type { DiskData } from './disk-data.ts';
 import { decideRedis, REDIS_DECISIONS } from './redis-decisions.ts';
+import type { RedisMemory } from './redis-situation.ts';
 import {
   type Answering,
   NOBODY,
@@ -51,6 +52,7 @@ export const REPLICA: Answering = {
   wasLinked: false,
   unheardFor: 0,
   offset: 500n,
+  unapplied: 0n,
   history: 'one',
   formerHistory: '',
   replicas: [],
@@ -58,6 +60,8 @@ export const REPLICA: Answering = {
   keys: new Map([['db0', 5n]]),
   isWritableReplica: false,
   failedWrites: 0n,
+  changes: 0n,
+  freeConnections: 100,
   loading: undefined,
   copying: undefined,
   writesLog: false,
@@ -83,6 +87,7 @@ export const SNAPSHOT: RedisSnapshot = {
     passwordFile: '/password',
     password: 'secret',
     user: '',
+    differs: [],
     program: 'redis-server',
     port: 6379,
     minReplicas: 0,
@@ -90,6 +95,7 @@ export const SNAPSHOT: RedisSnapshot = {
     isConfigurationNamed: true,
   },
   demand: { position: '', host: '' },
+  successor: '',
   server: REPLICA,
   loaded: undefined,
   lastSource: '',
@@ -111,6 +117,8 @@ export const EMPTY_DISK: DiskData = {
 export interface Row {
   readonly given?: Partial<Assignment>;
   readonly seen?: Partial<RedisSnapshot>;
+  /** What earlier calls have left. The call starts at the time 0. */
+  readonly known?: Partial<RedisMemory>;
   /** What steps find, and what the looks after them see. */
   readonly effects?: Partial<
     Record<
@@ -131,17 +139,25 @@ function nameOf(step: RedisStep): string {
   return step.kind === 'correct' ? `set ${step.name}` : step.kind;
 }
 
-export function play({ given, seen, effects }: Row) {
-  let [snapshot, memory, now] = [{ ...SNAPSHOT, ...seen }, REDIS_DECISIONS.noMemory, 0];
+export function play({ given, seen, known, effects }: Row) {
+  let memory: RedisMemory = { ...REDIS_DECISIONS.noMemory, ...known };
+  let [snapshot, now] = [{ ...SNAPSHOT, ...seen }, 0];
+  const assignment = { ...ASSIGNMENT, ...given };
   const steps: string[] = [];
   for (let looks = 0; looks < 2_000; looks += 1) {
-    const { move, memory: next } = decideRedis(snapshot, { ...ASSIGNMENT, ...given }, memory, now);
+    const { move, memory: next } = decideRedis(snapshot, assignment, memory, now);
     memory = next;
-    if (move.kind === 'end') return { ...move, steps, waits: Math.round(now / 1_000) };
+    if (move.kind === 'end') return { ...move, memory, steps, waits: Math.round(now / 1_000) };
     if (move.kind === 'wait') now += move.duration;
     if (move.kind !== 'step') continue;
     const { seen: changes, ...found } = effects?.[move.step.kind] ?? {};
     steps.push(nameOf(move.step));
+    if (
+      move.step.kind === 'wait-for-replicas' &&
+      assignment.action === 'before-demote' &&
+      found.awaited?.behind.length
+    )
+      now += move.step.patience;
     snapshot = { ...snapshot, ...changes };
     memory = withOutcome(memory, { step: move.step, ...found });
   }

@@ -3,12 +3,19 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Assignment, InSync, Master, Member } from '../facts/agent-assignment.ts';
 import type { CallMemory } from '../facts/agent-memory.ts';
 import type { Move } from '../facts/move.ts';
+import { waitUpTo } from '../rules/agent-rule.ts';
 import type { Answering, RedisServer, RedisSnapshot, Replica } from './redis-snapshot.ts';
 import type { RedisOutcome, RedisStep } from './redis-step.ts';
 import type { RedisValue } from './redis-value.ts';
 
 /** A replica that has answered its master within so many seconds keeps up. */
 const LAG_MAX = 3;
+
+/** A value of the server, and when it was first seen. */
+export interface Lasting {
+  readonly value: bigint;
+  readonly since: Instant;
+}
 
 export interface RedisMemory extends CallMemory<RedisOutcome> {
   /** When the server's present silence was first seen. */
@@ -19,6 +26,12 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly keyDifference: string | undefined;
   /** Its count of failed writes when it last had no link. */
   readonly failedBeforeLink: bigint;
+  /** Its count of changes. */
+  readonly changes: Lasting | undefined;
+  /** Its offset, while it has received more than that. */
+  readonly stuck: Lasting | undefined;
+  /** The replicas that were too slow in the last `before-demote`. */
+  readonly laggards: { readonly hosts: readonly string[]; readonly at: Instant } | undefined;
 }
 
 export interface RedisSituation<Kind extends RedisServer = RedisServer> extends RedisSnapshot {
@@ -82,7 +95,16 @@ export function lastingMaster({ assignment }: RedisSituation): Master | undefine
 
 /** Whether the server refuses koi, but may serve others. */
 export function refusesKoi({ server }: RedisSituation): boolean {
-  return server.kind === 'silent' && (server.silence === 'denied' || server.silence === 'full');
+  return server.kind === 'silent' && ['denied', 'full', 'error'].includes(server.silence);
+}
+
+export function silentFor({ memory, now }: RedisSituation): Duration {
+  return now - (memory.silentSince ?? now);
+}
+
+/** T6: the limit counts from the start of the silence, so no later call waits for it again. */
+export function waitWhileSilent(situation: RedisSituation, limit: Duration): RedisMove | undefined {
+  return waitUpTo({ elapsed: silentFor(situation) }, limit);
 }
 
 export function savesDumps({ config }: Answering): boolean {

@@ -1,6 +1,7 @@
 // What the agent has just seen of its Redis server.
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../facts/snapshot.ts';
+import type { Comparison } from '../rules/differences.ts';
 import type { DiskPoint } from './disk-data.ts';
 
 export interface Endpoint {
@@ -34,6 +35,8 @@ export interface Info {
   /** The seconds since its master has last sent anything, or without a link since that has ended. */
   readonly unheardFor: number;
   readonly offset: bigint;
+  /** The bytes that it has received from its master, and has not applied. */
+  readonly unapplied: bigint;
   /** The names of its history, and of the one that this continues. */
   readonly history: string;
   readonly formerHistory: string;
@@ -45,6 +48,10 @@ export interface Info {
   readonly isWritableReplica: boolean;
   /** How many commands of its master or its log have ended with an error. */
   readonly failedWrites: bigint;
+  /** Changes with each write. A dump resets it. */
+  readonly changes: bigint;
+  /** How many more connections `maxclients` allows. */
+  readonly freeConnections: number;
   /** How far it has got, while it loads data or receives a copy. */
   readonly loading: Bytes | undefined;
   readonly copying: Bytes | undefined;
@@ -64,18 +71,19 @@ export interface Answering extends Answer {
   readonly kind: 'answering';
   /** Its settings; undefined without the command CONFIG. */
   readonly config: ReadonlyMap<string, string> | undefined;
-  /** Whether its disk has room for a dump; undefined if that is not known. */
+  /** Whether it can write a dump to its directory; undefined if that is not known. */
   readonly hasRoom: boolean | undefined;
 }
 
 /**
  * Why a server gives no answer:
  * - denied, full: it does not let koi in, or has no connection left. It may serve others.
+ * - error: it answers koi with another error. That is an answer, so it may serve others too (T6).
  * - closed: nobody listens at its port.
  * - busy: it runs a script.
  * - mute: it says nothing.
  */
-export type Silence = 'denied' | 'full' | 'closed' | 'busy' | 'mute';
+export type Silence = 'denied' | 'full' | 'error' | 'closed' | 'busy' | 'mute';
 
 export interface Unanswered {
   readonly kind: 'silent';
@@ -100,6 +108,7 @@ export interface RedisSettings {
   readonly password: string;
   /** Empty for Redis' user `default`. */
   readonly user: string;
+  readonly differs: readonly string[];
   readonly program: string;
   readonly port: number;
   readonly minReplicas: number;
@@ -118,6 +127,8 @@ export interface RedisSnapshot {
   readonly settings: RedisSettings;
   /** As koi has it in KOI_DATA_NEEDED and KOI_DATA_HOST, since Redis' positions have forms of their own. */
   readonly demand: { readonly position: string; readonly host: string };
+  /** In `before-demote`: the host that will take over; empty if koi has not chosen one. */
+  readonly successor: string;
   readonly server: RedisServer;
   /** While the server has only the data that it has loaded from its disk. */
   readonly loaded: Loaded | undefined;
@@ -138,5 +149,7 @@ export interface RedisSnapshot {
     readonly rights: Probe | undefined;
     /** The master's answer at the last login. */
     readonly master: Info | undefined;
+    /** How this replica differs from its master; absent until both have answered. */
+    readonly comparison?: Comparison | undefined;
   };
 }

@@ -24,6 +24,9 @@ export type RedisStep =
   | { readonly kind: 'give-typed-password' }
   | { readonly kind: 'save' }
   | { readonly kind: 'end-script' }
+  /** Ends a CLIENT PAUSE. */
+  | { readonly kind: 'unpause' }
+  | { readonly kind: 'drop-clients' }
   /** Asks another host's server. If that takes no writes, it is asked again for as long as `patience`. */
   | { readonly kind: 'ask-peer'; readonly address: string; readonly patience: Duration }
   /** Asks these hosts' servers, all at once. */

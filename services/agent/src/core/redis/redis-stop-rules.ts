@@ -1,20 +1,21 @@
-// `before-demote`, `demote`, `stop` and `failed`. After a lost lease, agents/redis/call acts without the agent.
+// `demote`, `stop` and `failed`. After a lost lease, agents/redis/call acts without the agent.
 import type { Duration } from '@koi/lib/base/time';
 import { lastOutcome } from '../facts/agent-situation.ts';
 import type { End } from '../facts/move.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
 import { DROP_READ_REPLICAS } from './read-replica-rules.ts';
 import {
-  followersOf,
   hasCopy,
   ofRedis,
   type RedisMove,
   type RedisRule,
   type RedisSituation,
   refusesKoi,
+  waitWhileSilent,
 } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
 import type { RedisStep } from './redis-step.ts';
+import { quickFollowersOf } from './redis-switchover-rules.ts';
 import { isSetBack } from './rival-data.ts';
 
 const answerMax: Duration = 2_000;
@@ -26,23 +27,21 @@ function demotionTime({ assignment }: RedisSituation): Duration {
   return assignment.reason === 'failure' ? timeAfterFailure : assignment.timeLimit;
 }
 
+/** After a failure, and for a process that stands still, the wait of the status counts (T6). */
 function waitForAnswer(situation: RedisSituation, limit: Duration): RedisMove | undefined {
-  const { server } = situation;
-  const mayAnswer = server.kind === 'silent' && server.silence === 'mute';
-  return mayAnswer ? waitUpTo(situation, limit) : undefined;
+  const { server, assignment } = situation;
+  if (server.kind !== 'silent' || server.silence !== 'mute') return undefined;
+  const isKnown = assignment.reason === 'failure' || server.isStalled;
+  return (isKnown ? waitWhileSilent : waitUpTo)(situation, limit);
 }
 
-function waitForReplicas(
-  situation: RedisSituation<Answering>,
-  pausesWrites: boolean,
-  patience: Duration,
-): RedisMove | undefined {
+function pauseForReplicas(situation: RedisSituation<Answering>): RedisMove | undefined {
   if (lastOutcome(situation, 'wait-for-replicas') !== undefined) return undefined;
   return once(situation, {
     kind: 'wait-for-replicas',
-    replicas: followersOf(situation),
-    pausesWrites,
-    patience,
+    replicas: quickFollowersOf(situation),
+    pausesWrites: true,
+    patience: Math.floor(demotionTime(situation) / 6),
   });
 }
 
@@ -79,27 +78,6 @@ const AFTER_THE_STOP: RedisRule = {
   },
 };
 
-/** The replicas catch up while clients can still write: so these are paused for a shorter time. */
-export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
-  ...ofRedis('answering', [
-    {
-      name: 'let-replicas-catch-up',
-      move: (situation) =>
-        waitForReplicas(situation, false, Math.floor(situation.assignment.timeLimit * 0.8)),
-    },
-  ]),
-  {
-    name: 'tell-who-is-behind',
-    move: (situation) => {
-      if (lastOutcome(situation, 'wait-for-replicas') === undefined) {
-        return waitForAnswer(situation, answerMax) ?? end('failed', 'the server does not answer');
-      }
-      const shortfall = shortfallOf(situation);
-      return end(shortfall === undefined ? 'ok' : 'failed', shortfall);
-    },
-  },
-];
-
 /** The next master needs all writes, or declines. This host could continue with them only if it is healthy. */
 function demoted(situation: RedisSituation): End {
   const { epoch, reason } = situation.assignment;
@@ -113,11 +91,7 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
   AFTER_THE_STOP,
   { name: 'no-server', move: ({ server }) => (server.kind === 'stopped' ? end('ok') : undefined) },
   ...ofRedis('answering', [
-    {
-      name: 'pause-until-replicas-have-all',
-      move: (situation) =>
-        waitForReplicas(situation, true, Math.floor(demotionTime(situation) / 6)),
-    },
+    { name: 'pause-until-replicas-have-all', move: pauseForReplicas },
     {
       name: 'demote',
       move: (situation) =>

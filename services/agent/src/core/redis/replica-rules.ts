@@ -161,6 +161,14 @@ export const REPLICA_RULES: readonly RedisRule<Answering>[] = [
     move: ({ loaded, server }) =>
       loaded !== undefined && server.isRewritingLog ? end('live') : undefined,
   },
+  {
+    // A promotion would drop the writes that wait for the end of a pause.
+    name: 'end-a-pause',
+    move: (situation) =>
+      situation.assignment.isSealing && situation.server.unapplied > 0n
+        ? once(situation, { kind: 'unpause' })
+        : undefined,
+  },
   { name: 'ask-who-has-more', move: askRivals },
   {
     name: 'let-lost-replicas-notice',

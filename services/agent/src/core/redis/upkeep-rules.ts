@@ -126,7 +126,9 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
         savesDumps(server) && server.hasKeys && !server.isSaving && server.loading === undefined;
       const isDue = memory.savedAt === undefined || now - memory.savedAt >= saveEvery;
       const seemsWrong = server.hasRoom === server.hasSaveFailed;
-      const isWanted = maySave && isDue && seemsWrong && !isSetBack(situation);
+      // An election would wait for the fork.
+      const mayWait = !situation.assignment.isSealing;
+      const isWanted = maySave && isDue && seemsWrong && mayWait && !isSetBack(situation);
       return isWanted ? once(situation, { kind: 'save' }) : undefined;
     },
   },

@@ -1,0 +1,59 @@
+// Tests that a replica which koi calls ready serves the master's clients, and that only data can stop a takeover.
+import { network, test } from './networked-test.ts';
+import { ask, infoOf } from './redis-files.ts';
+import { RedisTrial } from './redis-trial.ts';
+
+const SERVES = 'serves-same-clients';
+
+test('T5: a user, a command and a limit that a replica lacks are named', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'user app on >hush ~* +get');
+  trial.files.configure('b', 'rename-command GETDEL hush\ndatabases 4\nhz 20');
+  await trial.beginBoth();
+  const text = await trial.untilCheck('b', SERVES, 'failed');
+  t.regex(text, /^the user app can log in on a, but not here\. .* differences: getdel, databases$/);
+  t.regex(
+    await trial.untilCheck('b', 'same-settings', 'warning'),
+    /^hz is 20 here, and 10 on a\. .* differs$/,
+  );
+  trial.run('b', 'status', { differs: 'user:app\ngetdel\ndatabases' });
+  t.regex(trial.told('b', 'health') ?? '', /^check serves-same-clients passed/m);
+});
+
+test('T2, T4: a paused replica gets no switchover, but takes over with its writes after a failure', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  ask(network, 'b', 'client', 'pause', '60000', 'write');
+  ask(network, 'a', 'set', 'deed', '1');
+  const planned = { KOI_REASON: 'planned', KOI_SUCCESSOR: 'b', KOI_TIME: '2000' };
+  const { code, said } = trial.run('a', 'before-demote', {}, planned);
+  t.is(code, 94);
+  t.regex(said, /b needs more than 1 s/);
+  t.is(ask(network, 'a', 'incr', 'deed'), '2');
+  trial.leader.lose('a');
+  t.is(trial.promote('b').code, 0);
+  t.is(ask(network, 'b', 'incr', 'deed'), '3');
+});
+
+test('T2: a script and the readers of a full replica give way to a takeover', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('b', 'lua-time-limit 100\nmaxclients 6');
+  await trial.beginBoth();
+  const clients = [network.start('b', 'redis-cli', 'eval', 'while true do end', '0')];
+  t.teardown(() => {
+    for (const client of clients) client.kill('SIGKILL');
+  });
+  await trial.until('b runs the script', () => ask(network, 'b', 'ping').startsWith('BUSY'));
+  t.is(trial.run('b', 'status').code, 93);
+  trial.cut('a');
+  trial.leader.lose('a');
+  trial.seek();
+  t.is(trial.run('b', 'status').code, 91);
+  await trial.until('b is full', () => {
+    if (infoOf(network, 'b', 'role') === '') return true;
+    clients.push(network.start('b', 'redis-cli', '-r', '-1', '-i', '60', 'ping'));
+    return false;
+  });
+  t.is(trial.promote('b').code, 0);
+  t.is(ask(network, 'b', 'set', 'deed', '1'), 'OK');
+});
