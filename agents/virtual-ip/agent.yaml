@@ -11,9 +11,10 @@ description: |
   An address must not be a host's own: koi neither adds nor removes such an address, and reports it. When koi removes
   one of its addresses, the others of the interface stay, whether `promote_secondaries` is set or not.
 
-  A host whose interface has no carrier cannot become master, and a master that loses its carrier fails. Before a host
-  takes an address, it asks the network for 0.1 s whether it is in use. If somebody outside of the cluster has the
-  address, the host declines to be master, and reports who has it.
+  A host cannot become master if its interface is missing, has no carrier, or has no IPv6 for such an address: its check
+  `interface` fails. A master that loses its carrier fails. Before a host takes an address, it asks the network for 0.1 s
+  whether it is in use. If somebody outside of the cluster has the address, the host declines to be master, and reports
+  who has it.
 
   The agent needs `ip` (iproute2) and perl, which every Debian has. If it has a higher priority than the services that
   listen on its addresses, the addresses are added after these services are promoted, and removed before they are

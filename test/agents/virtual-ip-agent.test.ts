@@ -201,6 +201,18 @@ test('a host without a carrier is not chosen, and a master that loses it has fai
   t.regex(lost.said, /^eth0 has .* and no carrier: nobody can reach it here$/);
 });
 
+test('T5: a standby names an interface that could not take the addresses', (t) => {
+  const missing = checked(open(t, 'b', { interface: 'ens3' }), {});
+  t.is(missing.code, 93);
+  t.regex(missing.checks, /^check interface failed \d+ this host has no interface ens3: /);
+  network.run('b', 'sh', '-c', 'ip link add plain up type veth peer other && ip link set other up');
+  t.teardown(() => void network.run('b', 'ip', 'link', 'del', 'plain'));
+  const service = open(t, 'b', { interface: 'plain' });
+  t.deepEqual(checked(service, {}), { code: 0, checks: '' });
+  set('b', 'ipv6/conf/plain/disable_ipv6', 1);
+  t.regex(checked(service, {}).checks, /^check interface failed \d+ plain has no IPv6: /);
+});
+
 test('addresses are removed even if the configuration has changed meanwhile', (t) => {
   const before = open(t, 'a');
   t.is(before.runPromoted('promote').code, 0);
