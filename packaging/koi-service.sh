@@ -20,7 +20,7 @@ KOI_EXIT_STANDBY=91
 KOI_EXIT_STOPPED=92
 # status: the service runs as a standby and cannot be promoted, for example while it catches up.
 KOI_EXIT_LIVE=93
-# promote: another host should become master. See koi_decline.
+# promote: another host should become master. before-demote: this one should stay. See koi_decline.
 KOI_EXIT_DECLINED=94
 
 # Whether the service counts as promoted: from before `promote` until `demote` has succeeded.
@@ -56,6 +56,9 @@ koi_tell_data() { # 3.16777216
 
 # In `promote`, before it has changed anything: ends the script, and has another host promoted instead. This host has
 # not failed. koi asks it again when all hosts have declined.
+#
+# In `before-demote`: ends the script, and has the switchover to KOI_SUCCESSOR given up. The master stays. Other
+# demotions, and a forced switchover, continue.
 koi_decline() { # why
   printf '%s\n' "$1"
   if koi_can_tell koi_decline; then koi_write declined "$1" || :; fi
@@ -188,9 +191,9 @@ koi_rest() { # 10000
   (umask 077 && printf '%s' "$1" >"$KOI_TELL/rest")
 }
 
-# In `start`, `promote`, `demote`, `stop` and `status`: gives the script so many milliseconds from now on, even if
-# KOI_TIME ends earlier. The script can call this again while it makes progress. Fails if the configuration sets a
-# limit, or if the lease is lost.
+# In `start`, `promote`, `before-demote`, `demote`, `stop` and `status`: gives the script so many milliseconds from now
+# on, even if KOI_TIME ends earlier. The script can call this again while it makes progress. Fails if the configuration
+# sets a limit, or if the lease is lost.
 koi_need_time() { # 60000
   case $1 in
     '' | *[!0-9]* | ??????????*)

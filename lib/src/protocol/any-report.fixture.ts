@@ -140,6 +140,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   differs: fc.option(fc.array(name, { minLength: 1, maxLength: 2 }), { nil: undefined }),
   announces: fc.constantFrom(true, undefined),
   prepared: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  declinedSwitchover: fc.constantFrom(undefined, { number: 7, text: 'web: not now' }),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),
     { nil: undefined },
@@ -184,6 +185,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
     ),
     { nil: undefined },
   ),
+  switchover: fc.constantFrom(undefined, { number: 7, successor: 'b', forced: false, waits: true }),
   seal: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   reason: fc.string({ unit: 'grapheme' }),
 });

@@ -68,7 +68,11 @@ export function scriptsOf<Runner extends DatabaseHost>(
     sim,
     {
       random: kit.draw(`scripts ${name}`),
-      speech: new ServiceSpeech(kit.draw(`talk ${name}`), plan.manners.talks),
+      speech: new ServiceSpeech(
+        kit.draw(`talk ${name}`),
+        kit.draw(`mood ${name}`),
+        plan.manners.talks,
+      ),
       database: databaseOf(runner, kit),
     },
     plan.manners,

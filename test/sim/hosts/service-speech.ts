@@ -6,20 +6,29 @@ import type { Talks } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Truth } from './service-truth.ts';
 
+/** Above every default limit. */
+const SLOW_BACKLOG = 600_000;
+
 export class ServiceSpeech {
   /** Separate from the scripts' own stream, so that these draws do not change what the scripts do. */
   readonly #random: Random;
+  /** A stream of its own again, for what makes a switchover slow. */
+  readonly #moods: Random;
   #talks: Talks | undefined;
   /** Set by a story: how much data every service reports, and the value that it asks the cluster to keep. */
   data: string | undefined;
   value: string | undefined;
   /** Whether every promote declines (true), or only that of the named service. */
   unwilling: boolean | string = false;
+  /** Set by a story: whether every `before-demote` declines, and the backlog that every status reports. */
+  clings = false;
+  backlog: number | undefined;
   /** The last value from the cluster that each service received. */
   readonly heard = new Map<string, string>();
 
-  constructor(random: Random, talks: Talks | undefined) {
+  constructor(random: Random, moods: Random, talks: Talks | undefined) {
     this.#random = random;
+    this.#moods = moods;
     this.#talks = talks;
   }
 
@@ -28,10 +37,24 @@ export class ServiceSpeech {
    * also a value for the cluster to keep.
    */
   inStatus({ promoted, promotions }: Truth, now: number): ScriptReport {
-    if (this.#talks === undefined) return { data: this.data, value: this.value };
+    if (this.#talks === undefined) return { data: this.data, value: this.value, ...this.#health() };
     const behind = promoted ? 0 : this.#random.between(0, 5);
     const data = `1.${Math.max(0, Math.floor(now / 100 - behind))}`;
-    return promoted ? { data, value: `promotion ${promotions}` } : { data };
+    return promoted ? { data, value: `promotion ${promotions}` } : { data, ...this.#health() };
+  }
+
+  /** In a storm, a standby is too slow for a takeover now and then. */
+  #health(): ScriptReport {
+    const isSlow = this.#talks !== undefined && this.#moods.chance(this.#talks.declines / 4);
+    const backlog = isSlow ? SLOW_BACKLOG : this.backlog;
+    if (backlog === undefined) return {};
+    const takeover = { backlog, promotion: 0, text: '' };
+    return { health: { checks: [], lags: [], progress: undefined, takeover } };
+  }
+
+  /** Whether a `before-demote` that ends now has declined (M15). */
+  declinesSwitchover(): boolean {
+    return this.clings || this.#moods.chance(this.#talks?.declines ?? 0);
   }
 
   /** Whether a story has set this service to decline promotion. */
@@ -44,7 +67,7 @@ export class ServiceSpeech {
     return this.refuses(service) || this.#random.chance(this.#talks?.declines ?? 0);
   }
 
-  /** Makes services stop declining promotions by chance. */
+  /** Makes services stop declining by chance. */
   behave(): void {
     if (this.#talks !== undefined) this.#talks = { ...this.#talks, declines: 0 };
   }

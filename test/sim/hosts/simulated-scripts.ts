@@ -252,7 +252,8 @@ export class SimulatedScripts {
       return;
     }
     const isFailing = action === 'status' && truth.broken;
-    if (action === 'promote' && this.speech.declines(service)) {
+    const clings = action === 'before-demote' && this.speech.declinesSwitchover();
+    if (clings || (action === 'promote' && this.speech.declines(service))) {
       this.#exits(running, EXIT.declined, { declined: 'not now' });
     } else if (service === DATABASE && this.#database !== undefined && !isFailing) {
       this.#callAgent(this.#database, running);

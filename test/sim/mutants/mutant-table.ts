@@ -14,6 +14,7 @@ import type { Mutant } from './mutant.ts';
 import { PROXY_MUTANTS } from './proxy-mutants.ts';
 import { RARITY_MUTANTS } from './rarity-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
+import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DEADMAN_MUTANTS,
   ...CONTRACT_MUTANTS,
   ...PROXY_MUTANTS,
+  ...SWITCHOVER_MUTANTS,
 ];
 
 export function mutantNamed(name: string): Mutant {

@@ -88,7 +88,7 @@ export interface ScriptManners {
 
 /** How services behave that report more than exit codes. */
 export interface Talks {
-  /** Share of promotions that decline. */
+  /** Share of promotions that decline, and of the scripts that prepare a switchover. */
   readonly declines: number;
   /** How many failed statuses in a row count as a failure. */
   readonly fall: number;

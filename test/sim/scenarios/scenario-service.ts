@@ -29,11 +29,18 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
   form(`(${RUNNER}) keeps (\\S+)`, ({ stage }, name, value) => {
     runner(stage, name).scripts.speech.value = value === 'nothing' ? undefined : value;
   }),
+  form(`(${RUNNER}) declines every switchover`, ({ stage }, name) => {
+    runner(stage, name).scripts.speech.clings = true;
+  }),
+  form(`(${RUNNER}) has a backlog of (\\d+) s`, ({ stage }, name, seconds) => {
+    runner(stage, name).scripts.speech.backlog = Number(seconds) * 1_000;
+  }),
   form(`(${RUNNER}) declines(?: (\\S+))?`, ({ stage }, name, service) => {
     runner(stage, name).scripts.speech.unwilling = service ?? true;
   }),
   form(`(${RUNNER}) accepts`, ({ stage }, name) => {
     runner(stage, name).scripts.speech.unwilling = false;
+    runner(stage, name).scripts.speech.clings = false;
   }),
 ];
 

@@ -1,5 +1,5 @@
 // The changes that commands request: the call, and the state of the cluster in which the change is complete.
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { groupOption } from '@koi/lib/base/group-name';
@@ -54,7 +54,9 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
       if (now.master === runner) return settledMaster(now);
       if (now.target === runner) return undefined;
       const why =
-        runnerOf(now, runner)?.rejected || 'another command or a failure has prevented it';
+        runnerOf(now, runner)?.rejected ||
+        now.givenUp ||
+        'another command or a failure has prevented it';
       throw refused(`${runner} has not become master: ${why}`);
     },
   };
@@ -237,6 +239,7 @@ const VERBS: Readonly<Partial<Record<ServiceState, string>>> = {
 export function activityOf(cluster: Cluster): string {
   const busy = connected(cluster).flatMap(({ name, services }) =>
     services.flatMap((service) => {
+      if (service.action === 'before-demote') return `${name} prepares ${service.name}`;
       const verb = VERBS[service.state];
       return verb === undefined ? [] : [`${name} ${verb} ${service.name}`];
     }),
@@ -250,5 +253,8 @@ export function activityOf(cluster: Cluster): string {
   if (cluster.master === '' && idle.length > 0) {
     return idle.map(({ name, rejected }) => `${name} cannot become master: ${rejected}`).join(', ');
   }
+  const { restart, blocked } = cluster;
+  if (restart?.step === RestartStep.BEGIN && blocked.length > 0)
+    return `waiting: ${blocked.join('; ')}`;
   return 'waiting for the runners';
 }

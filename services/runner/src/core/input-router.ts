@@ -101,6 +101,7 @@ export class InputRouter {
     if (!ownLease.accept(assignment, sentAt, now)) return;
     reporting.answered(assignment.number, elector, now);
     this.#parts.proxies = assignment.proxies;
+    this.#parts.switchover = assignment.switchover;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     const { data, replicas, services, newServices } = supervision;

@@ -20,10 +20,12 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   const follows = master === options.name ? undefined : master;
   const stopCause = stopCauseOf(parts);
   const rises = ownLease.mayBeMaster(now) && !declined;
+  const mayStay = ownLease.holding(now) && stopCause === undefined && !declined;
   return {
     level: stopCause !== undefined ? 'stopped' : rises ? 'promoted' : 'started',
     stopCause,
     proxies: parts.proxies ?? NO_PROXIES,
+    switchover: mayStay ? parts.switchover : undefined,
     scripts: permissionOf(parts),
     holding: ownLease.holding(now),
     leaving: shutdown.begun,

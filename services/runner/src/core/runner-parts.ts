@@ -1,6 +1,6 @@
 // Creates the parts of koi-runner's core, and has the few facts and actions that need several of them.
 import type { Instant } from '@koi/lib/base/time';
-import type { ProxyOrders, RunnerState } from '@koi/lib/protocol/report';
+import type { ProxyOrders, RunnerState, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
 import type { RunnerRecord } from './facts/record.ts';
@@ -35,6 +35,8 @@ export class RunnerParts {
   readonly leaseGauge = new LeaseGauge();
   /** M14: from the last assignment. */
   proxies: ProxyOrders | undefined;
+  /** M15: from the last assignment. */
+  switchover: SwitchoverOrders | undefined;
   /** When the services directory is read next, which starts a round of statuses. */
   roundAt: Instant;
 
@@ -80,10 +82,11 @@ export class RunnerParts {
   }
 
   state(now: Instant): RunnerState {
+    const keepsRole = this.supervision.preparation.keepsRole && this.ownLease.holding(now);
     return stateOf({
       supervision: this.supervision,
       ownLease: this.ownLease,
-      master: this.ownLease.mayBeMaster(now),
+      master: this.ownLease.mayBeMaster(now) || keepsRole,
       leaving: this.shutdown.begun,
       inTouch: this.electorContact.open,
     });

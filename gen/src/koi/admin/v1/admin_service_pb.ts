@@ -663,8 +663,8 @@ export type PromoteRunnerRequest = Message<"koi.admin.v1.PromoteRunnerRequest"> 
   runner: string;
 
   /**
-   * Whether to promote the runner even if it failed within `recovery.promotionHold` (RUNNER_HELD). No unsafe promotion can be
-   * forced.
+   * Whether to promote the runner even if it failed within `recovery.promotionHold`, or would need longer than
+   * `timing.takeoverLimit` (both RUNNER_HELD), or a service of the master declines. No unsafe promotion can be forced.
    *
    * @generated from field: bool force = 2;
    */
@@ -1486,7 +1486,8 @@ export const AdminService: GenService<{
   },
   /**
    * Makes a runner master, after the present master is demoted. If the runner cannot become master, the call is refused and
-   * nothing is touched. Ends manual mode. Repeating the call while it is in force changes nothing.
+   * nothing is touched. Ends manual mode. Repeating the call while it is in force changes nothing. A switchover that turns
+   * out to be slow is given up later, and Cluster.given_up has the reason.
    *
    * @generated from rpc koi.admin.v1.AdminService.PromoteRunner
    */

@@ -274,7 +274,8 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
   promotedTime?: Timestamp | undefined;
 
   /**
-   * The time without a master: from detected_time or demoted_time, the earlier one, to promoted_time. Absent: it is not over.
+   * The time without a master: from detected_time or demoted_time, the earlier one, to promoted_time. The preparation of a
+   * switchover does not count. Absent: it is not over.
    *
    * @generated from field: google.protobuf.Duration gap = 10;
    */

@@ -20,7 +20,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/runner/v1/runner_service.proto.
  */
 export const file_koi_runner_v1_runner_service: GenFile = /*@__PURE__*/
-  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSL+CAoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzEikKCHJlYWRpbmdzGB0gAygLMhcua29pLnJ1bm5lci52MS5SZWFkaW5ncxIPCgdkaWZmZXJzGB4gAygJEi8KC3JlcG9ydF90aW1lGB8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglhbm5vdW5jZXMYICABKAgSEAoIcHJlcGFyZWQYISABKAQSKgoJbGVhc2VfbG93GCIgASgLMhcua29pLnJ1bm5lci52MS5MZWFzZUxvd0INCgtfZGF0YV9yb3VuZEILCglfYnVsbGV0aW4iYQoITGVhc2VMb3cSJwoEbGVmdBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIsCghsb3dfdGltZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAilwIKCFJlYWRpbmdzEg8KB3NlcnZpY2UYASABKAkSLQoKc3RhdHVzX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZjaGVja3MYAyADKAsyFS5rb2kuY2x1c3Rlci52MS5DaGVjaxIhCgRsYWdzGAQgAygLMhMua29pLmNsdXN0ZXIudjEuTGFnEioKCHByb2dyZXNzGAUgASgLMhgua29pLmNsdXN0ZXIudjEuUHJvZ3Jlc3MSKgoIdGFrZW92ZXIYBiABKAsyGC5rb2kuY2x1c3Rlci52MS5UYWtlb3ZlchIpCgVydWxlcxgHIAMoCzIaLmtvaS5jbHVzdGVyLnYxLlNjcmlwdFJ1bGUiaAoLU2NyaXB0VGltZXMSDwoHc2VydmljZRgBIAEoCRIOCgZhY3Rpb24YAiABKAkSDgoGY291bnRzGAMgAygNEigKBXRvdGFsGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKBUxlYXNlEg0KBWVwb2NoGAEgASgEEisKCGR1cmF0aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIikKC01haW50ZW5hbmNlEgoKAm9uGAEgASgIEg4KBmNoYW5nZRgCIAEoBCLkAwoKQXNzaWdubWVudBIMCgR0ZXJtGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEg8KB3Nlc3Npb24YAyABKAkSDgoGbnVtYmVyGAQgASgEEiUKBnRhcmdldBgFIAEoDjIVLmtvaS5ydW5uZXIudjEuVGFyZ2V0EiMKBWxlYXNlGAYgASgLMhQua29pLnJ1bm5lci52MS5MZWFzZRIPCgdyZWxlYXNlGAcgASgEEg4KBm1hc3RlchgIIAEoCRIvCgttYWludGVuYW5jZRgJIAEoCzIaLmtvaS5ydW5uZXIudjEuTWFpbnRlbmFuY2USEAoIcmVjb3ZlcnkYCiABKAQSEwoLcmVjb25maWd1cmUYCyABKAQSDgoGcmVhc29uGAwgASgJEjcKD2Fzc2lnbm1lbnRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBCAhgBEhIKCmRhdGFfcm91bmQYDiABKAQSKQoIYnVsbGV0aW4YDyABKAsyFy5rb2kucnVubmVyLnYxLkJ1bGxldGluEgwKBHNlYWwYECABKAQSDQoFZmV3ZXIYESABKAgSKwoHcHJveGllcxgSIAEoCzIaLmtvaS5ydW5uZXIudjEuUHJveHlPcmRlcnMiWgoLUHJveHlPcmRlcnMSFAoMYW5ub3VuY2VtZW50GAEgASgEEg8KB2F3YWl0ZWQYAiABKAgSEAoIcHJvbW90ZWQYAyADKAkSEgoKcmVzdGFydGluZxgEIAEoCCInCgZNZW1iZXISDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJIqkBCghCdWxsZXRpbhIOCgZudW1iZXIYASABKAQSJgoHbWVtYmVycxgCIAMoCzIVLmtvaS5ydW5uZXIudjEuTWVtYmVyEikKBnZhbHVlcxgDIAMoCzIZLmtvaS5jbHVzdGVyLnYxLktlcHRWYWx1ZRIqCgdpbl9zeW5jGAQgAygLMhkua29pLmNsdXN0ZXIudjEuSW5TeW5jU2V0Eg4KBnByb3ZlbhgFIAMoCSImCgVIZWFyZBIOCgZudW1iZXIYASABKAQSDQoFZmV3ZXIYAiABKAgqWwoGVGFyZ2V0EhYKElRBUkdFVF9VTlNQRUNJRklFRBAAEhIKDlRBUkdFVF9TVE9QUEVEEAESEgoOVEFSR0VUX1NUQU5EQlkQAhIRCg1UQVJHRVRfTUFTVEVSEAMyWgoNUnVubmVyU2VydmljZRJJCgZBdHRhY2gSHC5rb2kucnVubmVyLnYxLkF0dGFjaFJlcXVlc3QaHS5rb2kucnVubmVyLnYxLkF0dGFjaFJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiJrb2kvcnVubmVyL3YxL3J1bm5lcl9zZXJ2aWNlLnByb3RvEg1rb2kucnVubmVyLnYxImoKDUF0dGFjaFJlcXVlc3QSJQoFaGVsbG8YASABKAsyFC5rb2kucnVubmVyLnYxLkhlbGxvSAASJwoGcmVwb3J0GAIgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnRIAEIJCgdtZXNzYWdlIp4BCg5BdHRhY2hSZXNwb25zZRIpCgd3ZWxjb21lGAEgASgLMhYua29pLnJ1bm5lci52MS5XZWxjb21lSAASLwoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudEgAEiUKBWhlYXJkGAMgASgLMhQua29pLnJ1bm5lci52MS5IZWFyZEgAQgkKB21lc3NhZ2UiewoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIOCgZydW5uZXIYAiABKAkSEAoIcHJvdG9jb2wYAyABKA0SDwoHdmVyc2lvbhgEIAEoCRIOCgZkaWdlc3QYBSABKAkSDwoHc2Vzc2lvbhgGIAEoCRINCgVncm91cBgHIAEoCSI9CgdXZWxjb21lEg8KB2VsZWN0b3IYASABKAkSEAoIcHJvdG9jb2wYAiABKA0SDwoHdmVyc2lvbhgDIAEoCSK+CQoGUmVwb3J0Eg4KBm51bWJlchgBIAEoBBIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVlcG9jaBgGIAEoBBITCgtsZWFzZV9lbmRlZBgHIAEoCBIQCghyZWxlYXNlZBgIIAEoBBIQCghwcm9tb3RlZBgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYCyABKAQSFAoMaGlnaGVzdF90ZXJtGAwgASgEEjAKDXNpbmNlX2ZhaWx1cmUYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIc2VydmljZXMYDiADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEikKCGZhaWx1cmVzGA8gAygLMhcua29pLmNsdXN0ZXIudjEuRmFpbHVyZRInCgRhd2F5GBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmxlYWRlcl91bmhlYXJkGBEgASgIEi8KDGxvbmdlc3RfYXdheRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpzaW5jZV9hd2F5GBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnVuYW5zd2VyZWQYFCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYWRkcmVzcxgVIAEoCRIQCghkZWNsaW5lZBgWIAEoCRIxCg5zaW5jZV9kZWNsaW5lZBgXIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCgpkYXRhX3JvdW5kGBggASgESACIAQESFQoIYnVsbGV0aW4YGSABKARIAYgBARIpCgZ2YWx1ZXMYGiADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSLQoKbGVhc2VfbGVmdBgbIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCgxzY3JpcHRfdGltZXMYHCADKAsyGi5rb2kucnVubmVyLnYxLlNjcmlwdFRpbWVzEikKCHJlYWRpbmdzGB0gAygLMhcua29pLnJ1bm5lci52MS5SZWFkaW5ncxIPCgdkaWZmZXJzGB4gAygJEi8KC3JlcG9ydF90aW1lGB8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglhbm5vdW5jZXMYICABKAgSEAoIcHJlcGFyZWQYISABKAQSKgoJbGVhc2VfbG93GCIgASgLMhcua29pLnJ1bm5lci52MS5MZWFzZUxvdxI+ChNkZWNsaW5lZF9zd2l0Y2hvdmVyGCMgASgLMiEua29pLnJ1bm5lci52MS5EZWNsaW5lZFN3aXRjaG92ZXJCDQoLX2RhdGFfcm91bmRCCwoJX2J1bGxldGluIjIKEkRlY2xpbmVkU3dpdGNob3ZlchIOCgZudW1iZXIYASABKAQSDAoEdGV4dBgCIAEoCSJhCghMZWFzZUxvdxInCgRsZWZ0GAEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCGxvd190aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCKXAgoIUmVhZGluZ3MSDwoHc2VydmljZRgBIAEoCRItCgpzdGF0dXNfYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiUKBmNoZWNrcxgDIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkNoZWNrEiEKBGxhZ3MYBCADKAsyEy5rb2kuY2x1c3Rlci52MS5MYWcSKgoIcHJvZ3Jlc3MYBSABKAsyGC5rb2kuY2x1c3Rlci52MS5Qcm9ncmVzcxIqCgh0YWtlb3ZlchgGIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlRha2VvdmVyEikKBXJ1bGVzGAcgAygLMhoua29pLmNsdXN0ZXIudjEuU2NyaXB0UnVsZSJoCgtTY3JpcHRUaW1lcxIPCgdzZXJ2aWNlGAEgASgJEg4KBmFjdGlvbhgCIAEoCRIOCgZjb3VudHMYAyADKA0SKAoFdG90YWwYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iQwoFTGVhc2USDQoFZXBvY2gYASABKAQSKwoIZHVyYXRpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iKQoLTWFpbnRlbmFuY2USCgoCb24YASABKAgSDgoGY2hhbmdlGAIgASgEIpMECgpBc3NpZ25tZW50EgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDwoHc2Vzc2lvbhgDIAEoCRIOCgZudW1iZXIYBCABKAQSJQoGdGFyZ2V0GAUgASgOMhUua29pLnJ1bm5lci52MS5UYXJnZXQSIwoFbGVhc2UYBiABKAsyFC5rb2kucnVubmVyLnYxLkxlYXNlEg8KB3JlbGVhc2UYByABKAQSDgoGbWFzdGVyGAggASgJEi8KC21haW50ZW5hbmNlGAkgASgLMhoua29pLnJ1bm5lci52MS5NYWludGVuYW5jZRIQCghyZWNvdmVyeRgKIAEoBBITCgtyZWNvbmZpZ3VyZRgLIAEoBBIOCgZyZWFzb24YDCABKAkSNwoPYXNzaWdubWVudF90aW1lGA0gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEICGAESEgoKZGF0YV9yb3VuZBgOIAEoBBIpCghidWxsZXRpbhgPIAEoCzIXLmtvaS5ydW5uZXIudjEuQnVsbGV0aW4SDAoEc2VhbBgQIAEoBBINCgVmZXdlchgRIAEoCBIrCgdwcm94aWVzGBIgASgLMhoua29pLnJ1bm5lci52MS5Qcm94eU9yZGVycxItCgpzd2l0Y2hvdmVyGBMgASgLMhkua29pLnJ1bm5lci52MS5Td2l0Y2hvdmVyIk4KClN3aXRjaG92ZXISDgoGbnVtYmVyGAEgASgEEhEKCXN1Y2Nlc3NvchgCIAEoCRIOCgZmb3JjZWQYAyABKAgSDQoFd2FpdHMYBCABKAgiWgoLUHJveHlPcmRlcnMSFAoMYW5ub3VuY2VtZW50GAEgASgEEg8KB2F3YWl0ZWQYAiABKAgSEAoIcHJvbW90ZWQYAyADKAkSEgoKcmVzdGFydGluZxgEIAEoCCInCgZNZW1iZXISDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJIqkBCghCdWxsZXRpbhIOCgZudW1iZXIYASABKAQSJgoHbWVtYmVycxgCIAMoCzIVLmtvaS5ydW5uZXIudjEuTWVtYmVyEikKBnZhbHVlcxgDIAMoCzIZLmtvaS5jbHVzdGVyLnYxLktlcHRWYWx1ZRIqCgdpbl9zeW5jGAQgAygLMhkua29pLmNsdXN0ZXIudjEuSW5TeW5jU2V0Eg4KBnByb3ZlbhgFIAMoCSImCgVIZWFyZBIOCgZudW1iZXIYASABKAQSDQoFZmV3ZXIYAiABKAgqWwoGVGFyZ2V0EhYKElRBUkdFVF9VTlNQRUNJRklFRBAAEhIKDlRBUkdFVF9TVE9QUEVEEAESEgoOVEFSR0VUX1NUQU5EQlkQAhIRCg1UQVJHRVRfTUFTVEVSEAMyWgoNUnVubmVyU2VydmljZRJJCgZBdHRhY2gSHC5rb2kucnVubmVyLnYxLkF0dGFjaFJlcXVlc3QaHS5rb2kucnVubmVyLnYxLkF0dGFjaFJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * A message from a runner.
@@ -451,6 +451,13 @@ export type Report = Message<"koi.runner.v1.Report"> & {
    * @generated from field: koi.runner.v1.LeaseLow lease_low = 34;
    */
   leaseLow?: LeaseLow | undefined;
+
+  /**
+   * The switchover that a service of this master has declined (rule M15). Absent: none.
+   *
+   * @generated from field: koi.runner.v1.DeclinedSwitchover declined_switchover = 35;
+   */
+  declinedSwitchover?: DeclinedSwitchover | undefined;
 };
 
 /**
@@ -459,6 +466,34 @@ export type Report = Message<"koi.runner.v1.Report"> & {
  */
 export const ReportSchema: GenMessage<Report> = /*@__PURE__*/
   messageDesc(file_koi_runner_v1_runner_service, 4);
+
+/**
+ * Asks the leader to give up a switchover. The master demotes nothing meanwhile.
+ *
+ * @generated from message koi.runner.v1.DeclinedSwitchover
+ */
+export type DeclinedSwitchover = Message<"koi.runner.v1.DeclinedSwitchover"> & {
+  /**
+   * The switchover's number (Switchover.number).
+   *
+   * @generated from field: uint64 number = 1;
+   */
+  number: bigint;
+
+  /**
+   * The service and its reason.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message koi.runner.v1.DeclinedSwitchover.
+ * Use `create(DeclinedSwitchoverSchema)` to create a new message.
+ */
+export const DeclinedSwitchoverSchema: GenMessage<DeclinedSwitchover> = /*@__PURE__*/
+  messageDesc(file_koi_runner_v1_runner_service, 5);
 
 /**
  * The moment at which a master was nearest to the end of its lease.
@@ -486,7 +521,7 @@ export type LeaseLow = Message<"koi.runner.v1.LeaseLow"> & {
  * Use `create(LeaseLowSchema)` to create a new message.
  */
 export const LeaseLowSchema: GenMessage<LeaseLow> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 5);
+  messageDesc(file_koi_runner_v1_runner_service, 6);
 
 /**
  * The part of a service's health that changes with each status.
@@ -549,7 +584,7 @@ export type Readings = Message<"koi.runner.v1.Readings"> & {
  * Use `create(ReadingsSchema)` to create a new message.
  */
 export const ReadingsSchema: GenMessage<Readings> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 6);
+  messageDesc(file_koi_runner_v1_runner_service, 7);
 
 /**
  * Counts the runs of a service's script by their duration.
@@ -592,7 +627,7 @@ export type ScriptTimes = Message<"koi.runner.v1.ScriptTimes"> & {
  * Use `create(ScriptTimesSchema)` to create a new message.
  */
 export const ScriptTimesSchema: GenMessage<ScriptTimes> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 7);
+  messageDesc(file_koi_runner_v1_runner_service, 8);
 
 /**
  * Allows a runner to be master in an epoch for a limited time.
@@ -620,7 +655,7 @@ export type Lease = Message<"koi.runner.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 8);
+  messageDesc(file_koi_runner_v1_runner_service, 9);
 
 /**
  * The cluster's maintenance, as committed.
@@ -648,7 +683,7 @@ export type Maintenance = Message<"koi.runner.v1.Maintenance"> & {
  * Use `create(MaintenanceSchema)` to create a new message.
  */
 export const MaintenanceSchema: GenMessage<Maintenance> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 9);
+  messageDesc(file_koi_runner_v1_runner_service, 10);
 
 /**
  * Sets the whole target state of a runner. The runner drops an assignment that is not newer by (term, sequence).
@@ -785,6 +820,13 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
    * @generated from field: koi.runner.v1.ProxyOrders proxies = 18;
    */
   proxies?: ProxyOrders | undefined;
+
+  /**
+   * For the master, if it has to step down only because another runner is wanted as master (rule M15). Absent otherwise.
+   *
+   * @generated from field: koi.runner.v1.Switchover switchover = 19;
+   */
+  switchover?: Switchover | undefined;
 };
 
 /**
@@ -792,7 +834,49 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
  * Use `create(AssignmentSchema)` to create a new message.
  */
 export const AssignmentSchema: GenMessage<Assignment> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 10);
+  messageDesc(file_koi_runner_v1_runner_service, 11);
+
+/**
+ * A planned change of master, which can still be given up.
+ *
+ * @generated from message koi.runner.v1.Switchover
+ */
+export type Switchover = Message<"koi.runner.v1.Switchover"> & {
+  /**
+   * Its number. Another number is another switchover.
+   *
+   * @generated from field: uint64 number = 1;
+   */
+  number: bigint;
+
+  /**
+   * The runner that is wanted as master.
+   *
+   * @generated from field: string successor = 2;
+   */
+  successor: string;
+
+  /**
+   * Whether it continues even if a service declines it.
+   *
+   * @generated from field: bool forced = 3;
+   */
+  forced: boolean;
+
+  /**
+   * Whether the successor cannot be master at the moment, so that the master should not begin to step down.
+   *
+   * @generated from field: bool waits = 4;
+   */
+  waits: boolean;
+};
+
+/**
+ * Describes the message koi.runner.v1.Switchover.
+ * Use `create(SwitchoverSchema)` to create a new message.
+ */
+export const SwitchoverSchema: GenMessage<Switchover> = /*@__PURE__*/
+  messageDesc(file_koi_runner_v1_runner_service, 12);
 
 /**
  * Lets the services that pass clients on to the master hold them during a switchover (rule M14).
@@ -834,7 +918,7 @@ export type ProxyOrders = Message<"koi.runner.v1.ProxyOrders"> & {
  * Use `create(ProxyOrdersSchema)` to create a new message.
  */
 export const ProxyOrdersSchema: GenMessage<ProxyOrders> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 11);
+  messageDesc(file_koi_runner_v1_runner_service, 13);
 
 /**
  * A runner and the address of its host.
@@ -862,7 +946,7 @@ export type Member = Message<"koi.runner.v1.Member"> & {
  * Use `create(MemberSchema)` to create a new message.
  */
 export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 12);
+  messageDesc(file_koi_runner_v1_runner_service, 14);
 
 /**
  * Information about the cluster that every runner passes on to its services.
@@ -911,7 +995,7 @@ export type Bulletin = Message<"koi.runner.v1.Bulletin"> & {
  * Use `create(BulletinSchema)` to create a new message.
  */
 export const BulletinSchema: GenMessage<Bulletin> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 13);
+  messageDesc(file_koi_runner_v1_runner_service, 15);
 
 /**
  * Confirms that a report has arrived.
@@ -939,7 +1023,7 @@ export type Heard = Message<"koi.runner.v1.Heard"> & {
  * Use `create(HeardSchema)` to create a new message.
  */
 export const HeardSchema: GenMessage<Heard> = /*@__PURE__*/
-  messageDesc(file_koi_runner_v1_runner_service, 14);
+  messageDesc(file_koi_runner_v1_runner_service, 16);
 
 /**
  * The state that a runner should reach. The runner chooses the steps itself.

@@ -12,6 +12,7 @@ import { describeState, rejectionOf } from './eligibility.ts';
 import { hasFailedCheck } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
 import { electable, prefer, withoutDrawbacks } from './rules.ts';
+import { slownessOf } from './takeover-time.ts';
 
 /** The check by which a service says that it would not start again. */
 const STARTS_AGAIN = 'configuration-starts';
@@ -96,13 +97,14 @@ function describeLastHost(master: string, input: RuleInput): string {
   return `${prefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
 }
 
-/** Who takes over from the master: if possible, a host without a failed check that is restarted already. */
+/** Who takes over from the master: if possible, a quick host without a failed check that is restarted already. */
 export function successorOf(input: RuleInput, done: readonly string[]): string | undefined {
   const others = electable(input).filter(
     ({ name, lacks }) => name !== input.charter.master && lacks.length === 0,
   );
   let best = withoutDrawbacks(others, input.options.promotionHold).preferred;
   for (const isBetter of [
+    ({ isSlow }: (typeof best)[number]) => !isSlow,
     ({ report }: (typeof best)[number]) => !hasFailedCheck(report),
     ({ name }: (typeof best)[number]) => done.includes(name),
   ]) {
@@ -111,6 +113,12 @@ export function successorOf(input: RuleInput, done: readonly string[]): string |
   // A planned switchover loses nothing, so the amount of data at this moment says nothing.
   const highest = Math.max(...best.map(({ report }) => report.priority));
   return prefer(best.filter(({ report }) => report.priority === highest))?.chosen.name;
+}
+
+/** M15: whether a switchover from this host would be too slow now. */
+export function awaitsQuickSuccessor(host: string, input: RuleInput): boolean {
+  const successor = input.charter.master === host ? successorOf(input, []) : undefined;
+  return successor !== undefined && slownessOf(successor, input) !== undefined;
 }
 
 /** Whether the master has promoted its services, and no other one is wanted. */

@@ -58,6 +58,8 @@ export interface Role {
   readonly manual: boolean;
   /** The runner that an administrator wants as master. */
   readonly target: string | undefined;
+  /** M15: whether the switchover to the target is never given up for being slow. It is set with each new target. */
+  readonly forced: boolean;
   /** The master. It stays here until it is released or counted out, whatever administrators want. */
   readonly master: string | undefined;
   /** The session for which the epoch was committed (M7). */
@@ -163,6 +165,7 @@ export function foundingRole(): Role {
     maintenanceAcknowledged: 0,
     manual: false,
     target: undefined,
+    forced: false,
     master: undefined,
     masterSession: undefined,
     epoch: 0,

@@ -7,8 +7,8 @@ import type { ChangeableOptions } from './options.ts';
 
 export type Command =
   /**
-   * `force`: even if the runner is held back after a failure. `acceptLoss`: even without commits that only other
-   * hosts may have (D7).
+   * `force`: even if the runner is held back after a failure, or the switchover is slow. `acceptLoss`: even without
+   * commits that only other hosts may have (D7).
    */
   | {
       readonly kind: 'promote';

@@ -106,6 +106,8 @@ export interface ClusterView extends CharterView {
   /** The runner that would take over, and about how long that would take. Absent if anything blocks it. */
   readonly successor?: string | undefined;
   readonly takeover?: Duration | undefined;
+  /** Why the last switchover was given up. Absent: it was not. */
+  readonly givenUp?: string | undefined;
   /** What an administrator should put right on the hosts, one sentence each. Absent: nothing. */
   readonly warnings?: readonly string[];
   /** Sorted by the runners' wall clocks, the oldest first. */
@@ -142,7 +144,10 @@ export interface FailoverView {
   readonly decidedAt: WallTime | undefined;
   /** When all services of the new master were promoted. Undefined if they are not yet. */
   readonly promotedAt: WallTime | undefined;
-  /** The time without a master: from the detection or the demotion, whichever came first, to the promotion. */
+  /**
+   * The time without a master: from the detection or the demotion, whichever came first, to the promotion. The
+   * preparation of a switchover does not count.
+   */
   readonly gap: Duration | undefined;
   /**
    * After a lost lease: when the old master was down, and by what margin that was in time, as it measured itself.

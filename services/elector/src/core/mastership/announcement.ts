@@ -31,7 +31,9 @@ export class Announcement {
     const announces = report?.announces === true;
     if (announces && !this.#orders?.announcement) this.#last += 1;
     const announcement = announces ? this.#last : 0;
-    const serving = stays && !announces ? (report?.services ?? []) : [];
+    // M15: a master that prepares a switchover still serves its clients.
+    const serves = stays || report?.state === 'master';
+    const serving = serves && !announces ? (report?.services ?? []) : [];
     this.#orders = {
       announcement,
       awaited: hosts.some(

@@ -12,6 +12,7 @@ import { LED_HEARTBEATS } from '../leadership/peers.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { Announcement } from './announcement.ts';
 import type { BulletinPublisher } from './bulletin-publisher.ts';
+import { PlannedSwitchover } from './planned-switchover.ts';
 
 /** A master in one of these states must step down. */
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
@@ -32,6 +33,7 @@ type StandingOrders = Omit<
 > & { readonly maintenanceChange: number };
 
 export class Assignments {
+  readonly switchover: PlannedSwitchover;
   readonly #dependencies: MastershipDependencies;
   readonly #publisher: BulletinPublisher;
   readonly #question: DataQuestion;
@@ -51,17 +53,29 @@ export class Assignments {
     this.#question = question;
     this.#seal = seal;
     this.#announcement = new Announcement(dependencies.replication.term, dependencies.roster);
+    this.switchover = new PlannedSwitchover(dependencies.replication.term);
   }
 
-  /** M14: brings the orders for proxies up to date. This comes before assignments are sent. */
+  /** M14, M15: brings the orders about a switchover up to date. This comes before assignments are sent. */
   look(now: Instant): void {
     const {
       replication: { committed },
       roster,
+      options,
     } = this.#dependencies;
     if (committed === undefined) return;
     const stays = this.reasonToGo(roster.get(committed.master)) === undefined;
     this.#announcement.look(committed, stays, now);
+    const input = { charter: committed, roster, options, now };
+    this.switchover.look(input, committed.target !== undefined && this.#couldStay(committed));
+  }
+
+  /** Whether the master would stay if no other runner were wanted. */
+  #couldStay({ master, epoch, manual, stopped }: Charter): boolean {
+    const { name = '', report } = this.#dependencies.roster.get(master) ?? {};
+    if (manual || stopped.includes(name)) return false;
+    // A new leader may not have a report yet. Without one the master gets no lease, so it cannot stay for long.
+    return report === undefined || reasonInReport(report, epoch) === undefined;
   }
 
   /** Sends a runner its assignment. It contains a lease if the runner's last report is recent enough. */
@@ -131,6 +145,7 @@ export class Assignments {
     const stays = holds && reason === undefined;
     const target: Target = stopped ? 'stopped' : stays ? 'master' : 'standby';
     const proxies = this.#announcement.ordersFor(entry.name, charter);
+    const { orders: switchover } = this.switchover;
     return {
       target,
       // M7: a master that must step down releases its epoch. All others release the one before.
@@ -142,6 +157,7 @@ export class Assignments {
       dataRound: this.#question.number,
       seal: this.#seal.number,
       ...(proxies && { proxies }),
+      ...(holds && switchover && { switchover }),
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
   }

@@ -1,5 +1,5 @@
 // Decides who is master of one group of services. A master is replaced only after it was released or counted out, and
-// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8).
+// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M15).
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, signed } from '../choice/choice-text.ts';
@@ -84,6 +84,7 @@ export class MasterSelection {
       return { rule: 'maintenance', text, until: NEVER };
     }
     this.#dropLostTarget(now);
+    this.#giveUpSlowSwitchover(now);
     if (this.#deciding > 0) return undefined;
     return draft.master === undefined ? this.#fill(now) : this.#reviewHolder(draft.master, now);
   }
@@ -128,6 +129,15 @@ export class MasterSelection {
     if (master !== undefined && !this.#isReleased(master) && now < this.#targetGivenUpAt) return;
     const text = `${target} is no longer wanted as master: ${reason}`;
     this.#commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
+  }
+
+  /** M15. */
+  #giveUpSlowSwitchover(now: Instant): void {
+    const { target } = this.#replication.draft;
+    if (target === undefined) return;
+    const objection = this.#assignments.switchover.objection(this.ruleInput(now));
+    if (objection !== undefined)
+      this.#commit({ target: undefined }, { subject: target, ...objection }, now);
   }
 
   get #targetGivenUpAt(): Instant {

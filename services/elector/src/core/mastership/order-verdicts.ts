@@ -6,9 +6,10 @@ import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { holdOf } from '../choice/preferences.ts';
 import { isCatchingUp } from '../choice/read-replicas.ts';
-import { objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
+import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
+import { slownessOf } from '../choice/takeover-time.ts';
 import { type Charter, commandFor, countOf, type Restart } from '../facts/charter.ts';
 import type { CommandRefusal, OrderChoice } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';
@@ -102,7 +103,9 @@ function weighPromote(
     const text = `an administrator wants ${runner} to stay master`;
     return change({ target: undefined, manual: false }, runner, 'promote', text);
   }
-  if (charter.target === runner && !charter.manual && acceptLoss !== true) return HOLDS;
+  const forced = force === true;
+  const isWanted = charter.target === runner && (charter.forced || !forced);
+  if (isWanted && !charter.manual && acceptLoss !== true) return HOLDS;
   // D7: commits can be lost only if no master that has them is left.
   const isLossy = acceptLoss === true && charter.master === undefined;
   const inSync = isLossy ? setsAfterLoss(runner, input) : charter.inSync;
@@ -116,16 +119,21 @@ function weighPromote(
       `${runner} cannot be master: ${against.reason}${remedy}`,
     );
   }
-  // `force` overrides this objection only: a runner that failed recently might fail again, but nothing worse.
+  // `force` overrides the next two objections only: the runner might fail again or be slow, but nothing worse.
   const { promotionHold } = input.options;
   const ago = holdOf(roster.get(runner)?.report, promotionHold);
-  if (ago !== undefined && force !== true) {
+  if (ago !== undefined && !forced) {
     const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
     return refused('RUNNER_HELD', `${runner} ${held}: --force promotes it anyway`);
   }
+  // M15: without a master that serves clients, a slow host is better than none.
+  const isServed = heardReport(charter.master, input)?.state === 'master';
+  const slowness = isServed && !forced ? slownessOf(runner, input) : undefined;
+  if (slowness !== undefined)
+    return refused('RUNNER_HELD', `${runner} is too slow: ${slowness}. --force promotes it anyway`);
   const loss = isLossy ? ', without the data that it does not have' : '';
   const text = `an administrator wants ${runner} as master${loss}`;
-  return change({ target: runner, manual: false, inSync }, runner, 'promote', text);
+  return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
 }
 
 /** D11: the loss is accepted on the host that the leader chooses. */
@@ -139,7 +147,7 @@ export function judgeLoss(input: LossInput): Verdict {
   const choice = { runner, text: `${runner} continues with the data that it has: ${found.text}` };
   return {
     kind: 'change',
-    change: { target: runner, inSync: setsAfterLoss(runner, input) },
+    change: { target: runner, forced: false, inSync: setsAfterLoss(runner, input) },
     choice,
     subject: runner,
     rule: 'accept-loss',

@@ -3,6 +3,7 @@
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import * as plan from '../choice/restart-rules.ts';
 import type { Restart } from '../facts/charter.ts';
+import { lastGivingUp } from '../timeline/failovers.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
 import type { Mastership } from './mastership.ts';
 
@@ -92,12 +93,11 @@ export class RollingRestart {
     if (!scope.every(plan.isSettled)) return;
     const isMaster = scope.some(({ charter }) => charter.master === host);
     const isBack = isMaster && restart.step === 'switchover';
-    const objection = isBack
-      ? `no other host has taken over from ${host}`
-      : plan.objectionToRestart([host], scope);
+    const objection = isBack ? describeStay(host, scope) : plan.objectionToRestart([host], scope);
     if (objection !== undefined) {
       this.#fail(restart, objection, now);
     } else if (isMaster) {
+      if (scope.some((input) => plan.awaitsQuickSuccessor(host, input))) return;
       this.#handOver(restart, host, now);
       this.#store({ ...restart, step: 'switchover' }, undefined, now);
     } else {
@@ -115,7 +115,7 @@ export class RollingRestart {
           : undefined;
       if (target === undefined) continue;
       const text = `the rolling restart wants ${target} as master`;
-      timeline.propose({ target }, { subject: target, rule: 'promote', text }, now);
+      timeline.propose({ target, forced: false }, { subject: target, rule: 'promote', text }, now);
     }
   }
 
@@ -178,4 +178,11 @@ export class RollingRestart {
       text === undefined ? undefined : { subject: '', rule: 'restart', text };
     this.#groups.main.timeline.propose({ restart }, note, now);
   }
+}
+
+function describeStay(host: string, scope: plan.Scope): string {
+  const [cause] = scope
+    .filter(({ charter }) => charter.master === host)
+    .flatMap(({ charter }) => lastGivingUp(charter.decisions) ?? []);
+  return `no other host has taken over from ${host}${cause === undefined ? '' : `: ${cause}`}`;
 }

@@ -26,6 +26,7 @@ const DECISIONS: readonly EventRule[] = [
   'start',
   'maintenance',
   'target-lost',
+  'switchover-declined',
   'released',
   'counted-out',
   'confirmed-down',
@@ -341,3 +342,16 @@ for (const { title, lines, groups, master = 'c' } of CASES) {
     for (const [index, group] of groups.entries()) t.like(found[index], group);
   });
 }
+
+test('M15: neither a declined switchover nor a long preparation is time without a master', (t) => {
+  const events = listed([
+    ...BEGUN,
+    [10_000, 'promote', 'c', 1],
+    [20_000, 'switchover-declined', 'c', 1],
+    [60_000, 'promote', 'c', 1],
+    [90_000, 'standby', 'b', 1],
+    [90_200, 'target', 'c', 2],
+    [90_500, 'promoted', 'c', 2],
+  ]);
+  t.like(failovers(events, 'c'), [FIRST, { detectedAt: 60_000, gap: 500 }]);
+});

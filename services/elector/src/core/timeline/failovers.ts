@@ -2,8 +2,9 @@
 // was down and when the new one was promoted. It needs only the events, even if several leaders wrote them and the
 // oldest ones are forgotten.
 
+import type { WallTime } from '@koi/lib/base/time';
 import type { Decision } from '../facts/charter.ts';
-import { CHANGE, CHOICE_RULES, type EventRule } from '../facts/rule-names.ts';
+import { CHANGE, CHOICE_RULES, type EventRule, GIVING_UP_RULES } from '../facts/rule-names.ts';
 import type { ClusterView, FailoverView } from '../facts/view.ts';
 
 /** Events that end a master's epoch without choosing the next master. */
@@ -15,7 +16,7 @@ const LOSSES: readonly EventRule[] = [CHANGE.notHeard, CHANGE.failed, CHANGE.sto
 /** Events that belong to a current failover, whatever their subject. */
 const COMPANIONS: readonly EventRule[] = [
   'leader',
-  'target-lost',
+  ...GIVING_UP_RULES,
   'maintenance',
   'recover',
   'start',
@@ -29,6 +30,8 @@ type Draft = {
   -readonly [Key in keyof Omit<FailoverView, 'gap' | 'events'>]: FailoverView[Key];
 } & {
   readonly events: number[];
+  /** M15: when the master of a switchover has ended its preparation, and stopped serving clients. */
+  leftAt?: WallTime;
 };
 
 /** The failovers of all groups of services, the oldest first. */
@@ -81,6 +84,8 @@ export function failovers(events: readonly Decision[], master: string | undefine
     } else if (callsOff(event)) {
       found.pop();
       open = undefined;
+    } else if (open?.planned && isHolder && rule === CHANGE.standby) {
+      if (open.demotedAt === undefined) open.leftAt ??= event.at;
     } else if (open !== undefined && COMPANIONS.includes(rule)) {
       open.events.push(event.number);
     } else if (isHolder ? LOSSES.includes(rule) : rule === CHANGE.waiting && holder === undefined) {
@@ -115,7 +120,7 @@ export function failovers(events: readonly Decision[], master: string | undefine
   function callsOff({ subject, rule }: Decision): boolean {
     if (open === undefined || open.demotedAt !== undefined) return false;
     if (!open.planned) return subject === holder && rule === CHANGE.master;
-    const isVoid = rule === 'target-lost' || rule === 'elect';
+    const isVoid = GIVING_UP_RULES.includes(rule) || rule === 'elect';
     return isVoid || (subject === holder && (rule === 'start' || rule === 'promote'));
   }
 
@@ -146,9 +151,9 @@ export function failovers(events: readonly Decision[], master: string | undefine
   }
 
   for (const event of events) read(event);
-  return found.map((draft) => {
+  return found.map(({ leftAt, ...draft }) => {
     const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
-    const began = Math.min(detectedAt, demotedAt);
+    const began = Math.min(leftAt ?? detectedAt, demotedAt);
     const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
     return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
   });
@@ -157,4 +162,11 @@ export function failovers(events: readonly Decision[], master: string | undefine
 /** Whether an event is the decision that starts an epoch. */
 export function isChoice(event: Decision): boolean {
   return event.kind === 'decision' && CHOICE_RULES.has(event.rule);
+}
+
+/** Why the last switchover was given up. Undefined if it was not, or another one or an election has followed. */
+export function lastGivingUp(events: readonly Decision[]): string | undefined {
+  const isGivingUp = ({ rule }: Decision) => GIVING_UP_RULES.includes(rule);
+  const last = events.findLast((one) => isGivingUp(one) || isChoice(one) || one.rule === 'promote');
+  return last !== undefined && isGivingUp(last) ? last.text : undefined;
 }

@@ -17,6 +17,7 @@ import type {
   RunnerView,
 } from '../facts/view.ts';
 import { outranks, type Peers } from '../leadership/peers.ts';
+import { lastGivingUp } from '../timeline/failovers.ts';
 import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
 import type { ViewSource } from './view-source.ts';
@@ -46,6 +47,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     runners: [...names].sort().map((name) => viewRunner(name, source)),
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     ...readinessOf(source, electors),
+    givenUp: lastGivingUp(decisions),
     warnings: serviceWarnings(source),
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter),

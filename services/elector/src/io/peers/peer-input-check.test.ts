@@ -151,6 +151,7 @@ const charter = {
   maintenanceChange: 0,
   maintenanceAcknowledged: 0,
   manual: false,
+  forced: false,
   target: undefined,
   master: undefined,
   masterSession: undefined,

@@ -131,6 +131,7 @@ const role = {
   maintenanceAcknowledged: w.count,
   manual: w.flag,
   target: w.maybeName,
+  forced: w.flag,
   master: w.maybeName,
   masterSession: w.maybeName,
   epoch: w.count,

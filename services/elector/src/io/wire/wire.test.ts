@@ -69,6 +69,7 @@ const plainCharter: Arbitrary<Charter> = fc.record({
   maintenanceChange: count,
   maintenanceAcknowledged: count,
   manual: fc.boolean(),
+  forced: fc.boolean(),
   target: maybeName,
   master: maybeName,
   masterSession: maybeName,

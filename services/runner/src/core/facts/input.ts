@@ -38,7 +38,7 @@ export interface ScriptReplicationReport {
 export interface ScriptReport {
   /** How much data this host has: whole numbers with dots between them. */
   readonly data?: string | undefined;
-  /** Why the promote script wants another host to be master. */
+  /** Why `promote` wants another host to be master, or `before-demote` wants this one to stay. */
   readonly declined?: string | undefined;
   /** The value that the master's service wants to store in the cluster. */
   readonly value?: string | undefined;

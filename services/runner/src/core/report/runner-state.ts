@@ -8,7 +8,7 @@ import type { Supervision } from '../service/supervision.ts';
 export interface StateInput {
   readonly supervision: Pick<Supervision, 'failed' | 'promotable' | 'up'>;
   readonly ownLease: Pick<OwnLease, 'heard' | 'target'>;
-  /** Whether the runner has a lease and the target master. */
+  /** Whether the runner has a lease, and the target master or a switchover that may still be given up (M15). */
   readonly master: boolean;
   readonly leaving: boolean;
   readonly inTouch: boolean;

@@ -1,7 +1,7 @@
 // Decides which script a service may run now, and whether its running script must end early.
 import type { Duration } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
-import type { ProxyOrders } from '@koi/lib/protocol/report';
+import type { ProxyOrders, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { ScriptEnvironment, TakedownReason } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
 import { mayAct } from './priority-order.ts';
@@ -14,7 +14,9 @@ export interface Orders {
   /** Why the level is `stopped`. Undefined: it is not. */
   readonly stopCause: 'order' | 'restart' | 'failure' | undefined;
   readonly proxies: ProxyOrders;
-  /** M14: whether this master's demotion waits for the proxies. */
+  /** M15: the switchover, if nothing else makes this master step down, and its lease runs. */
+  readonly switchover?: SwitchoverOrders | undefined;
+  /** Whether this master's demotion waits: for the proxies (M14), or while it may be given up (M15). */
   readonly announces?: boolean;
   /**
    * `demotions`: scripts start only to finish a demotion (M6, M8). `none`: no script starts, because the deadman
@@ -120,6 +122,7 @@ export function reasonToCut(
   const uncovered = service.promoted && !orders.holding;
   switch (running.action) {
     case 'before-demote':
+      if (service.aim === 'promoted') return 'this host stays master';
       return isPlanned(orders) ? undefined : 'it has to go down at once';
     case 'before-switchover':
     case 'master-promoted': {

@@ -4,6 +4,7 @@ import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/b
 import type { Say } from '../facts/effect.ts';
 import type { ExtraAction } from '../facts/service-definition.ts';
 import { isPlanned, isPreparing, type Orders } from './permission.ts';
+import { isWhole } from './preparation.ts';
 import type { Service } from './service.ts';
 import { RUNS, type Step } from './transition.ts';
 
@@ -28,13 +29,14 @@ export class Switchover {
     return this.deadline !== NEVER;
   }
 
-  look(all: readonly Service[], orders: Orders, now: Instant): void {
+  /** `keepsRole`: whether the demotion waits for something else (M15). */
+  look(all: readonly Service[], orders: Orders, keepsRole: boolean, now: Instant): void {
     const { announcement, awaited } = orders.proxies;
     const isBusy = (one: Service) =>
       owesPreparation(one, orders) || one.running?.action === 'before-switchover';
     this.prepared = announcement === 0 || all.some(isBusy) ? undefined : announcement;
     if (orders.level === 'promoted') this.#hasWaited = false;
-    if (this.#hasWaited || !isAboutToDemote(all, orders)) {
+    if (this.#hasWaited || keepsRole || !isAboutToDemote(all, orders)) {
       this.deadline = NEVER;
     } else if (!awaited || now >= this.deadline) {
       if (awaited)
@@ -54,10 +56,7 @@ export class Switchover {
 /** Clients are held only after `before-demote`, which may take long, and only if the master still serves them. */
 function isAboutToDemote(all: readonly Service[], orders: Orders): boolean {
   if (orders.level === 'promoted' || !isPlanned(orders) || all.some(isPreparing)) return false;
-  return (
-    all.some(({ promoted }) => promoted) &&
-    all.every(({ state, counts }) => state === 'promoted' || !counts)
-  );
+  return isWhole(all);
 }
 
 function mayRun(action: ExtraAction, { definition, state, objection }: Service): boolean {

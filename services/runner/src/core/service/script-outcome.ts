@@ -49,16 +49,20 @@ const STATUS_CODES: ReadonlyMap<number, Outcome> = new Map([
   [93, 'found-live'],
 ]);
 
-/** The exit code of a promote script that declines: it has changed nothing, and has reported the reason. */
+/** The exit code of a script that declines: it has changed nothing, and has reported the reason. */
 const DECLINED_CODE = 94;
 
 /** Both the exit code and the reason are needed: a script that reports a reason and continues may have promoted. */
 export function hasDeclined(action: Action, end: ScriptEnd, reported: ScriptReport = {}): boolean {
-  const isCode = end.kind === 'exited' && end.code === DECLINED_CODE;
-  return action === 'promote' && isCode && reported.declined !== undefined;
+  return action === 'promote' && reasonToDecline(end, reported) !== undefined;
 }
 
-/** Nothing depends on how these scripts end. */
+/** Why a script has declined. Undefined if it has not. */
+export function reasonToDecline(end: ScriptEnd, reported: ScriptReport = {}): string | undefined {
+  return end.kind === 'exited' && end.code === DECLINED_CODE ? reported.declined : undefined;
+}
+
+/** The state of a service does not depend on how these scripts end. */
 const ONLY_TOLD: ReadonlySet<Action> = new Set([
   'failed',
   'before-demote',

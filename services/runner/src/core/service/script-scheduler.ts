@@ -7,6 +7,7 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { DataRound } from './data-round.ts';
 import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from './permission.ts';
+import { Preparation } from './preparation.ts';
 import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './proxies.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunningScript } from './script-outcome.ts';
@@ -33,6 +34,7 @@ export class ScriptScheduler {
   /** M8: whether a demotion has started. It is finished even in maintenance. */
   goingDown: boolean;
   readonly switchover: Switchover;
+  readonly preparation: Preparation;
   readonly #options: SchedulerOptions;
   readonly #emit: (effect: Effect) => void;
   readonly #say: Say;
@@ -55,6 +57,7 @@ export class ScriptScheduler {
     this.#emit = emit;
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     this.switchover = new Switchover(this.#say);
+    this.preparation = new Preparation(this.#say);
     this.#list = list;
     this.#data = data;
     this.#replicas = replicas;
@@ -88,8 +91,10 @@ export class ScriptScheduler {
     const isPromoted = this.#list.all.some(({ promoted }) => promoted);
     if (!isPromoted || given.level === 'promoted') this.goingDown = false;
     this.#setWanted(given);
-    this.switchover.look(this.#list.all, given, now);
-    const orders = this.switchover.announces ? whileAnnouncing(given) : given;
+    this.preparation.look(this.#list.all, given, this.switchover.announces);
+    const { keepsRole } = this.preparation;
+    this.switchover.look(this.#list.all, given, keepsRole, now);
+    const orders = keepsRole || this.switchover.announces ? whileWaiting(given) : given;
     this.#startLimits.look(this.#list.all, now);
     this.#replicas.look(orders.inSync, this.#list.all);
     for (const service of this.#list.all) service.status.look(service.definition.status, now);
@@ -170,6 +175,7 @@ export class ScriptScheduler {
         ...(service.isProxy && { masterPromoted: orders.proxies.promoted }),
         ...(service.held && { held: service.held }),
         reason,
+        ...(action === 'before-demote' && { successor: orders.switchover?.successor }),
         ...this.#replicas.begins(service, action, orders),
         ...(orders.values.get(service.name) ?? NOTHING_KEPT),
       },
@@ -185,8 +191,8 @@ export class ScriptScheduler {
   }
 }
 
-/** M14: nothing is demoted yet, so for its scripts this host is still the master. */
-function whileAnnouncing(orders: Orders): Orders {
+/** M14, M15: nothing is demoted yet, so for its scripts this host is still the master. */
+function whileWaiting(orders: Orders): Orders {
   return { ...orders, announces: true, environment: { ...orders.environment, state: 'master' } };
 }
 

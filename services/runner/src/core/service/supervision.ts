@@ -15,8 +15,10 @@ import { Kills } from './kills.ts';
 import { ENTRIES_MAX } from './last-health.ts';
 import { NewServices } from './new-services.ts';
 import type { Orders } from './permission.ts';
+import type { Preparation } from './preparation.ts';
 import type { Switchover } from './proxies.ts';
 import { Replicas } from './replicas.ts';
+import { reasonToDecline } from './script-outcome.ts';
 import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
 import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
@@ -59,6 +61,10 @@ export class Supervision {
 
   get switchover(): Pick<Switchover, 'announces' | 'prepared'> {
     return this.#scheduler.switchover;
+  }
+
+  get preparation(): Pick<Preparation, 'keepsRole' | 'declined'> {
+    return this.#scheduler.preparation;
   }
 
   get services(): readonly Service[] {
@@ -180,6 +186,8 @@ export class Supervision {
     const result = endScript(service, end, maintenance, reported, mayDecline);
     this.replicas.ended(name, reported?.replication, service.promotable);
     service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
+    const declined = action === 'before-demote' ? reasonToDecline(end, reported) : undefined;
+    if (declined !== undefined) this.#scheduler.preparation.decline(service, declined);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     if (action === 'status') {

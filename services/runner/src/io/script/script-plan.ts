@@ -164,6 +164,7 @@ export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, strin
     ...(told.masterPromoted && { KOI_MASTER_PROMOTED: told.masterPromoted.join('\n') }),
     KOI_MEMBERS: members.map(({ name, address }) => `${name}=${address}`).join(' '),
     KOI_REASON: reason ?? '',
+    KOI_SUCCESSOR: told.successor ?? '',
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),
     ...(isTimeSet && { KOI_TIME_SET: '1' }),
     KOI_VALUE: value,

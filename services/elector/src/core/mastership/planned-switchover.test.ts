@@ -1,0 +1,60 @@
+// Tests the leader's part in rule M15 as far as the written stories do not.
+import test from 'ava';
+import type { Command } from '../facts/input.ts';
+import { needing, RunningCluster } from './running-cluster.fixture.ts';
+
+const QUICK = needing({});
+const SLOW = needing({ backlog: 40_000 });
+
+function order(cluster: RunningCluster, command: Command): void {
+  const { driver, now } = cluster;
+  driver.order(command, now);
+  if (driver.sent('store').length > 0) driver.storeAll(['b', 'c'], now);
+}
+
+test('M15: a slow host is promoted without force if the master does not serve clients', (t) => {
+  const cluster = new RunningCluster({ r: { state: 'live' }, s: SLOW });
+  order(cluster, { kind: 'promote', runner: 's' });
+  t.is(cluster.view.target, 's');
+});
+
+test('M15: a switchover is not given up once the master has begun to step down', (t) => {
+  const cluster = new RunningCluster({ s: QUICK });
+  order(cluster, { kind: 'promote', runner: 's' });
+  cluster.run(100, { r: { state: 'standby' }, s: QUICK });
+  cluster.run(500, { r: { state: 'standby' }, s: SLOW });
+  t.is(cluster.view.target, 's');
+});
+
+test('M15: only a decline of the present switchover counts, and the view has its reason', (t) => {
+  const cluster = new RunningCluster({ s: QUICK });
+  order(cluster, { kind: 'promote', runner: 's' });
+  const { number = 0 } = cluster.driver.assigned('r')?.switchover ?? {};
+  const declining = (which: number) => ({ declinedSwitchover: { number: which, text: 's1: no' } });
+  cluster.run(200, { r: declining(number - 1), s: QUICK });
+  t.like(cluster.view, { target: 's', givenUp: undefined });
+  cluster.run(200, { r: declining(number), s: QUICK });
+  const givenUp = 'the switchover to s is given up, and r stays master: s1: no';
+  t.like(cluster.view, { master: 'r', epoch: 4, target: undefined, givenUp });
+});
+
+test('M15: a master that an administrator has stopped cannot decline', (t) => {
+  const cluster = new RunningCluster({ s: QUICK });
+  order(cluster, { kind: 'promote', runner: 's' });
+  order(cluster, { kind: 'stop', runner: 'r' });
+  t.like(cluster.driver.assigned('r'), { target: 'stopped', switchover: undefined });
+});
+
+test('M15: a rolling restart waits for a quick successor, and ends with the reason if it is given up', (t) => {
+  const cluster = new RunningCluster({ s: SLOW });
+  order(cluster, { kind: 'restart', runners: ['r'] });
+  cluster.run(1_000, { s: SLOW });
+  t.like(cluster.view, { target: undefined, restart: { step: 'begin' } });
+  cluster.run(200, { s: QUICK });
+  t.is(cluster.view.target, 's');
+  cluster.run(500, { s: SLOW });
+  t.regex(
+    cluster.view.restart?.failure ?? '',
+    /^no other host .*: a takeover would take about 40 s/,
+  );
+});

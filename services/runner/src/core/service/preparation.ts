@@ -1,0 +1,61 @@
+// M15: a master's part in a switchover that can still be given up. While its services prepare, or one of them has
+// declined, or the successor is not ready, it demotes nothing and still counts as master. This promotes nothing and
+// needs the lease, so to the leader it is only a slow demotion.
+import type { DeclinedSwitchover } from '@koi/lib/protocol/report';
+import type { Say } from '../facts/effect.ts';
+import { isPreparing, type Orders } from './permission.ts';
+import type { Service } from './service.ts';
+
+export class Preparation {
+  /** Whether the demotion waits. */
+  keepsRole = false;
+  /** It is reported until the leader has given that switchover up. */
+  declined: DeclinedSwitchover | undefined;
+  readonly #say: Say;
+  #switchover: Orders['switchover'];
+
+  constructor(say: Say) {
+    this.#say = say;
+  }
+
+  /** Takes in that `before-demote` of this service has declined. */
+  decline({ name, isPrepared }: Service, reason: string): void {
+    // Its preparation was for an earlier switchover, and is repeated.
+    if (!isPrepared) return;
+    const text = `${name}: ${reason}`;
+    const switchover = this.#switchover;
+    if (switchover === undefined || switchover.forced) {
+      this.#say('warn', `the demotion continues, although it was declined: ${text}`);
+      return;
+    }
+    this.#say('warn', `the switchover to ${switchover.successor} is declined: ${text}`);
+    this.declined ??= { number: switchover.number, text };
+  }
+
+  /** `isAnnounced`: whether proxies hold their clients already, who should not wait for the successor as well. */
+  look(all: readonly Service[], orders: Orders, isAnnounced: boolean): void {
+    const { switchover } = orders;
+    const before = this.#switchover;
+    this.#switchover = switchover;
+    const isOver = switchover?.number !== this.declined?.number || switchover?.forced === true;
+    const isForAnother = before && switchover && before.successor !== switchover.successor;
+    if ((this.declined !== undefined && isOver) || isForAnother) {
+      this.declined = undefined;
+      for (const service of all) service.isPrepared = false;
+    }
+    if (switchover === undefined || !isWhole(all)) {
+      this.keepsRole = false;
+      return;
+    }
+    const isHeld = this.declined !== undefined || (switchover.waits && !isAnnounced);
+    this.keepsRole = isHeld || all.some(isPreparing);
+  }
+}
+
+/** Whether this master still serves its clients. */
+export function isWhole(all: readonly Service[]): boolean {
+  return (
+    all.some(({ promoted }) => promoted) &&
+    all.every(({ state, counts }) => state === 'promoted' || !counts)
+  );
+}
