@@ -98,6 +98,34 @@ cutStory<readonly (string | undefined)[]>('a mark that root writes survives, and
   },
 });
 
+/** Leaves no room for a further file with any text. */
+function fillDiskOf(data: string): void {
+  const script = 'cd "$1"; cat /dev/zero >log; sync -f .; for n in {1..9999}; do echo >$n || break; done; sync -f .';
+  execFileSync('bash', ['-c', script, 'fill', data], { stdio: 'ignore' });
+}
+
+cutStory<readonly Mark[]>('a mark that is written to a full disk survives, also one of root', {
+  async play(t, edits) {
+    const code = await loadEdited<typeof MarkFile>(`${AGENT}/io/mark-file.ts`, edits);
+    const texts = await textsAfter(t, 'data.koi', [
+      (data) => code.writeMark(data, { state: 'good', role: 'primary', history: 12 }, ALONE),
+      async (data) => {
+        fillDiskOf(data);
+        await code.writeMark(data, { state: 'good', role: 'standby' }, ALONE);
+      },
+      (data) => writeMarkAsRoot(data, { state: 'broken' }, edits),
+    ]);
+    return texts.slice(1).map(code.markIn);
+  },
+  survives: [{ state: 'good', role: 'standby' }, { state: 'broken' }],
+  mutants: {
+    'without the sync in place': {
+      edits: [owned('  await syncPath(file);\n', '')],
+      leaves: [{ state: 'good', role: 'primary', history: 12 }, { state: 'broken' }],
+    },
+  },
+});
+
 cutStory<readonly (string | undefined)[]>('a hold survives, and so does its removal', {
   async play(t, edits) {
     const code = await loadEdited<typeof HoldFile>(`${AGENT}/io/hold-file.ts`, edits);

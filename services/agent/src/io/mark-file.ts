@@ -1,9 +1,20 @@
 // The file DATA.koi next to the data. Its first line is their state, which is all that earlier releases read. A second
 // line has their role, such as "primary 7".
+import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Mark } from '../core/facts/snapshot.ts';
 import type { Task } from './database.ts';
-import { mayAccess, removeDurably, replaceDurably, textOf } from './owned-files.ts';
+import {
+  isFull,
+  mayAccess,
+  overwriteLines,
+  removeDurably,
+  replaceLines,
+  textOf,
+  writeSynced,
+} from './owned-files.ts';
+import { Refusal } from './repeated-probe.ts';
 
 const STATES = ['first', 'good', 'astray', 'rewound', 'broken'] as const;
 const ROLES = ['standby', 'primary', 'by-hand'] as const;
@@ -42,6 +53,23 @@ export async function writeMark(
   } else if (state === 'none') {
     await removeDurably(file);
   } else {
-    await replaceDurably(file, second === '' ? `${state}\n` : `${state}\n${second}\n`);
+    await replaceLines(file, second === '' ? `${state}\n` : `${state}\n${second}\n`);
+  }
+}
+
+/** T1: tries the disk of the mark as a promotion would, if it is not that of the data. Root's step is not tried. */
+export async function rehearseMark(data: string): Promise<void> {
+  const [file, trial] = [`${data}.koi`, `${data}.koi-trial`];
+  try {
+    const [own, around] = await Promise.all([stat(data), stat(dirname(file))]);
+    if (own.dev === around.dev) return;
+    if (around.uid !== process.getuid?.() && !mayAccess(dirname(file), 'write')) return;
+    await writeSynced(trial, 'koi tries this disk\n')
+      .finally(() => rm(trial, { force: true }))
+      .catch((error) =>
+        isFull(error) ? overwriteLines(file, textOf(file, 'latin1') ?? '') : Promise.reject(error),
+      );
+  } catch (error) {
+    throw new Refusal(`a promotion has to write ${file}: ${messageOf(error)}`);
   }
 }

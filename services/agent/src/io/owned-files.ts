@@ -7,6 +7,7 @@ import {
   readFileSync,
   renameSync,
   statSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
@@ -18,6 +19,10 @@ export { syncPath };
 
 function isAbsent(error: unknown): boolean {
   return hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR');
+}
+
+export function isFull(error: unknown): boolean {
+  return hasCode(error, 'ENOSPC') || hasCode(error, 'EDQUOT');
 }
 
 /** Undefined if there is no such file. As latin1, every byte of somebody else's file survives a rewrite. */
@@ -63,10 +68,17 @@ export function writtenAt(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-/** For a file that a boot removes. A reader finds the old text or the new one. */
+/** For a file that a boot removes. A reader finds the old text or the new one, unless the disk is full. */
 export function replaceText(file: string, text: string, mode = 0o666): void {
-  writeFileSync(`${file}.new`, text, { mode });
-  renameSync(`${file}.new`, file);
+  try {
+    writeFileSync(`${file}.new`, text, { mode });
+    renameSync(`${file}.new`, file);
+  } catch (error) {
+    if (!isFull(error) || !existsSync(file)) throw error;
+    // T1: the file has its room already.
+    writeFileSync(file, text, { flag: 'r+' });
+    truncateSync(file, Buffer.byteLength(text));
+  }
 }
 
 export async function writeSynced(
@@ -113,4 +125,22 @@ export async function replaceDurably(
   await rename(next, file);
   await syncPath(dirname(file));
   return true;
+}
+
+/** Needs no room. Empty lines replace the rest of the old text, so that a power cut cannot leave a part of that. */
+export async function overwriteLines(file: string, text: string): Promise<void> {
+  const lines = text.padEnd(statSync(file).size, '\n');
+  writeFileSync(file, lines, { flag: 'r+', encoding: 'latin1' });
+  await syncPath(file);
+}
+
+/** T1: the same as `replaceDurably` for a few lines that a takeover has to write, even to a full disk. */
+export async function replaceLines(file: string, text: string): Promise<void> {
+  try {
+    await replaceDurably(file, text);
+  } catch (error) {
+    if (!isFull(error) || !existsSync(file)) throw error;
+    await rm(`${file}.koi-new`, { force: true });
+    await overwriteLines(file, text);
+  }
 }

@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Check, Probe, Probes } from '../core/facts/snapshot.ts';
 import type { Unlogged } from '../core/postgresql/postgres-checks.ts';
 import { probeDisks } from '../io/disk-probe.ts';
+import { rehearseMark } from '../io/mark-file.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
@@ -51,10 +52,10 @@ export class PostgresProbes {
   constructor(instance: Instance) {
     const wake = () => instance.agent.wake();
     this.#instance = instance;
-    this.#disk = new RepeatedProbe(
-      () => probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE),
-      wake,
-    );
+    this.#disk = new RepeatedProbe(async () => {
+      await probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE);
+      if (instance.look?.isStandby) await rehearseMark(instance.data);
+    }, wake);
     this.#client = new RepeatedProbe(async () => (await openLocal(instance.address)).close(), wake);
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
     this.#comparison = new PostgresComparison(instance);
