@@ -15,7 +15,7 @@ test('a primary without standbys continues alone, and then no other host is prom
   t.is(trial.sql(a, confirmers), anyOf([`"${c}"`]));
   trial.kill(c);
   await trial.untilInStep(a);
-  t.is(trial.sql(a, confirmers), '');
+  await trial.until('commits wait for nobody', () => trial.sql(a, confirmers) === '', [a]);
   trial.write(a, 'alone');
   trial.kill(a);
   trial.master = '';

@@ -1,10 +1,7 @@
 // Three ways in which confirmed commits were lost before the leader knew which host has everything. Each needs an
 // accident at the right moment, with real servers.
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
-import type { PostgresTrial } from './postgres-trial.ts';
+import { holdCheckpointer } from './server-process.ts';
 import { settledTrial } from './shared-trial.ts';
 
 test('after a power cut a host without the last row gets it before it is promoted', async (t) => {
@@ -44,42 +41,14 @@ test('a standby is in sync only when the checkpointer makes commits wait for it'
   trial.kill(b);
   trial.kill(c);
   await trial.untilInStep(a);
-  // As during a fast checkpoint, it reads no configuration.
-  const checkpointer = processOf(trial, a, 'checkpointer');
-  process.kill(checkpointer, 'SIGSTOP');
-  t.teardown(() => resume(checkpointer));
+  const isOff = () => trial.sql(a, 'show synchronous_standby_names') === '';
+  await trial.until('commits wait for nobody', isOff, [a]);
+  const resume = holdCheckpointer(t, trial, a);
   await trial.untilFollows(c);
   for (const _ of [1, 2, 3, 4]) trial.run(a, 'status');
   t.deepEqual(trial.leader.set?.members, [a]);
-  process.kill(checkpointer, 'SIGCONT');
+  resume();
   await trial.untilInStep(a, c);
   await trial.untilFollows(b);
   await trial.untilInStep(a, b, c);
 });
-
-/** A process of a host's server. */
-function processOf(trial: PostgresTrial, host: Host, kind: string): number {
-  const file = join(trial.files.folder, host, 'data/postmaster.pid');
-  const [server = ''] = readFileSync(file, 'utf8').split('\n');
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name)) continue;
-    try {
-      const isChild = readFileSync(`/proc/${name}/status`, 'latin1').includes(
-        `\nPPid:\t${server}\n`,
-      );
-      if (isChild && readFileSync(`/proc/${name}/cmdline`, 'latin1').includes(kind))
-        return Number(name);
-    } catch {
-      // It has just ended.
-    }
-  }
-  throw new Error(`the server of ${host} has no ${kind}`);
-}
-
-function resume(id: number): void {
-  try {
-    process.kill(id, 'SIGCONT');
-  } catch {
-    // It has ended.
-  }
-}

@@ -18,5 +18,7 @@ import './other-clients.ts';
 import './agent-process.ts';
 import './compared-hosts.ts';
 import './takeover-time.ts';
+import './busy-checkpointer.ts';
+import './without-session.ts';
 
 test.after.always('remove', closeSharedTrial);

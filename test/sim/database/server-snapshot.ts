@@ -6,6 +6,7 @@ import type {
   Follower,
   Probe,
   Server,
+  Standby,
 } from '../../../services/agent/src/core/facts/snapshot.ts';
 import { postgresChecks } from '../../../services/agent/src/core/postgresql/postgres-checks.ts';
 import { RECORD_BYTES } from './record-tree.ts';
@@ -34,7 +35,8 @@ export function dataOf({ data, mark }: SimServer, { tree }: Servers): Data {
 export function serverOf(server: SimServer, { tree }: Servers): Server {
   const { state, data, configuration, link } = server;
   if (state === 'stopped') return { kind: 'stopped', hasRemains: false };
-  if (!server.answers) return { kind: 'silent', why: 'it is starting up', servesOthers: false };
+  const silent = { kind: 'silent', why: 'it is starting up', servesOthers: false } as const;
+  if (!server.isConsistent) return silent;
   const position = tree.positionOf(data.last);
   const answering = { position, confirmers: configuration.settled, pending: [] };
   if (state === 'primary') {
@@ -44,7 +46,7 @@ export function serverOf(server: SimServer, { tree }: Servers): Server {
   }
   const source = configuration.wanted.source ?? configuration.inForce.source;
   const isSealed = source === undefined && link === undefined && data.last === server.memory;
-  return {
+  const standby: Standby = {
     kind: 'standby',
     ...answering,
     replayed: tree.positionOf(server.replayed).offset,
@@ -56,6 +58,7 @@ export function serverOf(server: SimServer, { tree }: Servers): Server {
     lackingSetting: undefined,
     archive: 'none',
   };
+  return server.answers ? standby : { ...silent, standby: { ...standby, stillFor: 0 } };
 }
 
 function followersOf({ followers }: SimServer): readonly Follower[] {

@@ -85,6 +85,8 @@ export class SimServer {
   #arrivals: { readonly after: number; readonly at: number }[] = [];
   /** Set by a story. */
   isReplayStuck = false;
+  /** Set by a story: as a standby it opens no session until it has replayed a record of a later history than this. */
+  closedIn: number | undefined;
   /** The last record that it has confirmed, or that it had before its promotion. */
   answered = 0;
   protected readonly servers: Servers;
@@ -104,8 +106,15 @@ export class SimServer {
   }
 
   get answers(): boolean {
-    const isConsistent = this.data.consistentAt === undefined;
-    return this.state !== 'stopped' && isConsistent && this.servers.now >= this.#answersAt;
+    const { closedIn, replayed } = this;
+    const isOpen = closedIn === undefined || this.servers.tree.historyOf(replayed) > closedIn;
+    return this.isConsistent && isOpen;
+  }
+
+  /** Whether it runs, and has replayed enough to be promoted. */
+  get isConsistent(): boolean {
+    const isWhole = this.data.consistentAt === undefined;
+    return this.state !== 'stopped' && isWhole && this.servers.now >= this.#answersAt;
   }
 
   /** The last record that it sends to others. */

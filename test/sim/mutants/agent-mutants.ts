@@ -12,6 +12,18 @@ const LOSS = 'no confirmed commit is lost';
 
 export const AGENT_MUTANTS: readonly Mutant[] = [
   {
+    name: 'a standby without a session neither seals nor follows',
+    rule: 'T3',
+    edits: [
+      agent('rules/status-rules.ts')(
+        'withoutSession(SESSIONLESS_RULES)',
+        'withoutSession(SESSIONLESS_RULES.slice(0, 1))',
+      ),
+    ],
+    story: 'no-server-opens-a-session',
+    promise: { mustHold: 'somebody is master at the end' },
+  },
+  {
     name: 'a primary does not notice that commits have stopped waiting',
     rule: 'A3',
     edits: [

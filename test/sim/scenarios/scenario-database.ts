@@ -37,6 +37,9 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
     const database = servers.named(name);
     if (database !== undefined) database.settings.readReplicas = named === 'nobody' ? [] : [named];
   }),
+  about('opens no session', (server, { tree }) => {
+    server.closedIn = tree.historyOf(server.data.last);
+  }),
   about('is busy', ({ configuration }) => {
     configuration.isBusy = true;
   }),

@@ -1,9 +1,9 @@
 // Takes one snapshot of this host's PostgreSQL: from its server if that answers, and from its files.
-import { type FSWatcher, watch } from 'node:fs';
+import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import { keptIn } from '../core/facts/kept-value.ts';
-import type { Check, Server, Snapshot } from '../core/facts/snapshot.ts';
+import type { Check, Server, Silent, Snapshot } from '../core/facts/snapshot.ts';
 import { POSTGRES_TRAITS } from '../core/facts/traits.ts';
 import { postgresChecks } from '../core/postgresql/postgres-checks.ts';
 import { peersOf } from '../core/rules/readiness.ts';
@@ -19,6 +19,7 @@ import type { Postmaster } from './server/postmaster.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
 import { FILES, LOOK, type Look, STATE } from './server/server-questions.ts';
 import { primaryOf, standbyOf } from './server-view.ts';
+import { SessionlessView } from './sessionless-view.ts';
 import { dueChores, type Work } from './steps/chores.ts';
 import { sourceOf } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
@@ -34,10 +35,17 @@ const firstProbeMaxInSeal: Duration = 50;
 /** A server that is ready drops connections for a moment when it has lost a process, or a conflict with its replay. */
 const ATTEMPTS = 2;
 
+/** Most servers open a session sooner after their start, and need not have their WAL read. */
+const sessionWithin: Duration = 2_000;
+
 export class PostgresObserver {
   readonly #instance: Instance;
   readonly #probes: PostgresProbes;
   #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
+  readonly #sessionless: SessionlessView;
+  /** Since when the server has not answered koi, and since when it has served nobody. */
+  #unansweredSince: Instant | undefined;
+  #silentSince: Instant | undefined;
   #detailsLoadedAt = '';
   /** How far each standby had replayed at the last look. */
   #replayed = new Map<string, bigint>();
@@ -47,6 +55,7 @@ export class PostgresObserver {
   constructor(instance: Instance) {
     this.#instance = instance;
     this.#probes = new PostgresProbes(instance);
+    this.#sessionless = new SessionlessView(instance);
   }
 
   /** `isThorough`: for a status, which needs the checks and the chores. */
@@ -54,6 +63,11 @@ export class PostgresObserver {
     const instance = this.#instance;
     const { run } = instance;
     const server = await this.#serverOf(instance.postmaster, patience, isThorough);
+    if (server.kind !== 'silent') {
+      this.#unansweredSince = undefined;
+      this.#silentSince = undefined;
+      instance.isConsistent = false;
+    }
     const data = await dataOf(instance, server.kind === 'stopped');
     const isTended =
       isThorough &&
@@ -96,24 +110,41 @@ export class PostgresObserver {
       if (await hasOnlyRemains(instance, postmaster)) return { kind: 'stopped', hasRemains: true };
       return { kind: 'silent', why: 'it is shutting down', servesOthers: false };
     }
-    const askedAt = Date.now();
+    const asked = { at: now(), byClock: Date.now() };
     let look: Look;
     try {
       look = await this.#ask(patience, isThorough);
     } catch (error) {
       instance.look = undefined;
       if (instance.postmaster?.id !== postmaster.id) return { kind: 'stopped', hasRemains: false };
-      return {
-        kind: 'silent',
-        why: messageOf(error),
-        servesOthers: isThorough && (await this.#servesOthers(error, askedAt)),
-      };
+      this.#unansweredSince ??= asked.at;
+      if (existsSync(instance.inData('standby.signal')))
+        return await this.#silentStandby(postmaster, messageOf(error));
+      const matters = isThorough || instance.assignment.action === 'promote';
+      const servesOthers = matters && (await this.#servesOthers(error, asked.byClock));
+      this.#silentSince = matters && !servesOthers ? (this.#silentSince ?? asked.at) : undefined;
+      const silentFor = now() - (this.#silentSince ?? now());
+      return { kind: 'silent', why: messageOf(error), servesOthers, silentFor };
     }
     instance.look = look;
     instance.crashes.noteAnswer();
     return look.isStandby
       ? await standbyOf(instance, look, postmaster.id)
       : primaryOf(instance, look, postmaster.id, this.#probes);
+  }
+
+  async #silentStandby({ id }: Postmaster, why: string): Promise<Silent> {
+    const silent = { kind: 'silent', why, servesOthers: false } as const;
+    const { action } = this.#instance.assignment;
+    const mayMatter = action === 'status' || action === 'master-changed' || action === 'promote';
+    if (!mayMatter || now() - (this.#unansweredSince ?? now()) < sessionWithin) return silent;
+    try {
+      const standby = await this.#sessionless.standbyOf(id);
+      this.#instance.isConsistent ||= standby !== undefined;
+      return { ...silent, ...(standby && { standby }) };
+    } catch (error) {
+      return { ...silent, why: `${why}, and koi cannot read its WAL: ${messageOf(error)}` };
+    }
   }
 
   async #ask(patience: Duration, isThorough: boolean): Promise<Look> {

@@ -18,12 +18,13 @@ import { archiveAtStop } from './steps/archive.ts';
 import { askMaster, compare, fetchFrom } from './steps/compare.ts';
 import { follow } from './steps/configure.ts';
 import { createData, makeFirst } from './steps/make-first.ts';
-import { endBlockingQueries, promoteServer } from './steps/promote-server.ts';
+import { promoteServer } from './steps/promote-server.ts';
 import { repairData } from './steps/repair-data.ts';
 import { setConfirmers } from './steps/set-confirmers.ts';
 import { startStandby, tellErrors } from './steps/start-server.ts';
 import { flush, stopServer } from './steps/stop-server.ts';
 import { checkHost, checkTakeover, otherManager, takeFromDebian } from './steps/take-over.ts';
+import { endBlockingQueries } from './steps/unblock-replay.ts';
 
 type Findings = Pick<Outcome, 'finding' | 'detail'> | undefined;
 

@@ -87,9 +87,11 @@ async function lackingSettingOf({ places, details }: Instance): Promise<string |
 }
 
 /** The command line fits a read replica or another standby, and the service's file may have changed since the start. */
-function outdatedStartOf(instance: Instance): string | undefined {
+export function outdatedStartOf(instance: Instance): string | undefined {
   const { assignment, run } = instance;
   const started = run.values('settings');
+  // A promotion with lower settings was cut short.
+  if (started.get('hot_standby') === 'off') return 'hot_standby = on';
   // Earlier releases have set no delay there.
   if (wantedDelay(assignment) > 0 && started.has(DELAY)) return 'its delay';
   if (isReadReplica(assignment) && ownSlot(instance) !== undefined)
@@ -98,8 +100,12 @@ function outdatedStartOf(instance: Instance): string | undefined {
   return lacksSlot ? 'sync_replication_slots = on' : undefined;
 }
 
+export function archiveOf({ run }: Instance): Standby['archive'] {
+  if (!run.values('settings').has('restore_command')) return 'none';
+  return run.has('missing') ? 'used' : 'unused';
+}
+
 export async function standbyOf(instance: Instance, look: Look, server: number): Promise<Standby> {
-  const { run } = instance;
   const replayed = look.replayed ?? 0n;
   const received = look.flushed ?? 0n;
   // A server that has just started knows the end of the WAL on its disk only when it looks for more.
@@ -109,7 +115,6 @@ export async function standbyOf(instance: Instance, look: Look, server: number):
     look.conninfo === '' &&
     look.receiver === null &&
     knowsItsEnd;
-  const hasArchive = run.values('settings').has('restore_command');
   return {
     kind: 'standby',
     position: { history: look.timeline, offset: received > replayed ? received : replayed },
@@ -121,7 +126,7 @@ export async function standbyOf(instance: Instance, look: Look, server: number):
     isDelaying: look.isDelaying,
     outdatedStart: outdatedStartOf(instance),
     lackingSetting: look.isPaused ? await lackingSettingOf(instance) : undefined,
-    archive: hasArchive ? (run.has('missing') ? 'used' : 'unused') : 'none',
+    archive: archiveOf(instance),
     confirmers: provedConfirmers(instance, server),
     pending: pendingOf(instance, server),
   };

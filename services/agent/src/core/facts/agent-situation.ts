@@ -49,6 +49,11 @@ export function isChangedByHand({ data }: Situation): boolean {
   return history !== undefined && data.history !== undefined && data.history > history;
 }
 
+/** Whether the server is a standby, with or without a session. */
+export function isStandby({ server }: Situation): boolean {
+  return server.kind === 'standby' || (server.kind === 'silent' && server.standby !== undefined);
+}
+
 export function acceptsLoss({ kept, assignment }: Situation): boolean {
   return kept !== undefined && assignment.acceptedLoss === kept.history;
 }

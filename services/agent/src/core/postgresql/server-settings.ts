@@ -41,6 +41,8 @@ export const FIXED: ServerSettings = new Map([
   ['primary_slot_name', ''],
 ]);
 
+export const CONFIRMERS = 'synchronous_standby_names';
+
 export const DELAY = 'recovery_min_apply_delay';
 
 /**

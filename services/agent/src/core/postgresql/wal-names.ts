@@ -89,6 +89,21 @@ export function segmentsBefore(
   );
 }
 
+/** The segments of a timeline that follow each other without a gap, from the one that has `start` on. */
+export function segmentsFrom(
+  start: Position,
+  names: readonly string[],
+  segmentBytes: bigint,
+): readonly string[] {
+  const present = new Set(names);
+  const found: string[] = [];
+  for (let number = start.offset / segmentBytes; ; number += 1n) {
+    const name = segmentName(start.history, number, segmentBytes);
+    if (!present.has(name)) return found;
+    found.push(name);
+  }
+}
+
 /** An archive_command or restore_command for one file, as PostgreSQL would run it. */
 export function commandFor(command: string, name: string, path: string): string {
   const words: Readonly<Record<string, string>> = {

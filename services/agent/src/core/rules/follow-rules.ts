@@ -17,6 +17,7 @@ import { once, type Rule, stopStep, waitUpTo } from './agent-rule.ts';
 
 /** A replay that is not blocked reacts sooner. */
 const unblockAfter: Duration = 200;
+const unblockEvery: Duration = 500;
 
 /** The master for which it is not decided yet whether this server may follow it. That happens once in each epoch. */
 export function undecidedMaster({ assignment, source }: Situation): Master | undefined {
@@ -58,17 +59,18 @@ export const STOP_CONDEMNED: Rule = {
 
 /** Waits for the replay to do something that a takeover needs. A query on this standby may hold it up for ever. */
 export function waitForReplay(situation: Situation<Standby>, limit: Duration): Move | undefined {
-  const { server, elapsed, assignment } = situation;
+  const { server, elapsed, assignment, memory } = situation;
   if (isHeldBack(situation)) return undefined;
   // No takeover waits for a read replica, so its reports may run on.
   const mayBeBlocked =
     !isReadReplica(assignment) &&
     elapsed >= unblockAfter &&
     server.replayed < server.position.offset;
-  return (
-    (mayBeBlocked ? once(situation, { kind: 'unblock-replay' }) : undefined) ??
-    waitUpTo(situation, limit)
-  );
+  const step = { kind: 'unblock-replay' } as const;
+  const tries = memory.outcomes.filter((outcome) => outcome.step.kind === step.kind).length;
+  // The replay may meet the next query a moment later.
+  const isDue = tries === 0 || (elapsed >= unblockAfter + tries * unblockEvery && elapsed < limit);
+  return mayBeBlocked && isDue ? { kind: 'step', step } : waitUpTo(situation, limit);
 }
 
 /** Ends the queries that hold up the replay, before a step that would wait for it in vain. */

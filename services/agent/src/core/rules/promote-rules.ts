@@ -3,16 +3,18 @@
 import {
   acceptsLoss,
   isChangedByHand,
+  isStandby,
   lastOutcome,
   type Situation,
 } from '../facts/agent-situation.ts';
 import { valueText } from '../facts/kept-value.ts';
 import type { End } from '../facts/move.ts';
-import type { Primary, Standby } from '../facts/snapshot.ts';
+import type { Standby } from '../facts/snapshot.ts';
 import { end, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
 import { areConfirmersInForce, wantedConfirmers } from './confirmers.ts';
-import { unblockFirst } from './follow-rules.ts';
+import { unblockFirst, waitForReplay } from './follow-rules.ts';
 import { HELD_AT_PROMOTE } from './hold-rules.ts';
+import { withoutSession } from './sessionless-rules.ts';
 
 /** Whether koi has chosen exactly the data of this host, as it does after an accepted loss. */
 function countsAlone({ assignment, inSync, needed }: Situation): boolean {
@@ -31,11 +33,11 @@ function nextHistory({ kept, assignment }: Situation): number | undefined {
   return kept && kept.history + assignment.epoch - kept.epoch;
 }
 
-function promoted(situation: Situation, { position }: Primary): End {
+function promoted(situation: Situation, history: number): End {
   const { data, assignment, inSync } = situation;
   const kept = {
     identity: data.identity ?? '',
-    history: position.history,
+    history,
     epoch: assignment.epoch,
   };
   return end('ok', undefined, {
@@ -44,7 +46,14 @@ function promoted(situation: Situation, { position }: Primary): End {
   });
 }
 
-const STANDBY_RULES: readonly Rule<Standby>[] = [
+/** The history that the server writes. T3: one that serves others is a primary, even if it gives koi no session. */
+function writtenHistory({ server, data }: Situation): number | undefined {
+  if (server.kind === 'primary') return server.position.history;
+  const serves = server.kind === 'silent' && server.servesOthers && data.wereWritable;
+  return serves ? data.history : undefined;
+}
+
+const PREPARING_RULES: readonly Rule<Standby>[] = [
   {
     name: 'same-database',
     move: ({ kept, data }) => {
@@ -99,20 +108,34 @@ const STANDBY_RULES: readonly Rule<Standby>[] = [
       );
     },
   },
-  {
-    // Without the mark, this would look like a promotion by hand after a crash.
-    name: 'promote',
-    move: (situation) => {
-      const failure = lastOutcome(situation, 'mark')?.failure;
-      if (failure !== undefined)
-        return end('declined', `it cannot write next to its data directory: ${failure}`);
-      return (
-        once(situation, { kind: 'mark', mark: { state: 'good', role: 'primary' } }) ??
-        once(situation, { kind: 'promote', history: nextHistory(situation) })
-      );
-    },
-  },
 ];
+
+/** After a restart the replay may outlast this call, and a promotion that fails would restart the server again. */
+const REPLAY_FIRST: Rule<Standby> = {
+  name: 'replay-first',
+  move: (situation) => {
+    const { server, assignment } = situation;
+    if (server.replayed >= server.position.offset) return undefined;
+    return (
+      waitForReplay(situation, assignment.timeLimit / 2) ??
+      end('declined', 'its server has not replayed its log yet')
+    );
+  },
+};
+
+/** Without the mark, this would look like a promotion by hand, and koi would remove the commits that follow it. */
+const PROMOTE: Rule<Standby> = {
+  name: 'promote',
+  move: (situation) => {
+    const failure = lastOutcome(situation, 'mark')?.failure;
+    if (failure !== undefined)
+      return end('declined', `it cannot write next to its data directory: ${failure}`);
+    return (
+      once(situation, { kind: 'mark', mark: { state: 'good', role: 'primary' } }) ??
+      once(situation, { kind: 'promote', history: nextHistory(situation) })
+    );
+  },
+};
 
 export const PROMOTE_RULES: readonly Rule[] = [
   {
@@ -129,13 +152,16 @@ export const PROMOTE_RULES: readonly Rule[] = [
       const { server, assignment, memory, log } = situation;
       if (!lastOutcome(situation, 'promote') && !lastOutcome(situation, 'make-first'))
         return undefined;
-      if (server.kind === 'primary') return promoted(situation, server);
+      // The first primary may still be the server from before koi.
+      const isFirst = lastOutcome(situation, 'make-first') !== undefined;
+      const history = isFirst && server.kind === 'silent' ? undefined : writtenHistory(situation);
+      if (history !== undefined) return promoted(situation, history);
       const wait =
         server.kind === 'stopped' ? undefined : waitUpTo(situation, assignment.timeLimit * 0.8);
       if (wait === undefined)
         return end('failed', `the server has not been promoted in time: ${log} says why`);
       const hurried = memory.outcomes.filter(({ step }) => step.kind === 'unblock-replay').length;
-      const isDue = server.kind === 'standby' && situation.elapsed > 500 * (hurried + 1);
+      const isDue = isStandby(situation) && situation.elapsed > 500 * (hurried + 1);
       return isDue ? { kind: 'step', step: { kind: 'unblock-replay' } } : wait;
     },
   },
@@ -155,7 +181,7 @@ export const PROMOTE_RULES: readonly Rule[] = [
       const { state } = situation.data.mark;
       if (state === 'none' || state === 'broken') return end('declined', 'it has no usable data');
       if (state !== 'astray' && !isChangedByHand(situation)) return undefined;
-      if (countsAlone(situation) && situation.server.kind === 'standby') return undefined;
+      if (countsAlone(situation) && isStandby(situation)) return undefined;
       return end('declined', 'its data have changes that the cluster has not made');
     },
   },
@@ -178,14 +204,19 @@ export const PROMOTE_RULES: readonly Rule[] = [
     move: (situation) => {
       const { server, kept } = situation;
       if (server.kind !== 'primary') return undefined;
-      return server.position.history === kept?.history ? end('ok') : promoted(situation, server);
+      const { history } = server.position;
+      return history === kept?.history ? end('ok') : promoted(situation, history);
     },
   },
-  ...ofServer('standby', STANDBY_RULES),
+  ...ofServer('standby', [...PREPARING_RULES, PROMOTE]),
+  ...withoutSession([...PREPARING_RULES, REPLAY_FIRST, PROMOTE]),
   {
     name: 'no-answer',
     move: (situation) => {
-      const wait = situation.server.kind === 'silent' ? waitUpTo(situation, 1_000) : undefined;
+      // A step may have restarted the server, or have brought further log that has to be read.
+      const { server, memory, assignment } = situation;
+      const limit = memory.outcomes.length === 0 ? 1_000 : assignment.timeLimit / 2;
+      const wait = server.kind === 'silent' ? waitUpTo(situation, limit) : undefined;
       return wait ?? end('declined', 'its server does not answer');
     },
   },

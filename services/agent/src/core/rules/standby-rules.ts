@@ -71,7 +71,7 @@ function whyLost(situation: Situation<Standby>): string | undefined {
   return `does not follow ${master.name}: ${detail ?? `${situation.log} says why`}`;
 }
 
-function reportsOf(situation: Situation<Standby>): Reports {
+export function reportsOf(situation: Situation<Standby>): Reports {
   const { server, assignment, inSync, data } = situation;
   const trusted = trustedPosition(situation);
   const isSealed = assignment.isSealing && server.isSealed;

@@ -1,6 +1,12 @@
 // `status` and `master-changed`: each compares what is with what should be, corrects that, and reports the rest.
 import type { Duration } from '@koi/lib/base/time';
-import { isChangedByHand, isMaster, outcomeOf, type Situation } from '../facts/agent-situation.ts';
+import {
+  isChangedByHand,
+  isMaster,
+  isStandby,
+  outcomeOf,
+  type Situation,
+} from '../facts/agent-situation.ts';
 import type { End, Move } from '../facts/move.ts';
 import type { Silent } from '../facts/snapshot.ts';
 import { end, MARK_BY_HAND, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
@@ -14,6 +20,7 @@ import {
 } from './follow-rules.ts';
 import { HELD_AT_STATUS } from './hold-rules.ts';
 import { PRIMARY_RULES } from './primary-rules.ts';
+import { SESSIONLESS_RULES, withoutSession } from './sessionless-rules.ts';
 import { STANDBY_RULES } from './standby-rules.ts';
 
 /** A primary that answers nobody for so long has failed. */
@@ -27,7 +34,7 @@ function idle({ assignment }: Situation): End {
 /** A rewound server does not answer before it has replayed what its source had then. The next master may lack that. */
 function followRewound(situation: Situation<Silent>): Move | undefined {
   const { mark, consistentAt } = situation.data;
-  const master = undecidedMaster(situation);
+  const master = situation.server.standby ? undefined : undecidedMaster(situation);
   if (mark.state !== 'rewound' || master === undefined || consistentAt === undefined)
     return undefined;
   const step = compareStep(situation, consistentAt, consistentAt.offset);
@@ -113,8 +120,8 @@ export const STATUS_RULES: readonly Rule[] = [
   {
     // It reads another configuration than koi's, so it would neither follow nor seal. `start` restarts it.
     name: 'standby-started-by-hand',
-    move: ({ server, isStartedByKoi }) =>
-      server.kind === 'standby' && !isStartedByKoi ? end('stopped') : undefined,
+    move: (situation) =>
+      isStandby(situation) && !situation.isStartedByKoi ? end('stopped') : undefined,
   },
   {
     name: 'stop-following',
@@ -129,6 +136,7 @@ export const STATUS_RULES: readonly Rule[] = [
     move: (situation) =>
       situation.chores.map((name) => once(situation, { kind: 'chore', name })).find(Boolean),
   },
+  ...withoutSession(SESSIONLESS_RULES),
   ...ofServer('silent', SILENT_RULES),
   ...ofServer('primary', PRIMARY_RULES),
   ...ofServer('standby', STANDBY_RULES),
@@ -147,6 +155,7 @@ export const MASTER_CHANGED_RULES: readonly Rule[] = [
     },
   },
   ...ofServer('standby', FOLLOW_RULES),
+  ...withoutSession(FOLLOW_RULES),
   {
     name: 'leave-the-rest-to-the-status',
     move: (situation) =>

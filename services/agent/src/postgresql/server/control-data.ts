@@ -17,6 +17,8 @@ export interface Control {
   readonly redo: bigint;
   /** How far a standby has to replay before its data are consistent. */
   readonly minimum: Position | undefined;
+  /** Whether they are a copy, or rewound, and the replay has not reached the end of that. */
+  readonly isInBackup: boolean;
   /** The mirrored settings of the primary that these data have last followed. */
   readonly least: ServerSettings;
   readonly canBeRewound: boolean;
@@ -52,6 +54,7 @@ export function controlIn(text: string): Control | undefined {
     checkpoint,
     redo: offsetOf(fields.get("Latest checkpoint's REDO location")) ?? checkpoint.offset,
     minimum: position("Min recovery ending loc's timeline", 'Minimum recovery ending location'),
+    isInBackup: offsetOf(fields.get('Backup start location')) !== 0n,
     least: new Map(
       least.flatMap(([name, value = '']) => (/^\d+$/.test(value) ? [[name, value]] : [])),
     ),

@@ -17,6 +17,7 @@ import type { RunFiles } from './run-files.ts';
 import { findPlaces, type Places, placesText } from './server-places.ts';
 import type { Look, State } from './server-questions.ts';
 import type { Session } from './session.ts';
+import { StandIn } from './stand-in.ts';
 
 /** The server's output has statements and commands, and so may have secrets. */
 export const OUTPUT_MODE = 0o640;
@@ -32,6 +33,7 @@ export class Instance {
   readonly local: LocalSession;
   readonly repair: BackgroundJob;
   readonly archiving: BackgroundJob;
+  readonly standIn: StandIn;
   readonly crashes = new Crashes();
   assignment: Assignment;
   settings: Settings;
@@ -39,8 +41,14 @@ export class Instance {
   /** The server's last answers; undefined if it has not answered. */
   look: Look | undefined;
   details: Details | undefined;
+  /** Whether a look without a session has found a standby with consistent data since the server last answered. */
+  isConsistent = false;
   /** The value of synchronous_standby_names that has been proved to be in force, and for which server. */
-  proof: { readonly server: number; readonly names: string } | undefined;
+  proof:
+    | { readonly server: number; readonly names: string; readonly isPresumed?: boolean }
+    | undefined;
+  /** Its last value, if the checkpointer has had one that makes commits wait, and no other kind since. */
+  waiting: { readonly server: number; readonly names: string; isSeen: boolean } | undefined;
 
   constructor(
     agent: Agent,
@@ -54,6 +62,7 @@ export class Instance {
     this.places = first.places;
     this.repair = new BackgroundJob(agent);
     this.archiving = new BackgroundJob(agent);
+    this.standIn = new StandIn((text) => agent.log(text));
     this.local = new LocalSession(
       () => this.address,
       () => agent.wake(),

@@ -70,6 +70,7 @@ export interface Question<Answer> {
 
 export class Session {
   readonly #client: Client;
+  #isStreaming = false;
 
   private constructor(client: Client) {
     this.#client = client;
@@ -120,6 +121,29 @@ export class Session {
     );
   }
 
+  /** Runs a command of the replication that sends messages until the connection ends. */
+  async stream(command: string, onMessage: (message: Buffer) => void): Promise<void> {
+    const { connection } = this.#client;
+    connection.once('replicationStart', () => {
+      this.#isStreaming = true;
+    });
+    connection.on('copyData', ({ chunk }: { chunk: Buffer }) => onMessage(chunk));
+    try {
+      await this.run(command);
+    } finally {
+      this.#isStreaming = false;
+    }
+  }
+
+  /** Sends a message while a stream runs. */
+  send(message: Buffer): void {
+    if (!this.#isStreaming) return;
+    // The driver's types lack the method for this.
+    const header = Buffer.alloc(5, 'd');
+    header.writeUInt32BE(message.length + 4, 1);
+    this.#client.connection.stream.write(Buffer.concat([header, message]));
+  }
+
   /** Runs `work`, and then closes the connection, at the latest after the limit. */
   async use<Value>(limit: Duration, work: (session: Session) => Promise<Value>): Promise<Value> {
     try {
@@ -130,6 +154,7 @@ export class Session {
   }
 
   close(): void {
+    this.#isStreaming = false;
     // A host that has died never answers the goodbye.
     setTimeout(() => this.#client.connection.stream.destroy(), 1_000).unref();
     void this.#client.end();

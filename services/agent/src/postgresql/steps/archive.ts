@@ -19,7 +19,7 @@ import { becomesTrue, now, pause, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { askSetting } from '../server/server-places.ts';
-import { walMax } from './configure.ts';
+import { valueAfterReload, walMax } from './configure.ts';
 
 const commandMax: Duration = 60_000;
 const retryAfter: Duration = 5_000;
@@ -174,16 +174,26 @@ export async function archiveInherited(
   instance.run.remove('inherited');
 }
 
+/** Without a session, the server's files tell them. */
+export async function archiveSettingsOf(
+  instance: Instance,
+): Promise<{ readonly archives: boolean; readonly restoreCommand: string }> {
+  const configuration = instance.details?.configuration;
+  const [mode = 'off', restoreCommand = ''] = configuration
+    ? [runningValue(configuration, 'archive_mode'), fileValue(configuration, 'restore_command')]
+    : await Promise.all(
+        ['archive_mode', 'restore_command'].map((name) => valueAfterReload(instance, name)),
+      );
+  return { archives: mode !== 'off', restoreCommand };
+}
+
 /** The timelines after this one that are in the archive. PostgreSQL would not take them either. */
 export async function archivedTimelines(
   instance: Instance,
+  command: string,
   after: number,
   { signal }: Task,
 ): Promise<ReadonlySet<number>> {
-  const configuration = instance.details?.configuration;
-  const isArchived =
-    configuration !== undefined && runningValue(configuration, 'archive_mode') !== 'off';
-  const command = isArchived ? fileValue(configuration, 'restore_command') : undefined;
   const found = new Set<number>();
   const deadline = now() + timelineSearchMax;
   const target = 'pg_wal/koi.fetched';

@@ -10,6 +10,7 @@ import { admitPeers, dueRewrite } from './admit.ts';
 import { archiveAsStandby, archiveInherited, unarchivedFiles } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
 import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
+import { isStandInSpare, setConfirmers } from './set-confirmers.ts';
 import {
   claimSlot,
   dropFormerSlot,
@@ -23,6 +24,8 @@ import {
 
 /** A new copy that is not consistent after this time may need WAL that the primary has removed. */
 const startMax: Duration = 30_000;
+
+const reloadMax: Duration = 1_000;
 
 export type Work = (task: Task) => Promise<void>;
 
@@ -58,6 +61,14 @@ const CHORES: readonly Chore[] = [
     due: (instance, reachesMaster) =>
       dueCorrection(instance, reachesMaster) &&
       ((task) => correctConfiguration(instance, reachesMaster, task)),
+  },
+  {
+    // Commits should not depend on the agent for longer than necessary (A6).
+    name: 'ends-the-stand-in',
+    due: async (instance) =>
+      (await isStandInSpare(instance))
+        ? (task) => setConfirmers(instance, { needed: 0, hosts: [] }, reloadMax, task)
+        : undefined,
   },
   {
     name: 'role-koi',
@@ -154,7 +165,9 @@ const CHORES: readonly Chore[] = [
   },
   {
     name: 'uses-the-archive',
-    due: ({ look, run, assignment }) => {
+    due: ({ look, run, assignment, isConsistent }) => {
+      // Consistent data need more WAL only to follow a master.
+      if (isConsistent && (assignment.master === undefined || assignment.isSealing)) return false;
       const isStuck = look === undefined && Date.now() - writtenAt(run.pathOf('up')) > startMax;
       return (
         isStuck &&

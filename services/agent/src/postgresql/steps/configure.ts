@@ -18,12 +18,12 @@ import {
 } from '../../core/postgresql/server-settings.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
-import { namesIn, replaceDurably, textOf } from '../../io/owned-files.ts';
+import { namesIn, replaceLines, textOf } from '../../io/owned-files.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { signalServer } from '../server/postmaster.ts';
-import type { Places } from '../server/server-places.ts';
+import { askSetting, type Places } from '../server/server-places.ts';
 import { whether } from '../server/server-questions.ts';
 import { codeOf } from '../server/session.ts';
 import { claimSlot, ownSlot } from './slots.ts';
@@ -37,6 +37,7 @@ const SENDER_TIMEOUT = ' options=--wal_sender_timeout=5s';
 
 /** PostgreSQL 17 can forbid ALTER SYSTEM. */
 const NOT_SUPPORTED = '0A000';
+const DISK_FULL = '53100';
 
 const MEGABYTE = 1024 * 1024;
 
@@ -93,11 +94,12 @@ export async function editAutoSetting(
   const before = textOf(instance.inData(AUTO), 'latin1') ?? '';
   const after =
     value === undefined ? withoutSetting(before, name) : withSetting(before, name, value);
-  if (after !== before) await replaceDurably(instance.inData(AUTO), after);
+  if (after !== before) await replaceLines(instance.inData(AUTO), after);
 }
 
 export async function alterSystem(instance: Instance, name: string, value?: string): Promise<void> {
   if (autoSetting(instance, name) === value) return;
+  if (instance.look === undefined) return await editAutoSetting(instance, name, value);
   try {
     await instance.local.run(
       value === undefined
@@ -105,9 +107,19 @@ export async function alterSystem(instance: Instance, name: string, value?: stri
         : `alter system set ${name} = ${quoted(value)}`,
     );
   } catch (error) {
-    if (codeOf(error) !== NOT_SUPPORTED) throw error;
+    if (codeOf(error) !== NOT_SUPPORTED && codeOf(error) !== DISK_FULL) throw error;
     await editAutoSetting(instance, name, value);
   }
+}
+
+/** What the server gets from its files; undefined if they have a mistake, so that it may ignore them. */
+export async function valueAfterReload(
+  { places, run }: Instance,
+  name: string,
+): Promise<string | undefined> {
+  const file = run.pathOf('postgresql.conf');
+  const { succeeded, out } = await askSetting(places.bin, name, places.data, file);
+  return succeeded ? out : undefined;
 }
 
 function followLine(instance: Instance, source: Source | undefined): string {

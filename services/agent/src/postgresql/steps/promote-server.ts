@@ -5,17 +5,22 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { refusesStandbys } from '../../core/postgresql/access-rules.ts';
-import { runningValue } from '../../core/postgresql/configuration-facts.ts';
 import { settingsBelow } from '../../core/postgresql/server-settings.ts';
-import { freeTimeline, historyName, SKIPPED_HISTORY } from '../../core/postgresql/wal-names.ts';
+import {
+  freeTimeline,
+  historyName,
+  newestTimeline,
+  SKIPPED_HISTORY,
+} from '../../core/postgresql/wal-names.ts';
 import { Declined, type Task } from '../../io/database.ts';
-import { textOf } from '../../io/owned-files.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { signalQuietly } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
-import { numberFrom } from '../server/server-questions.ts';
+import { partOf } from '../server/server-parts.ts';
 import { admitPeers } from './admit.ts';
-import { archivedTimelines } from './archive.ts';
+import { archivedTimelines, archiveSettingsOf } from './archive.ts';
 import { listStandingSlots } from './slots.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
@@ -54,9 +59,8 @@ async function skipTimelines(
   wanted: number,
   task: Task,
 ): Promise<void> {
-  const archives =
-    instance.details && runningValue(instance.details.configuration, 'archive_mode') !== 'off';
-  const archived = await archivedTimelines(instance, from, task);
+  const { archives, restoreCommand } = await archiveSettingsOf(instance);
+  const archived = await archivedTimelines(instance, archives ? restoreCommand : '', from, task);
   const timeline = freeTimeline(wanted, archived);
   if (timeline !== wanted)
     task.say(
@@ -87,17 +91,34 @@ async function checkpointSoon(instance: Instance): Promise<void> {
   }
 }
 
+/** T2: no commit depends on these notes, so the promotion continues without them. */
+async function keepBooks(instance: Instance, task: Task): Promise<void> {
+  const { run, assignment } = instance;
+  await listStandingSlots(instance).catch((error) =>
+    task.say(`cannot note the slots of this standby, and may drop them later: ${messageOf(error)}`),
+  );
+  // A primary that has shut down in order archives its own WAL.
+  if (assignment.needed?.isLast === true) return;
+  try {
+    // An empty file needs no room, and means all WAL that is here.
+    run.write('inherited');
+    run.write('inherited', run.read('unarchived'));
+  } catch (error) {
+    task.say(`cannot note which WAL the old primary has not archived: ${messageOf(error)}`);
+  }
+}
+
 export async function promoteServer(
   instance: Instance,
   timeline: number | undefined,
   task: Task,
 ): Promise<void> {
-  const { run, look, assignment } = instance;
+  const { look } = instance;
   await lowerSettings(instance, task);
   try {
-    if (timeline !== undefined && look !== undefined)
-      await skipTimelines(instance, look.timeline, timeline, task);
-    await listStandingSlots(instance);
+    const present = look?.timeline ?? newestTimeline(namesIn(instance.inData('pg_wal')));
+    if (timeline !== undefined && present !== undefined)
+      await skipTimelines(instance, present, timeline, task);
     // Data that were changed by hand admit no standby until they are chosen.
     if (refusesStandbys(textOf(instance.places.rules, 'latin1') ?? ''))
       await admitPeers(instance, task);
@@ -107,8 +128,10 @@ export async function promoteServer(
     task.signal.throwIfAborted();
     throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
   }
-  // A primary that has shut down in order archives its own WAL.
-  if (assignment.needed?.isLast !== true) run.write('inherited', run.read('unarchived'));
+  await keepBooks(instance, task);
+  // The promotion waits until this process has ended, and that may wait for the dead primary.
+  const slotCopier = instance.postmaster && partOf(instance.postmaster.id, 'slotsync worker');
+  if (slotCopier) signalQuietly(slotCopier.id, 'SIGTERM');
   // A5: the host may have stood still since koi has started this call.
   if (!(await task.asRoot('has-lease')))
     throw new Declined('its lease has ended before the promotion');
@@ -122,19 +145,4 @@ export async function promoteServer(
     signal: task.signal,
     every: 4,
   });
-}
-
-const END_BLOCKING_QUERIES =
-  numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity
-  where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
-    and exists (select from pg_stat_activity where backend_type = 'startup'
-      and (wait_event_type in ('Lock', 'BufferPin') or wait_event ~ '^RecoveryConflict'))`);
-
-/**
- * The server ignores a promotion and a reload while its replay waits for a query. max_standby_streaming_delay may let
- * it wait for ever.
- */
-export async function endBlockingQueries(instance: Instance, task: Task): Promise<void> {
-  if ((await instance.local.ask(END_BLOCKING_QUERIES)) > 0)
-    task.say('ends queries on this standby that hold up a takeover');
 }

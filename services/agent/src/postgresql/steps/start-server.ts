@@ -2,11 +2,13 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/facts/read-replica.ts';
 import type { Source } from '../../core/facts/snapshot.ts';
 import { fatalMessagesIn } from '../../core/postgresql/harmless-text.ts';
 import {
+  CONFIRMERS,
   DELAY,
   FITTED,
   FIXED,
@@ -26,7 +28,7 @@ import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
 import { socketOf } from '../server/postgres-settings.ts';
 import { askSetting, type Places } from '../server/server-places.ts';
 import { admitPeers } from './admit.ts';
-import { editAutoSetting, follow, writeConfiguration } from './configure.ts';
+import { autoSetting, editAutoSetting, follow, writeConfiguration } from './configure.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
@@ -162,6 +164,15 @@ async function removeLeftovers(instance: Instance): Promise<void> {
   instance.run.remove('missing');
 }
 
+function openOutput({ output }: Instance): number {
+  try {
+    return openSync(output, 'a', OUTPUT_MODE);
+  } catch (error) {
+    const remedy = `Let postgres write to ${output}, or name another file in the setting log`;
+    throw new Error(`postgres cannot open the server's log: ${messageOf(error)}. ${remedy}`);
+  }
+}
+
 /** Resolves when the main process runs: as a standby if the data have a standby.signal. */
 export async function launch(
   instance: Instance,
@@ -174,12 +185,14 @@ export async function launch(
   await removeLeftovers(instance);
   task.signal.throwIfAborted();
   run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
-  const output = openSync(instance.output, 'a', OUTPUT_MODE);
+  const names = autoSetting(instance, CONFIRMERS);
+  const output = openOutput(instance);
   const server = spawn(instance.program('postgres'), argumentsOf(data, settings), {
     detached: true,
     stdio: ['ignore', output, output],
   });
   closeSync(output);
+  instance.waiting = names && server.pid ? { server: server.pid, names, isSeen: false } : undefined;
   // Its age is that of the server.
   run.remove('up');
   run.write('up');

@@ -1,0 +1,125 @@
+// Tables for servers that give koi no session (T3, T6).
+import test from 'ava';
+import type { Data, Sessionless, Silent, Snapshot } from './facts/snapshot.ts';
+import {
+  AT,
+  ends,
+  inSync,
+  moveAfter,
+  ON_A,
+  ON_B,
+  primary,
+  type Row,
+  sealed,
+  step,
+} from './snapshots.fixture.ts';
+
+const SILENT: Silent = { kind: 'silent', why: 'it is starting up', servesOthers: false };
+const SEALING = { ...ON_B, isSealing: true, master: undefined };
+const PROMOTE = { ...ON_A, host: 'b', action: 'promote', epoch: 8 } as const;
+const OPEN = { isSealed: false, hasReplayedAll: false };
+const WRITABLE = {
+  wereWritable: true,
+  history: 4,
+  mark: { state: 'good', role: 'primary' },
+} as const;
+
+function closed(changes: Partial<Sessionless> = {}, data: Partial<Data> = {}): Snapshot {
+  const { server, ...rest } = sealed({}, data);
+  if (server.kind !== 'standby') throw new Error('the fixture has no standby');
+  return { ...rest, server: { ...SILENT, standby: { ...server, stillFor: 0, ...changes } } };
+}
+
+function following(changes: Partial<Sessionless>): Snapshot {
+  return { ...closed({ ...OPEN, ...changes }), source: { host: 'a', epoch: 7 } };
+}
+
+const ROWS: readonly Row[] = [
+  ['seals', closed(), SEALING, ends('standby', { position: '3.5000' })],
+  ['waits for its seal', closed(OPEN), SEALING, { kind: 'wait' }],
+  ['does not rise unsealed', closed(OPEN), SEALING, ends('live'), { elapsed: 1_000 }],
+  [
+    'leaves the archive for the seal',
+    closed({ ...OPEN, archive: 'used' }),
+    SEALING,
+    step({ kind: 'leave-archive' }),
+  ],
+  ['does not rise as a read replica', closed(), { ...SEALING, readReplicas: ['b'] }, ends('live')],
+  ['is compared with the master', closed(), ON_B, step({ kind: 'compare', position: AT })],
+  ['follows', closed(), ON_B, step({ kind: 'follow' }), { outcomes: [{ finding: 'follows' }] }],
+  [
+    'is rewound',
+    closed(),
+    ON_B,
+    step({ mark: { state: 'astray' } }),
+    { outcomes: [{ finding: 'diverged' }] },
+  ],
+  ['is not chosen for a switchover', following({}), ON_B, ends('live')],
+  [
+    'is copied if the master has removed its log',
+    following({ stillFor: 3_000 }),
+    ON_B,
+    step({ mark: { state: 'broken' } }),
+    { outcomes: [{ finding: 'removed' }] },
+  ],
+  [
+    'tries the archive first',
+    following({ stillFor: 3_000, archive: 'unused' }),
+    ON_B,
+    ends('live'),
+  ],
+  [
+    'restarts if it would never open',
+    closed({ outdatedStart: 'hot_standby = on' }),
+    ON_B,
+    step({ kind: 'stop-server' }),
+  ],
+  [
+    'makes commits wait first (D1)',
+    closed({ confirmers: undefined }),
+    PROMOTE,
+    step({ kind: 'set-confirmers' }),
+  ],
+  [
+    'fetches what it lacks (D4)',
+    closed(),
+    { ...PROMOTE, needed: { host: 'c', position: { ...AT, offset: 6_000n }, isLast: false } },
+    step({ kind: 'fetch' }),
+  ],
+  ['replays before the promotion', closed({ ...OPEN, replayed: 0n }), PROMOTE, { kind: 'wait' }],
+  ['is promoted', closed(), PROMOTE, step({ kind: 'promote', history: 4 }), { outcomes: [{}] }],
+  [
+    'keeps changes by hand after an accepted loss (D7)',
+    closed(
+      { confirmers: { needed: 0, hosts: [] } },
+      { mark: { state: 'astray', role: 'by-hand' } },
+    ),
+    { ...PROMOTE, ...inSync('b') },
+    step({ kind: 'mark' }),
+  ],
+  [
+    'is a primary once it serves others',
+    { ...closed({}, WRITABLE), server: { ...SILENT, servesOthers: true } },
+    PROMOTE,
+    ends('ok', { keep: '42 4 8 sync =' }),
+    { atFirst: closed(), outcomes: [{}, {}] },
+  ],
+  [
+    'is waited for as a primary',
+    { ...primary(), server: { ...SILENT, silentFor: 9_000 } },
+    ON_A,
+    { kind: 'wait' },
+  ],
+  [
+    'is not waited for again',
+    { ...primary(), server: { ...SILENT, silentFor: 10_000 } },
+    ON_A,
+    ends('failed'),
+  ],
+];
+
+for (const [title, snapshot, assignment, move, course] of ROWS) {
+  test(`a server without a session ${title}`, (t) => {
+    t.like(moveAfter(snapshot, assignment, course), move);
+  });
+}

@@ -1,0 +1,57 @@
+// What /proc shows of the processes of a server. It needs no session.
+import { readlinkSync } from 'node:fs';
+import { basename } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { SEGMENT_NAME } from '../../core/postgresql/wal-names.ts';
+import { namesIn } from '../../io/owned-files.ts';
+import { childrenOf, processText } from '../../io/server-processes.ts';
+
+/** The title of a process that serves a connection has the client's address. */
+const CONNECTION = / (\[local\]|\S+\(\d+\))( |$)/;
+
+export interface Part {
+  readonly id: number;
+  readonly title: string;
+}
+
+function allParts(server: number): readonly Part[] {
+  return childrenOf(server).map((id) => ({
+    id,
+    title: processText(id, 'cmdline').replaceAll('\0', ' ').trim(),
+  }));
+}
+
+/** A user may have the name of such a process. The name is there even with update_process_title = off. */
+export function partOf(
+  server: number,
+  name: 'startup' | 'walreceiver' | 'checkpointer' | 'slotsync worker',
+): Part | undefined {
+  const form = new RegExp(`: ${name}( |$)`);
+  return allParts(server).find(({ title }) => form.test(title) && !CONNECTION.test(title));
+}
+
+export function connectionsOf(server: number, kind: 'client' | 'walsender'): readonly Part[] {
+  return allParts(server).filter(
+    ({ title }) => CONNECTION.test(title) && title.includes(': walsender ') === (kind !== 'client'),
+  );
+}
+
+/** The name of the WAL segment that a process has open. The replay has none while it waits for a source. */
+export function openSegmentOf(id: number): string | undefined {
+  const targetOf = (file: string) => {
+    try {
+      return basename(readlinkSync(`/proc/${id}/fd/${file}`));
+    } catch (error) {
+      if (hasCode(error, 'ENOENT') || hasCode(error, 'ESRCH')) return '';
+      throw error;
+    }
+  };
+  return namesIn(`/proc/${id}/fd`)
+    .map(targetOf)
+    .find((name) => SEGMENT_NAME.test(name));
+}
+
+/** The replay says in its title when it waits for a query. */
+export function awaitsQuery({ title }: Part): boolean {
+  return title.endsWith(' waiting');
+}

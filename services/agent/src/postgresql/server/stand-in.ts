@@ -1,0 +1,78 @@
+// Lets the commits of a primary without standbys go on while its checkpointer is busy. Only that process can end the
+// waiting, and it reads no configuration during a fast or a late checkpoint. But each WAL sender reads by itself whom
+// commits wait for. So for that time the agent connects as a standby, and confirms what the primary has on disk.
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { lsnOf } from '../../core/postgresql/wal-names.ts';
+import { within } from '../../io/waiting.ts';
+import { type LocalAddress, openLocal } from './local-session.ts';
+import { Offset, type Session } from './session.ts';
+
+/** No host has a space in its name. */
+export const STAND_IN = 'koi alone';
+
+const connectMax: Duration = 2_000;
+
+/** The server ignores a report that comes before it has read the stand-in's name, or has sent all WAL. */
+const reportEvery: Duration = 20;
+
+const FLUSHED = {
+  text: `select to_json((pg_current_wal_flush_lsn() - '0/0')::text)`,
+  answer: Offset,
+};
+
+/** A message with WAL has its kind, its position, two further numbers, and then the WAL. */
+const WAL_KIND = 'w'.charCodeAt(0);
+const WAL_HEADER_BYTES = 25;
+
+/** A standby's report: how far it has written, synced and replayed. Its clock and its wish for an answer are 0. */
+function reportOf(offset: bigint): Buffer {
+  const report = Buffer.alloc(34);
+  report.write('r');
+  for (const place of [1, 9, 17]) report.writeBigUInt64BE(offset, place);
+  return report;
+}
+
+export class StandIn {
+  readonly #log: (text: string) => void;
+  #session: Session | undefined;
+
+  constructor(log: (text: string) => void) {
+    this.#log = log;
+  }
+
+  async begin(address: LocalAddress): Promise<void> {
+    this.end();
+    // With a database, the line of pg_hba.conf for koi's own session admits it.
+    const opening = openLocal(address, undefined, {
+      application_name: STAND_IN,
+      replication: 'database',
+    });
+    const session = await within(connectMax, opening).catch((error) => {
+      // The caller gets the first error.
+      opening.then((late) => late.close()).catch(() => {});
+      throw error;
+    });
+    this.#session = session;
+    // The server would never again wait for a position that was once confirmed. So this is never more than it has.
+    let received = await within(connectMax, session.ask(FLUSHED));
+    const report = () => session.send(reportOf(received));
+    const timer = setInterval(report, reportEvery);
+    session
+      .stream(`START_REPLICATION PHYSICAL ${lsnOf(received)}`, (message) => {
+        if (message[0] === WAL_KIND && message.length >= WAL_HEADER_BYTES)
+          received = message.readBigUInt64BE(1) + BigInt(message.length - WAL_HEADER_BYTES);
+        report();
+      })
+      .catch((error) => {
+        if (this.#session === session)
+          this.#log(`has stopped confirming commits in a standby's place: ${messageOf(error)}`);
+      })
+      .finally(() => clearInterval(timer));
+  }
+
+  end(): void {
+    this.#session?.close();
+    this.#session = undefined;
+  }
+}

@@ -1,0 +1,48 @@
+// Finds the end of a standby's WAL by reading it, as its replay would.
+import type { Position } from '../../core/facts/position.ts';
+import {
+  forksIn,
+  historyName,
+  lsnOf,
+  newestTimeline,
+  offsetOf,
+  segmentsFrom,
+} from '../../core/postgresql/wal-names.ts';
+import { namesIn, syncPath, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import type { Control } from './control-data.ts';
+import type { Instance } from './instance.ts';
+
+/** The second position is the end of the last complete record. */
+const RANGE = /^WAL statistics between \S+ and (\S+):$/m;
+
+/** The first segment of a timeline also has the last records of the one before. */
+function startIn(instance: Instance, timeline: number, control: Control): bigint {
+  const { checkpoint, segmentBytes } = control;
+  const history = textOf(instance.inData('pg_wal', historyName(timeline))) ?? '';
+  const fork = forksIn(history).at(-1)?.offset ?? 0n;
+  const first = fork - (fork % BigInt(segmentBytes));
+  const isBefore = checkpoint.history === timeline || checkpoint.offset < fork;
+  return isBefore && checkpoint.offset > first ? checkpoint.offset : first;
+}
+
+/** D3: the end of the last complete record. Everything before it is on disk when this resolves. */
+export async function durableEndOf(instance: Instance, control: Control): Promise<Position> {
+  const wal = instance.inData('pg_wal');
+  const names = namesIn(wal);
+  const history = newestTimeline(names) ?? control.checkpoint.history;
+  const start = { history, offset: startIn(instance, history, control) };
+  const segments = segmentsFrom(start, names, BigInt(control.segmentBytes));
+  const [first, last] = [segments[0], segments.at(-1)];
+  if (first === undefined || last === undefined)
+    throw new Error(`${wal} lacks the WAL at ${lsnOf(start.offset)}`);
+  // Without the last segment it would wait for a further one, and then print nothing.
+  const words = ['--stats', '--path', wal, '--start', lsnOf(start.offset), first, last];
+  // It fails at the first invalid record, which is how all WAL ends.
+  const { out, errors } = await runProgram(instance.program('pg_waldump'), words);
+  const offset = offsetOf(RANGE.exec(out)?.[1]);
+  if (offset === undefined) throw new Error(`pg_waldump finds no record: ${errors}`);
+  for (const name of segments) await syncPath(instance.inData('pg_wal', name));
+  await syncPath(wal);
+  return { history, offset };
+}

@@ -1,0 +1,149 @@
+// T3: what the files and processes of a standby show while it gives koi no session.
+import { existsSync } from 'node:fs';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Position } from '../core/facts/position.ts';
+import type { Sessionless } from '../core/facts/snapshot.ts';
+import { SEGMENT_NAME, segmentName } from '../core/postgresql/wal-names.ts';
+import { namesIn, writtenAt } from '../io/owned-files.ts';
+import { childrenOf, processText, sleepsAfterHangup } from '../io/server-processes.ts';
+import { now, within } from '../io/waiting.ts';
+import { type Control, readControl } from './server/control-data.ts';
+import type { Instance } from './server/instance.ts';
+import { awaitsQuery, openSegmentOf, partOf } from './server/server-parts.ts';
+import { durableEndOf } from './server/wal-end.ts';
+import { archiveOf, outdatedStartOf } from './server-view.ts';
+import { sourceOf, valueAfterReload } from './steps/configure.ts';
+import { provedConfirmers } from './steps/set-confirmers.ts';
+
+/** A longer reading of the WAL continues, and a later look gets its result. */
+const readingMax: Duration = 2_000;
+
+interface Reading {
+  /** What was so when it began. */
+  readonly circumstances: string;
+  readonly since: Instant;
+  readonly end: Promise<Position>;
+  isOver: boolean;
+}
+
+/** Whether the replay sleeps because it has found no more WAL. */
+function awaitsSource(server: number): boolean {
+  const startup = partOf(server, 'startup');
+  if (startup === undefined || awaitsQuery(startup)) return false;
+  const { id } = startup;
+  // A child would be the restore_command.
+  return sleepsAfterHangup(id) && openSegmentOf(id) === undefined && childrenOf(id).length === 0;
+}
+
+/** Whether the replay sleeps in the last segment, and its receiver may bring more. */
+function awaitsReceiver(server: number, end: Position, { segmentBytes }: Control): boolean {
+  const startup = partOf(server, 'startup');
+  if (startup === undefined || awaitsQuery(startup)) return false;
+  const bytes = BigInt(segmentBytes);
+  return (
+    partOf(server, 'walreceiver') !== undefined &&
+    sleepsAfterHangup(startup.id) &&
+    openSegmentOf(startup.id) === segmentName(end.history, end.offset / bytes, bytes)
+  );
+}
+
+export class SessionlessView {
+  readonly #instance: Instance;
+  /** The server and the state of its files for which the seal is proved. */
+  #sealed: string | undefined;
+  #reading: Reading | undefined;
+
+  constructor(instance: Instance) {
+    this.#instance = instance;
+  }
+
+  /** Undefined if it is no standby with consistent data, or follows the master. Rejects if its WAL cannot be read. */
+  async standbyOf(server: number): Promise<Sessionless | undefined> {
+    const instance = this.#instance;
+    const { master, isSealing } = instance.assignment;
+    const receiver = partOf(server, 'walreceiver')?.id;
+    const follows =
+      master !== undefined && !isSealing && sourceOf(instance)?.epoch === master.epoch;
+    // No rule needs its position then, and each look would have to read the WAL again.
+    if (follows && receiver !== undefined) return undefined;
+    const control = await readControl(instance.places);
+    if (control === undefined || !this.#replaysOwnData(server, control)) return undefined;
+    const isSealed = await this.#isSealed(server);
+    const reading = this.#read(control, `${server} ${this.#sealed}`);
+    const position = await within(readingMax, reading.end);
+    const { minimum = position, redo } = control;
+    if (position.history < minimum.history || position.offset < minimum.offset) return undefined;
+    const isAtEnd = isSealed || awaitsSource(server) || awaitsReceiver(server, position, control);
+    return {
+      kind: 'standby',
+      position,
+      replayed: isAtEnd ? position.offset : redo,
+      receiver,
+      isSealed,
+      hasReplayedAll: isSealed,
+      isPaused: false,
+      outdatedStart: outdatedStartOf(instance),
+      lackingSetting: undefined,
+      archive: archiveOf(instance),
+      confirmers: provedConfirmers(instance, server),
+      pending: [],
+      stillFor: now() - reading.since,
+    };
+  }
+
+  /** A copy or a rewind is no database before the replay has reached its end. */
+  #replaysOwnData(server: number, control: Control): boolean {
+    const instance = this.#instance;
+    return (
+      existsSync(instance.inData('standby.signal')) &&
+      partOf(server, 'startup') !== undefined &&
+      !control.isInBackup &&
+      !existsSync(instance.inData('backup_label'))
+    );
+  }
+
+  /** D3: its files name no source, it has read them, and no receiver is left. */
+  async #isSealed(server: number): Promise<boolean> {
+    const instance = this.#instance;
+    const { run } = instance;
+    const state = `${server} ${writtenAt(run.pathOf('follow.conf'))}`;
+    const mayReceive = () =>
+      sourceOf(instance) !== undefined ||
+      archiveOf(instance) === 'used' ||
+      partOf(server, 'walreceiver') !== undefined;
+    if (this.#sealed === state && !mayReceive()) return true;
+    this.#sealed = undefined;
+    const readsOwnFile = processText(server, 'cmdline').includes(run.pathOf('postgresql.conf'));
+    if (mayReceive() || !readsOwnFile || !awaitsSource(server)) return false;
+    if ((await valueAfterReload(instance, 'primary_conninfo')) !== '') return false;
+    // The main process passes the signal on before it sleeps again.
+    if (!sleepsAfterHangup(server) || !awaitsSource(server) || mayReceive()) return false;
+    this.#sealed = state;
+    return true;
+  }
+
+  /** The WAL is read again only if it has changed, and once more after the seal. */
+  #read(control: Control, seal: string): Reading {
+    const instance = this.#instance;
+    const written = namesIn(instance.inData('pg_wal'))
+      .filter((name) => SEGMENT_NAME.test(name))
+      .reduce((last, name) => Math.max(last, writtenAt(instance.inData('pg_wal', name))), 0);
+    const circumstances = `${seal} ${written}`;
+    const before = this.#reading;
+    if (before?.circumstances === circumstances) return before;
+    if (before?.isOver === false) throw new Error('an earlier reading has not ended yet');
+    const end = durableEndOf(instance, control);
+    const reading: Reading = { circumstances, since: now(), end, isOver: false };
+    this.#reading = reading;
+    end.then(
+      () => {
+        reading.isOver = true;
+      },
+      // The look that waits for it reports the error, and the next one tries again.
+      () => {
+        this.#reading = undefined;
+      },
+    );
+    return reading;
+  }
+}

@@ -1,0 +1,34 @@
+// Ends the queries on a standby that hold up its replay. The server ignores a promotion and a reload meanwhile, and
+// max_standby_streaming_delay may let it wait for ever.
+import type { Task } from '../../io/database.ts';
+import { signalQuietly, sleepsAfterHangup } from '../../io/server-processes.ts';
+import type { Instance } from '../server/instance.ts';
+import { awaitsQuery, connectionsOf, openSegmentOf, partOf } from '../server/server-parts.ts';
+import { numberFrom } from '../server/server-questions.ts';
+
+const END_BLOCKING_QUERIES =
+  numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity
+  where backend_type = 'client backend' and pid <> pg_backend_pid() and xact_start is not null
+    and exists (select from pg_stat_activity where backend_type = 'startup'
+      and (wait_event_type in ('Lock', 'BufferPin') or wait_event ~ '^RecoveryConflict'))`);
+
+/** The same by a signal. Without a receiver, a replay that sleeps within a segment waits for a query. */
+function endWithoutSession(server: number): number {
+  const startup = partOf(server, 'startup');
+  if (startup === undefined) return 0;
+  const sleepsInSegment = sleepsAfterHangup(startup.id) && openSegmentOf(startup.id) !== undefined;
+  const isBlocked = awaitsQuery(startup) || (sleepsInSegment && !partOf(server, 'walreceiver'));
+  const clients = isBlocked ? connectionsOf(server, 'client') : [];
+  const busy = clients.filter(({ title }) => !title.endsWith(' idle'));
+  for (const { id } of busy) signalQuietly(id, 'SIGTERM');
+  return busy.length;
+}
+
+export async function endBlockingQueries(instance: Instance, task: Task): Promise<void> {
+  const { look, local, postmaster } = instance;
+  const ended =
+    look === undefined && postmaster !== undefined
+      ? endWithoutSession(postmaster.id)
+      : await local.ask(END_BLOCKING_QUERIES);
+  if (ended > 0) task.say('ends queries on this standby that hold up a takeover');
+}

@@ -1,0 +1,25 @@
+// Finds and holds single processes of a trial's servers.
+import { readFileSync } from 'node:fs';
+import type { ExecutionContext } from 'ava';
+import { signalQuietly } from '../../services/agent/src/io/server-processes.ts';
+import { partOf } from '../../services/agent/src/postgresql/server/server-parts.ts';
+import type { Host } from '../agents/replicated-trial.ts';
+import type { PostgresTrial } from './postgres-trial.ts';
+
+/** As during a fast checkpoint, it then reads no configuration. Returns a function that lets it continue. */
+export function holdCheckpointer(
+  t: ExecutionContext,
+  trial: PostgresTrial,
+  host: Host,
+): () => void {
+  const server = Number.parseInt(
+    readFileSync(trial.fileOf(host, 'data/postmaster.pid'), 'utf8'),
+    10,
+  );
+  const checkpointer = partOf(server, 'checkpointer');
+  if (checkpointer === undefined) throw new Error(`the server of ${host} has no checkpointer`);
+  const resume = () => signalQuietly(checkpointer.id, 'SIGCONT');
+  process.kill(checkpointer.id, 'SIGSTOP');
+  t.teardown(resume);
+  return resume;
+}

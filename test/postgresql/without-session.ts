@@ -1,0 +1,59 @@
+// Tests standbys that give koi no session: they seal, follow and take over all the same (T3).
+import { writeFileSync } from 'node:fs';
+import type { ExecutionContext } from 'ava';
+import type { Host } from '../agents/replicated-trial.ts';
+import { test } from './namespaced-test.ts';
+import type { PostgresTrial } from './postgres-trial.ts';
+import { settledTrial } from './shared-trial.ts';
+
+/** Leaves a transaction open after these statements. */
+async function beginJob(t: ExecutionContext, trial: PostgresTrial, host: Host, work: string) {
+  const sockets = trial.fileOf(host, 'sockets');
+  trial.startClient(t, host, 'psql', '-Xh', sockets, '-c', `begin; ${work}; select pg_sleep(300)`);
+  const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
+  await trial.untilAnswers(host, sleeping, '1');
+}
+
+test('after a power cut within many savepoints, a server that opens no session takes over', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  await beginJob(t, trial, a, "savepoint one; insert into deed values ('job');".repeat(70));
+  trial.sql(a, 'checkpoint');
+  trial.write(a, '1');
+  for (const host of [b, c]) {
+    await trial.untilAnswers(host, 'select count(*) from deed', '1');
+    trial.sql(host, 'checkpoint');
+  }
+  // The WAL ends with its segment.
+  trial.sql(a, 'select pg_switch_wal()');
+  const end = trial.sql(a, "select pg_current_wal_flush_lsn() - '0/0'");
+  const hasAll = `select pg_last_wal_receive_lsn() - '0/0' >= ${end}`;
+  await trial.untilAnswers(b, hasAll, 't');
+  for (const host of [a, b, c]) trial.cutPower(host);
+  // So b starts with commits that wait for nobody.
+  writeFileSync(trial.fileOf(b, 'data/postgresql.auto.conf'), '');
+  trial.master = '';
+  for (const host of [a, b, c]) trial.run(host, 'start');
+  for (const host of [a, b, c]) await trial.untilStatus(host, 91);
+  t.throws(() => trial.sql(b, 'select 1'), { message: /not yet accepting connections/ });
+  t.true(BigInt(trial.dataOf(b).trim().split('.')[1] ?? '') >= BigInt(end));
+  trial.mustPromote(b);
+  t.regex(trial.sql(b, 'show synchronous_standby_names'), /^ANY 1 /);
+  await trial.untilFollows(a, c);
+  trial.write(b, '2');
+  t.is(trial.rows(b), '1 2');
+});
+
+test('a standby takes over although its replay holds a lock on a catalog', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  trial.write(a, '1');
+  const job = 'lock pg_class; select pg_switch_wal(); select pg_sleep(300)';
+  trial.startClient(t, a, 'psql', '-Xh', trial.fileOf(a, 'sockets'), '-c', job);
+  for (const host of [b, c]) await trial.untilCheck(host, 'answers', 'failed');
+  trial.kill(a);
+  trial.forgetOutput(b);
+  trial.mustPromote(b);
+  t.notRegex(trial.said(b), /restarts the server/);
+  await trial.untilFollows(c);
+  trial.write(b, '2');
+  t.is(trial.rows(b), '1 2');
+});
