@@ -1,4 +1,4 @@
-// Tests standbys that give koi no session: they seal, follow and take over all the same (T3).
+// Tests standbys that give koi no session: they seal, follow and take over anyway (T3).
 import { writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import type { Host } from '../agents/replicated-trial.ts';
@@ -7,7 +7,7 @@ import type { PostgresTrial } from './postgres-trial.ts';
 import { settledTrial } from './shared-trial.ts';
 
 /** Leaves a transaction open after these statements. */
-async function beginJob(t: ExecutionContext, trial: PostgresTrial, host: Host, work: string) {
+async function startJob(t: ExecutionContext, trial: PostgresTrial, host: Host, work: string) {
   const sockets = trial.fileOf(host, 'sockets');
   trial.startClient(t, host, 'psql', '-Xh', sockets, '-c', `begin; ${work}; select pg_sleep(300)`);
   const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
@@ -16,7 +16,7 @@ async function beginJob(t: ExecutionContext, trial: PostgresTrial, host: Host, w
 
 test('after a power cut within many savepoints, a server that opens no session takes over', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
-  await beginJob(t, trial, a, "savepoint one; insert into deed values ('job');".repeat(70));
+  await startJob(t, trial, a, "savepoint one; insert into deed values ('job');".repeat(70));
   trial.sql(a, 'checkpoint');
   trial.write(a, '1');
   for (const host of [b, c]) {

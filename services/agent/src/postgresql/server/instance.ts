@@ -17,7 +17,7 @@ import type { RunFiles } from './run-files.ts';
 import { findPlaces, type Places, placesText } from './server-places.ts';
 import type { Look, State } from './server-questions.ts';
 import type { Session } from './session.ts';
-import { StandIn } from './stand-in.ts';
+import { StandIn } from './stand-in-standby.ts';
 
 /** The server's output has statements and commands, and so may have secrets. */
 export const OUTPUT_MODE = 0o640;

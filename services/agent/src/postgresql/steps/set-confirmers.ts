@@ -17,7 +17,7 @@ import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { connectionsOf, partOf } from '../server/server-parts.ts';
 import { textsFrom, whether } from '../server/server-questions.ts';
-import { STAND_IN } from '../server/stand-in.ts';
+import { STAND_IN } from '../server/stand-in-standby.ts';
 import { alterSystem, autoSetting, valueAfterReload } from './configure.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
