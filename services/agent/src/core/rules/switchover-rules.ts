@@ -73,7 +73,7 @@ const PRIMARY_RULES: readonly Rule<Primary>[] = [
     name: 'flush-stays-slow',
     move: ({ elapsed }) => {
       const fact = `its disk has not taken the changed pages in ${Math.round(elapsed / 1_000)} s`;
-      const remedy = 'Try again when there are fewer writes, or type koi-admin demote first';
+      const remedy = 'Try again when there are fewer writes, or add --force';
       return end('declined', `${fact}, and clients would wait for the rest. ${remedy}`);
     },
   },
