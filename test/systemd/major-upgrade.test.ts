@@ -205,11 +205,9 @@ here('the end links the last standby, and removes the old version', async (t) =>
   for (const host of ['a', 'b', 'c'])
     oldWal.set(host, (await on(host, `readlink -f ${OLD_DATA}/pg_wal`)).trim());
   // The command loses its host in the middle. That is a standby: after its copy it lacks the WAL that b needs.
-  const command = cluster.attempt('finish', 'a', '>finish.log');
-  await on(
-    'a',
-    "timeout 300 sh -c 'until grep -qs removes.the.data finish.log; do sleep 0.05; done'",
-  );
+  const command = cluster.attempt('finish', 'a', '&>finish.log');
+  const untilRemoval = 'until grep -qs removes.the.data finish.log; do sleep 0.05; done';
+  await on('a', `timeout 120 sh -c '${untilRemoval}' || { cat finish.log; false; }`);
   await cluster.guests.cutPower('a');
   await command;
   await cluster.guests.switchOn('a');
