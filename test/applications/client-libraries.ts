@@ -40,7 +40,7 @@ function java(name: string, debianPackage: string): Program {
   };
 }
 
-function node(name: string): Program {
+export function nodeClient(name: string): Program {
   return {
     command: [process.execPath, join(PROGRAMS, 'node-client.ts'), name],
     missing: undefined,
@@ -55,19 +55,19 @@ export const POSTGRESQL_CLIENTS: readonly ClientLibrary[] = [
     scheme: 'jdbc:postgresql',
     takesList: true,
   },
-  { name: 'node-postgres', ...node('pg') },
+  { name: 'node-postgres', ...nodeClient('pg') },
 ];
 
 export const MARIADB_CLIENTS: readonly ClientLibrary[] = [
   { name: 'mysqlclient', ...python('MySQLdb') },
   { name: 'PyMySQL', ...python('pymysql') },
   { name: 'JDBC', ...java('mariadb-java-client', 'libmariadb-java'), scheme: 'jdbc:mariadb' },
-  { name: 'mysql2', ...node('mysql2') },
+  { name: 'mysql2', ...nodeClient('mysql2') },
 ];
 
 export const REDIS_CLIENTS: readonly ClientLibrary[] = [
   { name: 'redis-py', ...python('redis') },
-  { name: 'ioredis', ...node('ioredis'), needsSettingsWithProxy: true },
+  { name: 'ioredis', ...nodeClient('ioredis'), needsSettingsWithProxy: true },
 ];
 
 export function targetOf(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
 import type { Settings } from '../agents/trial-service.ts';
 import { missingNetwork, type TestNetwork } from '../cluster/test-network.ts';
-import { MARIADB } from '../mysql-family/server-kind.ts';
+import { MARIADB, type ServerKind } from '../mysql-family/server-kind.ts';
 import { SqlFiles } from '../mysql-family/sql-files.ts';
 import { asPostgres, BIN, PostgresFiles } from '../postgresql/postgres-files.ts';
 import { ask, infoOf, missing, RedisFiles } from '../redis/redis-files.ts';
@@ -40,7 +40,7 @@ export interface ServedDatabase {
 
 const TABLE = 'create table shop.request (id varchar(100) primary key)';
 
-const postgresql: ServedDatabase = {
+export const SERVED_POSTGRESQL: ServedDatabase = {
   agent: 'postgresql',
   port: 5432,
   missing: missingNetwork(),
@@ -72,16 +72,16 @@ const postgresql: ServedDatabase = {
   },
 };
 
-const mariadb: ServedDatabase = {
-  agent: 'mariadb',
+export const servedSql = (kind: ServerKind): ServedDatabase => ({
+  agent: kind.agent,
   port: 3306,
-  missing: MARIADB.missing,
+  missing: kind.missing,
   proxy: recommendedProxy('sql').replaceAll('5432', '3306'),
   clients: MARIADB_CLIENTS,
   longStatement: 'select sleep(600)',
   write: (key) => `insert into request values ('${key}') on duplicate key update id = id`,
   install(hosts) {
-    const files = new SqlFiles(MARIADB, hosts);
+    const files = new SqlFiles(kind, hosts);
     const account = 'create user shop; grant select, insert, update on shop.* to shop';
     const waiting =
       "select count(*) from information_schema.processlist where state = 'User sleep'";
@@ -92,9 +92,9 @@ const mariadb: ServedDatabase = {
       keys: (host) => files.sql(host, 'select id from shop.request'),
     };
   },
-};
+});
 
-const redis: ServedDatabase = {
+export const SERVED_REDIS: ServedDatabase = {
   agent: 'redis',
   port: 6379,
   missing,
@@ -109,7 +109,7 @@ const redis: ServedDatabase = {
   }),
 };
 
-export const SERVED_DATABASES = [postgresql, mariadb, redis];
+export const SERVED_DATABASES = [SERVED_POSTGRESQL, servedSql(MARIADB), SERVED_REDIS];
 
 /** What this machine lacks to try a database with all its clients. */
 export function missingFor(database: ServedDatabase): Missing {

@@ -5,6 +5,7 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -92,6 +93,15 @@ export class TestNetwork implements HostNetwork {
     const { pid } = this.#holders.get(member) ?? {};
     if (pid === undefined) throw new Error(`there is no ${member} in this network`);
     return ['nsenter', `--net=/proc/${pid}/ns/net`, '--'];
+  }
+
+  /** The ids of the processes in a host's network, except the one that keeps it. */
+  processesOf(member: string): readonly number[] {
+    const holder = this.#holders.get(member)?.pid;
+    const network = holder === undefined ? undefined : networkOf(holder);
+    if (network === undefined) throw new Error(`there is no ${member} in this network`);
+    const ids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+    return ids.filter((id) => id !== holder && networkOf(id) === network);
   }
 
   /** Runs a command in a host's network. Returns its output, or throws if it fails. */
@@ -293,5 +303,14 @@ export class TestNetwork implements HostNetwork {
       await sleep(lookEvery);
     }
     this.run(member, 'ip', 'address', 'del', '198.51.100.1/32', 'dev', 'lo');
+  }
+}
+
+/** Undefined for a process that has ended. */
+function networkOf(id: number): string | undefined {
+  try {
+    return readlinkSync(`/proc/${id}/ns/net`);
+  } catch {
+    return undefined;
   }
 }
