@@ -42,10 +42,13 @@ const WAITING_ON_NEWEST: Lane = {
   command: ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING.command],
 };
 
+/** These tests judge times, so nothing runs beside them. */
+const TIMED: Lane = { name: 'timed', command: ['ava', '--concurrency=1', '--timeout=10m'] };
+
 const BOOTING: Lane = { name: 'booting', command: ['ava', '--concurrency=2', '--timeout=15m'] };
 
 /** Lanes run one after the other: tests that need much CPU time would delay those that depend on time. */
-const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, BOOTING];
+const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, TIMED, BOOTING];
 
 const FOR_GUESTS = 'root, systemd-nspawn, a Debian mirror and the git history';
 
@@ -67,6 +70,7 @@ export const PARTS: readonly Part[] = [
       'test/man',
       'test/pictures',
       'test/sim',
+      'test/takeovers/plan',
       'test/tls',
     ],
     tests: 'single modules and programs, and the simulator',
@@ -143,6 +147,14 @@ export const PARTS: readonly Part[] = [
     paths: ['test/booted'],
     tests: 'installation, upgrades, faults and changes of booted hosts, under a writing client',
     needs: `${FOR_GUESTS}, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+  },
+  {
+    name: 'takeovers',
+    gate: 'release',
+    lane: TIMED,
+    paths: ['test/takeovers/*.test.ts'],
+    tests: 'a few combinations of conditions and failures, drawn by the seed',
+    needs: 'root, nftables, strace, PostgreSQL, MariaDB, Redis and HAProxy',
   },
   {
     name: 'clients',

@@ -1,0 +1,24 @@
+// The databases of the run by name, and what each needs.
+import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
+import { MARIADB, MYSQL } from '../../mysql-family/server-kind.ts';
+import type { DatabaseName } from '../plan/condition-list.ts';
+import type { TriedDatabase } from './tried-database.ts';
+import { TRIED_POSTGRESQL } from './tried-postgresql.ts';
+import { TRIED_REDIS } from './tried-redis.ts';
+import { triedSql } from './tried-sql.ts';
+
+export const TRIED_DATABASES: Readonly<Record<DatabaseName, TriedDatabase>> = {
+  postgresql: TRIED_POSTGRESQL,
+  mariadb: triedSql(MARIADB),
+  mysql: triedSql(MYSQL),
+  redis: TRIED_REDIS,
+};
+
+export function missingToTry(database: DatabaseName): Missing {
+  return (
+    TRIED_DATABASES[database].served.missing ??
+    missingNamespaces('mount') ??
+    missingProgram('/usr/sbin/nft', 'nftables') ??
+    missingProgram('strace')
+  );
+}

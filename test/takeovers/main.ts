@@ -1,0 +1,58 @@
+// `npm run takeovers`: plays combinations of conditions and failures, and prints the results. See --help.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { describeDuration } from '@koi/lib/base/time';
+import { SEED } from '../seed.ts';
+import { missingToTry } from './databases/tried-databases.ts';
+import { describeCombination } from './plan/combination.ts';
+import { type Request, readRequest, USAGE } from './plan/takeover-command-line.ts';
+import { countsByFailure, describeResult, tableOf } from './plan/takeover-summary.ts';
+import { playAll, RESULTS } from './worker-pool.ts';
+
+function refuse(sentence: string): never {
+  console.error(`${sentence}. See npm run takeovers -- --help`);
+  process.exit(2);
+}
+
+function requestOf(args: readonly string[]): Request | 'help' {
+  try {
+    return readRequest(args, SEED);
+  } catch (error) {
+    // After its first sentence, Node's message has advice for programmers.
+    return refuse(messageOf(error).split('. ')[0] ?? '');
+  }
+}
+
+async function play(request: Request): Promise<void> {
+  const { combinations } = request;
+  const [first] = combinations;
+  if (first === undefined) return;
+  const missing = missingToTry(first.database);
+  if (missing !== undefined) refuse(`this needs ${missing}`);
+  const start = performance.now();
+  let done = 0;
+  const results = await playAll(request, (result) => {
+    done += 1;
+    console.log(`[${done}/${combinations.length}] ${describeResult(result)}`);
+  });
+  const failed = results.filter(({ faults }) => faults.length > 0);
+  if (results.length > 1) for (const result of failed) console.log(`\n${describeResult(result)}`);
+  const counts = Object.fromEntries(countsByFailure(results));
+  const file = join(RESULTS, `${first.database}-${first.seed}.json`);
+  mkdirSync(RESULTS, { recursive: true });
+  writeFileSync(file, `${JSON.stringify({ counts, results }, undefined, 2)}\n`);
+  console.log(`\n${tableOf(results)}\n`);
+  console.log(`That took ${describeDuration(performance.now() - start)}. All results: ${file}`);
+  const { database, seed } = first;
+  console.log(
+    JSON.stringify({ database, seed, judgesTimes: request.judgesTimes, ...counts['all'] }),
+  );
+  process.exitCode = failed.length > 0 ? 1 : 0;
+}
+
+const request = requestOf(process.argv.slice(2));
+if (request === 'help') console.log(USAGE);
+else if (request.action === 'play') await play(request);
+else
+  for (const one of request.combinations) console.log(`${one.number} ${describeCombination(one)}`);

@@ -1,0 +1,83 @@
+// Causes each failure, and knows how to repair it.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { koiReason } from '@koi/lib/rpc/errors';
+import { HOSTS } from '../../applications/database-site.ts';
+import { signalProcess } from '../../cluster/host-processes.ts';
+import type { FailureName } from '../plan/combination.ts';
+import type { TakeoverSite } from './takeover-site.ts';
+import { waitFor } from './wait-for.ts';
+
+/** Clients write while koi prepares a switchover, so that may take long. */
+const preparationMax: Duration = 90_000;
+
+export interface Roles {
+  readonly primary: string;
+  readonly standby: string;
+}
+
+export interface Struck {
+  readonly failedAt: Instant;
+  readonly isDeclined: boolean;
+  repair(): void;
+}
+
+/** A write that begins after this moment has met the failure. */
+function struck(repair = (): void => {}): Struck {
+  return { failedAt: performance.now(), isDeclined: false, repair };
+}
+
+function cutPower(site: TakeoverSite, host: string): Struck {
+  const failedAt = site.cutPower(host);
+  return { ...struck(() => site.boot(host)), failedAt };
+}
+
+function cutAllPower(site: TakeoverSite): Struck {
+  const failedAt = site.cutPower(...HOSTS);
+  for (const host of HOSTS) site.boot(host);
+  return { ...struck(), failedAt };
+}
+
+/** A condition may have ended the server already. */
+function killServer(site: TakeoverSite, host: string): Struck {
+  const server = site.serverOf(host);
+  if (server !== undefined) signalProcess(server, 'SIGKILL');
+  return struck();
+}
+
+/** The client still reaches the host, so it would notice a second writable server. */
+function cutOff({ network, koi }: TakeoverSite, host: string): Struck {
+  for (const other of koi.others(host)) network.dropBetween(host, other);
+  return struck(() => network.passAll());
+}
+
+async function switchOver(site: TakeoverSite, { primary, standby }: Roles): Promise<Struck> {
+  const begun = struck();
+  try {
+    const { revision } = await site.koi.admin.of(primary).promoteRunner({ runner: standby });
+    const end = await waitFor(preparationMax, async () => {
+      const view = await site.view();
+      const hasMoved = view.master !== '' && view.master !== primary;
+      const isOver = view.revision >= revision && view.target === '' && view.master !== '';
+      return hasMoved || isOver ? view : undefined;
+    });
+    return { ...begun, isDeclined: end?.master === primary };
+  } catch (error) {
+    const refusal = koiReason(error);
+    if (refusal === undefined) throw error;
+    site.note(`the switchover is refused: ${refusal.text}`);
+    return { ...begun, isDeclined: true };
+  }
+}
+
+type Strike = (site: TakeoverSite, roles: Roles) => Struck | Promise<Struck>;
+
+export const STRIKES: Readonly<Record<FailureName, Strike>> = {
+  'primary-power-cut': (site, { primary }) => cutPower(site, primary),
+  'primary-killed': (site, { primary }) => killServer(site, primary),
+  'primary-cut-off': (site, { primary }) => cutOff(site, primary),
+  switchover: switchOver,
+  'all-power-cut': cutAllPower,
+  'standby-power-cut': (site, { standby }) => cutPower(site, standby),
+  'standby-killed': (site, { standby }) => killServer(site, standby),
+  'standby-cut-off': (site, { standby }) => cutOff(site, standby),
+};

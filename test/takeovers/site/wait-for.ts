@@ -1,0 +1,34 @@
+// Waits for something that may never come, since that is a result of the run and no error.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration } from '@koi/lib/base/time';
+
+/** No time is measured by these looks, and each may cost the leader a call. */
+const lookEvery: Duration = 150;
+
+/** Returns what `find` has found, or undefined if it finds nothing in time. */
+export async function waitFor<Found>(
+  patience: Duration,
+  find: () => Promise<Found | undefined> | Found | undefined,
+): Promise<Found | undefined> {
+  const deadline = performance.now() + patience;
+  for (;;) {
+    const found = await find();
+    if (found !== undefined || performance.now() > deadline) return found;
+    await sleep(lookEvery);
+  }
+}
+
+/** Throws if the work does not end in time. */
+export async function within<Value>(
+  patience: Duration,
+  what: string,
+  work: Promise<Value>,
+): Promise<Value> {
+  const { promise: overdue, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => reject(new Error(`waited in vain for ${what}`)), patience);
+  try {
+    return await Promise.race([work, overdue]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
