@@ -19,6 +19,11 @@ settings:
     summary: with `server_tls_sslmode = verify-full`, the domain after a host's name in its server's certificate
     type: text
     example: db.example.com
+  differs:
+    summary: the settings, databases and users in which a pooler may differ from the master's, as the checks name them
+    type: text
+    many: true
+    example: max_client_conn
   program:
     summary: PgBouncer's program
     type: text

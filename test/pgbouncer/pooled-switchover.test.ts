@@ -167,6 +167,23 @@ test('an included file in Latin-1 with the line ends of Windows keeps its bytes'
   t.is(client.output.trim(), 'e4a0');
 });
 
+test("T5: a standby's pooler that would refuse the clients of the master's fails a check", async (t) => {
+  const { master } = await cluster.untilReady();
+  const standby = serverAfter(master);
+  const withClients = (text: string) => `${text}max_client_conn = 150\n`;
+  cluster.configure(master, (text) => withClients(text).replace('127.0.0.1', '*'));
+  t.regex(
+    await untilCheck(standby, 'serves-same-clients', CheckResult.FAILED),
+    /^listen_addr is loopback here, and all addresses on the master's pooler.* max_client_conn$/,
+  );
+  cluster.configure(master, (text) => text);
+  await cluster.koi.until('no pooler is compared', (view) =>
+    [...SERVERS, 'app'].every((host) =>
+      poolerIn(view, host)?.checks.every(({ name }) => name !== 'serves-same-clients'),
+    ),
+  );
+});
+
 test('session mode is named, and nobody waits for its clients', async (t) => {
   cluster.configure('app', (text) =>
     text.replace('* =', '* =\nold = dbname=postgres pool_mode=session'),

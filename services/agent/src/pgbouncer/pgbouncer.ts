@@ -9,6 +9,7 @@ import type { Assignment } from '../core/facts/agent-assignment.ts';
 import type { PoolerIni } from '../core/pgbouncer/pooler-ini.ts';
 import type { PoolerSnapshot, PoolerStep } from '../core/pgbouncer/pooler-snapshot.ts';
 import { BootFiles } from '../io/boot-files.ts';
+import { wordsIn } from '../io/call-environment.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import type { Environment } from '../io/stub-link.ts';
@@ -18,6 +19,7 @@ import {
   keptIni,
   type PoolerRun,
   readUserFiles,
+  readUsers,
   removeOtherCopies,
   withCopies,
   writeIni,
@@ -41,6 +43,7 @@ function settingsIn(environment: Environment) {
     directory: dirname(text('KOI_SET_CONFIGURATION')),
     program: text('KOI_SET_PROGRAM'),
     pauseLimit: Number(text('KOI_SET_PAUSE_LIMIT')),
+    differs: wordsIn(text('KOI_SET_DIFFERS')),
     service,
     address: isPromoted ? text('KOI_MASTER_ADDRESS') : '',
     name: [text('KOI_MASTER'), text('KOI_SET_TLS_DOMAIN')].filter(Boolean).join('.'),
@@ -60,6 +63,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
   );
   #settings = settingsIn({});
   #accepted: PoolerIni;
+  #users: readonly string[];
   #refused: { readonly stamp: string; readonly why: string } | undefined;
   #failedStart: { readonly why: string; readonly at: Instant } | undefined;
   #silentSince: Instant | undefined;
@@ -73,6 +77,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     this.#process = new PoolerProcess(this.#run, this.#console);
     this.#pause = new PoolerPause(this.#run, this.#console);
     this.#accepted = keptIni(this.#run, 'accepted');
+    this.#users = readUsers(this.#accepted);
   }
 
   get runningFile(): string {
@@ -91,7 +96,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
   }
 
   async observe(_patience: Duration, isThorough: boolean): Promise<PoolerSnapshot> {
-    const { file, service, epoch } = this.#settings;
+    const { file, service, epoch, differs } = this.#settings;
     const primary = this.#primary;
     const { stamp } = readUserFiles(file);
     const refusal = this.#refused?.stamp === stamp ? this.#refused.why : undefined;
@@ -106,6 +111,9 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
       isConfigured: this.#accepted.lines.length > 0,
       skipped: this.#run.read('skipped'),
       sessionPools: this.#accepted.sessionPools,
+      ini: this.#accepted,
+      users: this.#users,
+      differs,
       service,
       primary,
       target,
@@ -191,6 +199,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     this.#refused = why === undefined ? undefined : { stamp, why };
     if (why === undefined) {
       this.#accepted = ini;
+      this.#users = readUsers(ini);
       this.#failedStart = undefined;
       this.#run.write('accepted', JSON.stringify(ini.lines));
       this.#run.write('skipped', skipped);

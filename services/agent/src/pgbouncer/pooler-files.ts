@@ -5,9 +5,10 @@ import { userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import * as v from 'valibot';
+import { usersIn } from '../core/pgbouncer/pooler-differences.ts';
 import { type IniLine, PoolerIni, statementsIn } from '../core/pgbouncer/pooler-ini.ts';
 import type { BootFiles } from '../io/boot-files.ts';
-import { mayAccess, namesIn } from '../io/owned-files.ts';
+import { mayAccess, namesIn, textOf } from '../io/owned-files.ts';
 import { bytesOfLine, linesInBytes } from './ini-bytes.ts';
 
 export type PoolerRun = BootFiles<
@@ -119,6 +120,11 @@ export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): P
     replaceBytes(copy, content);
     return copy;
   });
+}
+
+/** `ini` names a copy of its auth_file, if it has one. */
+export function readUsers(ini: PoolerIni): readonly string[] {
+  return usersIn(textOf(ini.settings.get('auth_file') ?? '') ?? '');
 }
 
 export function removeOtherCopies(ini: PoolerIni, run: PoolerRun): void {

@@ -7,7 +7,9 @@ import type { Assignment } from '../facts/agent-assignment.ts';
 import { type CallMemory, withOutcome } from '../facts/agent-memory.ts';
 import type { Move, Taken } from '../facts/move.ts';
 import { end, once, waitUpTo } from '../rules/agent-rule.ts';
+import { differenceChecks } from '../rules/differences.ts';
 import { poolerChecksOf, whyUnserved } from './pooler-checks.ts';
+import { poolerDifferences, poolerValueOf } from './pooler-differences.ts';
 import type { Pool, PoolerSnapshot, PoolerStep } from './pooler-snapshot.ts';
 
 interface PoolerMemory extends CallMemory<Taken<PoolerStep>> {
@@ -65,9 +67,18 @@ function decidePooler(situation: PoolerSituation): { rule: string; move: PoolerM
 }
 
 function report(situation: PoolerSituation): PoolerMove {
-  const { pending, memory, now } = situation;
+  const { pending, memory, now, assignment, isConfigured, ini, users, differs } = situation;
   const checks = poolerChecksOf(situation, now - (memory.unservedSince ?? now), now);
-  return end('ok', undefined, { checks, pending, rest });
+  if (!isConfigured) return end('ok', undefined, { checks, pending, rest });
+  const { state, value } = assignment;
+  if (state === 'master') {
+    const keep = poolerValueOf(ini, users);
+    return end('ok', undefined, { checks, pending, rest, ...(keep !== value && { keep }) });
+  }
+  const comparison = { differences: poolerDifferences(ini, users, value), triedAt: now };
+  const compared =
+    value === '' ? [] : differenceChecks(comparison, { differs, isReadReplica: false });
+  return end('ok', undefined, { checks: [...checks, ...compared], pending, rest });
 }
 
 function endByOutcomes({ memory }: PoolerSituation): PoolerMove {

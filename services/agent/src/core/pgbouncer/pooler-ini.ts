@@ -100,6 +100,18 @@ export class PoolerIni {
     return this.settings.get('unix_socket_dir') ?? '/tmp';
   }
 
+  /** The names that clients use. `*` stands for all. */
+  get databases(): readonly string[] {
+    return this.#entries.filter(isDatabase).map(({ key }) => key);
+  }
+
+  /** Whether it may admit users that its auth_file lacks. */
+  get asksForUsers(): boolean {
+    const hasOwnUser = (entry: Entry) => isDatabase(entry) && parameterOf(entry, 'auth_user');
+    const isExternal = /^(any|pam|ldap)$/i.test(this.settings.get('auth_type') ?? '');
+    return isExternal || this.settings.has('auth_user') || this.#entries.some(hasOwnUser);
+  }
+
   /** The ports at which the databases expect the primary. */
   get serverPorts(): readonly number[] {
     const ports = this.#entries

@@ -1,6 +1,7 @@
 // What the agent sees of PgBouncer at one moment, and the steps that it can take.
 import type { Instant } from '@koi/lib/base/time';
 import type { Probe } from '../facts/snapshot.ts';
+import type { PoolerIni } from './pooler-ini.ts';
 
 /** The connections of one user to one database that follows the primary. */
 export interface Pool {
@@ -34,6 +35,11 @@ export interface PoolerSnapshot {
   /** What PgBouncer skips in them; empty: nothing. */
   readonly skipped: string;
   readonly sessionPools: readonly string[];
+  /** The files that are in force, and the users in their auth_file. */
+  readonly ini: PoolerIni;
+  readonly users: readonly string[];
+  /** The setting `differs`. */
+  readonly differs: readonly string[];
   /** What takes effect only after a restart. */
   readonly pending: readonly string[];
   /** The name of the database's service. */
