@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
+import { testAccounts } from './account-stories.ts';
 import { testData } from './data-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
@@ -16,6 +17,7 @@ import { COPIES, SqlTrial } from './sql-trial.ts';
 const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
 testData(MARIADB);
+testAccounts(MARIADB);
 
 test('an old primary takes back what nobody has confirmed, or is copied, as an empty host is', async (t) => {
   const { trial, a, b, c } = await settledTrial(t, MARIADB);

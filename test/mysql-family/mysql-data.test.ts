@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
+import { testAccounts } from './account-stories.ts';
 import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
@@ -16,6 +17,7 @@ import { COPIES, SqlTrial } from './sql-trial.ts';
 const test = skipIfMissing(anyTest.serial, MYSQL.missing);
 
 testData(MYSQL);
+testAccounts(MYSQL);
 
 test('an old primary is copied only if it has commits that nobody has confirmed', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);

@@ -226,6 +226,7 @@ export class SqlObserver {
       followers,
       running,
       deadEnds: this.#standbys.deadEnds,
+      lapsing: this.#standbys.lapsing,
     });
     return {
       server: {

@@ -34,7 +34,7 @@ export class SqlProbes {
     const { settings, accounts, agent } = this.#instance;
     const attempts = [this.#disk.refresh(diskEvery)];
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
-    if (answers) attempts.push(this.#client.refresh(loginEvery, accounts));
+    if (answers) attempts.push(this.#client.refresh(loginEvery, [...accounts.values()].join()));
     else this.#client.forget();
     for (const host of answers ? peers : []) {
       const probe =

@@ -3,6 +3,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { Check, Follower } from '../core/facts/snapshot.ts';
+import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
 import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
 import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import type { Task } from '../io/database.ts';
@@ -20,7 +21,7 @@ import {
   waitsForStandby,
 } from './server/server-look.ts';
 import { literal, Text } from './server/sql-session.ts';
-import { accountsState, setAccounts } from './steps/accounts.ts';
+import { areAccountsAsSet, setAccounts } from './steps/accounts.ts';
 import { passwordFaultOf } from './steps/check-host.ts';
 import {
   confirmerUser,
@@ -28,7 +29,13 @@ import {
   shutOutStrangers,
   suspectsIn,
 } from './steps/confirming-accounts.ts';
-import { becomeWhole, needsReconnection, reconnect, sourceOf } from './steps/follow-source.ts';
+import {
+  becomeWhole,
+  needsReconnection,
+  reconnect,
+  sourceOf,
+  wantedUser,
+} from './steps/follow-source.ts';
 import { LoggedWrites } from './steps/logged-writes.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import type { SqlServer, Work } from './steps/sql-server.ts';
@@ -38,6 +45,9 @@ import { TableWatch } from './table-watch.ts';
 /** Accounts and events are read less often, and the definition of every table rarely. */
 const detailsEvery: Duration = 4_500;
 const tablesEvery: Duration = 600_000;
+
+/** Longer than the primary keeps such a standby from joining again. */
+const refusalKeptFor: Duration = 60_000;
 
 /** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */
 const RESET_MARGIN = 1_000_000n;
@@ -52,15 +62,26 @@ export interface PrimaryFacts extends Replication {
   readonly running: Import | undefined;
   /** The accounts of hosts that follow it, but can never get all its transactions. */
   readonly deadEnds: readonly string[];
+  /** The hosts that follow it without the account with which they should confirm commits. */
+  readonly lapsing: readonly string[];
 }
 
 export class SqlUpkeep {
   readonly #server: SqlServer;
   readonly #writes: LoggedWrites;
   readonly #tableWatch: TableWatch;
-  #details = { at: Number.NEGATIVE_INFINITY, of: '', accounts: '', events: planEvents([], []) };
+  #details = {
+    at: Number.NEGATIVE_INFINITY,
+    of: '',
+    areAccountsSound: true,
+    events: planEvents([], []),
+  };
   #tables = { at: Number.NEGATIVE_INFINITY, names: [] as readonly string[] };
   #hasTemporaryTables = false;
+  #refused: { readonly lapse: Lapse | undefined; readonly why: string } = {
+    lapse: undefined,
+    why: '',
+  };
   /** Why the details could not be read. */
   #trouble: string | undefined;
   chores = new Map<string, Work>();
@@ -109,9 +130,12 @@ export class SqlUpkeep {
     const pauses = isPaused(instance, look);
     if (pauses !== isPauseNoted(instance))
       chores.set('notes-the-pause', () => notePause(instance, pauses));
-    const own = await this.#readDetails(`${settings.password} ${primary?.eventChanges}`, primary);
+    const own = await this.#readDetails(
+      `${settings.password} ${primary?.eventChanges} ${primary?.lapsing}`,
+      primary,
+    );
     if (
-      this.#details.accounts !== instance.accounts &&
+      !this.#details.areAccountsSound &&
       this.#trouble === undefined &&
       !passwordFaultOf(instance)
     )
@@ -136,6 +160,7 @@ export class SqlUpkeep {
           channel.executeError === undefined &&
           channel.receives !== 'no',
       },
+      refusal: this.#lastingRefusal(look),
       suspects: primary && suspectsIn(primary)?.users,
       shutOut: primary ? run.lines('shut-out') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
@@ -145,6 +170,22 @@ export class SqlUpkeep {
       unread: this.#trouble,
     };
     this.checks = sqlChecks(facts, now());
+  }
+
+  #lastingRefusal({ channel, isReadOnly }: Look): string | undefined {
+    const { instance } = this.#server;
+    const user = wantedUser(instance);
+    const works = !isReadOnly || (channel?.receives === 'yes' && channel.user !== 'koi');
+    if (works || user === 'koi') instance.refusal = undefined;
+    const otherwise = instance.refusal === undefined ? 'untried' : 'fails';
+    const lapse = nextLapse(
+      this.#refused.lapse,
+      works ? 'works' : otherwise,
+      refusalKeptFor,
+      now(),
+    );
+    this.#refused = { lapse, why: instance.refusal ?? this.#refused.why };
+    return hasLasted(lapse) ? this.#refused.why : undefined;
   }
 
   #missingTables({ followers, tableChanges }: PrimaryFacts): readonly string[] {
@@ -174,7 +215,11 @@ export class SqlUpkeep {
     try {
       const session = await instance.looks.get();
       const events: EventPlan = primary ? await eventPlanOf(session) : planEvents([], []);
-      this.#details = { ...this.#details, accounts: await accountsState(instance), events };
+      this.#details = {
+        ...this.#details,
+        areAccountsSound: await areAccountsAsSet(instance),
+        events,
+      };
       await this.#forgetReadmitted();
       this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
       if (

@@ -3,10 +3,13 @@ import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Follower } from '../core/facts/snapshot.ts';
+import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
+import { confirmersOfSet } from '../core/rules/confirmers.ts';
 import { now, within } from '../io/waiting.ts';
 import { binaryLogsOf } from './server/data-facts.ts';
 import type { LogPlace, Look } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
+import { confirmerUser } from './steps/confirming-accounts.ts';
 
 /** A look waits so long for hosts that have answered before. */
 const waitMax: Duration = 200;
@@ -20,11 +23,15 @@ const ageMax: Duration = 2_000;
 /** A host that has so many transactions to execute does not join: it would delay a failover. */
 const BEHIND_MAX = 1_000n;
 
+/** A host that could not confirm commits may try to join again after this time. */
+const rejoinAfter: Duration = 10_000;
+
 interface Peer {
   asking?: Promise<void> | undefined;
   /** `purged`: what the primary's binary logs lacked before the question. */
   answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
   hasFailed?: boolean;
+  lapse?: Lapse | undefined;
 }
 
 /** The bytes of the binary logs that come after a place. */
@@ -69,7 +76,21 @@ export class StandbyWatch {
       asking: undefined,
       answer: look && { look, at: now(), purged },
       hasFailed: look === undefined,
+      lapse: nextLapse(peer.lapse, this.#confirmationOf(name, look), rejoinAfter, now()),
     });
+  }
+
+  #confirmationOf(host: string, look: Look | undefined) {
+    const { assignment } = this.#instance;
+    const { inSync } = assignment;
+    const isWanted = inSync && confirmersOfSet(assignment, inSync).hosts.includes(host);
+    if (!isWanted || look?.channel?.receives !== 'yes') return 'untried';
+    return look.channel.user === confirmerUser(host) ? 'works' : 'fails';
+  }
+
+  /** The hosts that should confirm commits, and follow without doing so. */
+  get lapsing(): readonly string[] {
+    return [...this.#peers].flatMap(([host, { lapse }]) => (lapse ? [host] : []));
   }
 
   /** The accounts of connected hosts that lack transactions which no log has. MySQL checks that only at a login. */
@@ -92,7 +113,7 @@ export class StandbyWatch {
       offset: statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n,
     }));
     const { members = [], next = [] } = instance.assignment.inSync ?? {};
-    return [...this.#peers].flatMap(([host, { answer }]) => {
+    return [...this.#peers].flatMap(([host, { answer, lapse }]) => {
       const channel = answer?.look.channel;
       if (answer === undefined || channel === undefined || now() - answer.at > ageMax) return [];
       const { executed, received } = instance.progressOfPeer(answer.look, own.logged);
@@ -105,7 +126,7 @@ export class StandbyWatch {
       const isConnected =
         channel.receives === 'yes' || (channel.receives === 'connecting' && next.includes(host));
       const works = isConnected && channel.executeError === undefined && answer.look.isReadOnly;
-      if (this.#isInDeadEnd({ answer })) return [];
+      if (this.#isInDeadEnd({ answer }) || hasLasted(lapse)) return [];
       if (!works || !instance.contains(own.logged, received, own.writer)) return [];
       const keepsUp =
         members.includes(host) || (channel.executes && flushed - replayed < BEHIND_MAX);

@@ -13,6 +13,8 @@ export interface SqlFacts {
   readonly filters: readonly string[];
   /** Of a standby: why it has stopped executing what it receives, and whether somebody has ordered that. */
   readonly applier: { readonly error: string | undefined; readonly isStopped: boolean } | undefined;
+  /** Of a standby: why the primary refuses the account with which it confirms commits. */
+  readonly refusal: string | undefined;
   /** Of a primary: the accounts of foreign replicas, if one of them confirms commits. */
   readonly suspects: readonly string[] | undefined;
   /** The accounts that koi has shut out for that reason. */
@@ -107,6 +109,14 @@ const SQL_CHECKS: readonly SqlCheck[] = [
     name: 'executes',
     result: 'failed',
     failure: ({ applier }) => applier?.error && `it cannot execute a transaction: ${applier.error}`,
+  },
+  {
+    name: 'confirms',
+    result: 'failed',
+    failure: ({ refusal }) =>
+      refusal &&
+      `it confirms no commit, since the primary refuses its account: ${refusal}. ` +
+        "koi restores that account for the host '%': drop any other of that name",
   },
   {
     name: 'sql-thread-runs',

@@ -27,6 +27,8 @@ export interface Dialect {
   readonly unlogged: readonly string[];
   /** The rights of the account with which hosts look at each other. */
   readonly peerRights: string;
+  /** Has the password, the lock, the limits and the global rights of each account. */
+  readonly accountTable: string;
   /** Creates an account, or gives it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
@@ -53,8 +55,10 @@ export const MARIADB: Dialect = {
     "update performance_schema.threads set instrumented = 'NO' where processlist_id = connection_id()",
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
+  accountTable: 'mysql.global_priv',
   account: (name, password, rights) => [
     settingPassword(name, `grant ${rights} on *.* to ${name} identified by ${literal(password)}`),
+    `alter user ${name} password expire never account unlock`,
   ],
 };
 
@@ -74,6 +78,7 @@ export const MYSQL: Dialect = {
   // MySQL removes passwords from the statements that it logs.
   unlogged: ['set sql_log_bin = 0, max_execution_time = 0'],
   peerRights: 'replication slave, replication client, process, backup_admin',
+  accountTable: 'mysql.user',
   account: (name, password, rights) => [
     settingPassword(name, `create user if not exists ${name} identified by ${literal(password)}`),
     settingPassword(

@@ -84,8 +84,10 @@ export class SqlInstance {
   confirmers: Confirmers | undefined;
   /** The most transactions that any server has been seen to have. */
   highest = 0n;
-  /** The password and the accounts as they were when koi last set them. */
-  accounts = '';
+  /** By name: the state of each account when koi last set it. */
+  readonly accounts = new Map<string, string>();
+  /** Of a standby: why the primary has refused the account with which it confirms commits, at the last attempt. */
+  refusal: string | undefined;
   readonly #peers = new Map<string, KeptSession>();
   readonly #hasTls = new Map<string, boolean>();
   #process: number | undefined;

@@ -20,14 +20,22 @@ export const ERRORS = {
   hostBlocked: 1129,
   hostNotAdmitted: 1130,
   noSuchTable: 1146,
+  tooManyOfUser: 1203,
+  limitOfAccount: 1226,
   lacksRight: 1227,
   /** To hide that a user does not exist, MySQL may blame a plugin. */
   noSuchPlugin: 1524,
   deniedWithoutPassword: 1698,
+  mustChangePassword: 1820,
+  passwordExpired: 1862,
   noSuchQuery: 1957,
   offline: 3032,
+  lockedInMysql: 3118,
   needsTls: 3159,
   sendsAnotherCopy: 3634,
+  blockedInMysql: 3955,
+  blockedInMariadb: 4150,
+  lockedInMariadb: 4151,
 } as const;
 
 const REFUSALS: readonly number[] = [
@@ -40,6 +48,14 @@ const REFUSALS: readonly number[] = [
   ERRORS.deniedWithoutPassword,
   ERRORS.offline,
   ERRORS.needsTls,
+  ERRORS.tooManyOfUser,
+  ERRORS.limitOfAccount,
+  ERRORS.mustChangePassword,
+  ERRORS.passwordExpired,
+  ERRORS.lockedInMysql,
+  ERRORS.blockedInMysql,
+  ERRORS.blockedInMariadb,
+  ERRORS.lockedInMariadb,
 ];
 
 const answerMax: Duration = 5_000;

@@ -1,9 +1,10 @@
 // koi's accounts on this host's server. Each host keeps its own: a statement that is replicated would wait for a
 // standby.
+import * as v from 'valibot';
 import type { Task } from '../../io/database.ts';
 import { type Account, accountsOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
-import { literal, type Statement } from '../server/sql-session.ts';
+import { literal, type Statement, Text } from '../server/sql-session.ts';
 import type { SqlServer } from './sql-server.ts';
 
 /** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
@@ -31,13 +32,38 @@ export function confirmerStatements(
   { dialect, settings }: SqlInstance,
   user: string,
 ): readonly Statement[] {
-  return dialect.account(accountName({ user, host: '%' }), settings.password, 'replication slave');
+  const name = accountName({ user, host: '%' });
+  return [
+    ...dialect.account(name, settings.password, 'replication slave'),
+    `alter user ${name} require none with max_queries_per_hour 0 max_connections_per_hour 0 max_user_connections 0`,
+  ];
 }
 
-/** It changes with the password in its file, and if somebody changes or removes an account. */
-export async function accountsState(instance: SqlInstance): Promise<string> {
-  const accounts = await accountsOf(await instance.looks.get(), `user = 'koi' or ${LOCKS_OUT}`);
-  return JSON.stringify([instance.settings.password, accounts]);
+/** By name. A state changes with the password in its file, and with anything that somebody does to the account. */
+async function accountStates({ looks, dialect, settings }: SqlInstance) {
+  const query = `select * from ${dialect.accountTable}
+    where user = 'koi' or ${CONFIRMER_ACCOUNTS} or ${LOCKS_OUT}`;
+  const rows = await (await looks.get()).rows(query, v.looseObject({ User: Text, Host: Text }));
+  return new Map(
+    rows.map((row) => [`${row.User}@${row.Host}`, JSON.stringify([settings.password, row])]),
+  );
+}
+
+/** koi has just set the accounts of these users, or all. */
+export async function noteAccounts(
+  instance: SqlInstance,
+  users?: readonly string[],
+): Promise<void> {
+  for (const [name, state] of await accountStates(instance))
+    if (users?.some((user) => name === `${user}@%`) ?? true) instance.accounts.set(name, state);
+}
+
+export async function areAccountsAsSet(instance: SqlInstance): Promise<boolean> {
+  const states = await accountStates(instance);
+  return (
+    ['koi@localhost', 'koi@%'].every((name) => states.has(name)) &&
+    [...states].every(([name, state]) => instance.accounts.get(name) === state)
+  );
 }
 
 export async function setAccounts(server: SqlServer, task: Task): Promise<void> {
@@ -63,5 +89,5 @@ export async function setAccounts(server: SqlServer, task: Task): Promise<void> 
         : []),
     ]);
   });
-  instance.accounts = await accountsState(instance);
+  await noteAccounts(instance);
 }

@@ -14,7 +14,13 @@ import {
   variablesOf,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
-import { accountName, CONFIRMER_ACCOUNTS, confirmerStatements, dropStatement } from './accounts.ts';
+import {
+  accountName,
+  CONFIRMER_ACCOUNTS,
+  confirmerStatements,
+  dropStatement,
+  noteAccounts,
+} from './accounts.ts';
 
 /** A replica that connects or leaves is not counted everywhere at once. */
 const settlesWithin: Duration = 100;
@@ -67,6 +73,7 @@ export async function admitConfirmers(
     ...[...missing, ...others].map((user) => dropStatement({ user, host: '%' })),
     ...missing.flatMap((user) => confirmerStatements(instance, user)),
   ]);
+  if (missing.length > 0) await noteAccounts(instance, missing);
   if (others.size === 0) return;
   // Some of them may be logging in.
   for (const { id, user } of await connected())

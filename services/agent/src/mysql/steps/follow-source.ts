@@ -38,7 +38,7 @@ export function sourceOf(
 }
 
 /** The account with which this host shall follow the master. */
-function wantedUser({ assignment }: SqlInstance): string {
+export function wantedUser({ assignment }: SqlInstance): string {
   const { inSync, master, host } = assignment;
   const confirms =
     inSync !== undefined && confirmersOfSet(assignment, inSync, master?.name).hosts.includes(host);
@@ -165,12 +165,14 @@ export function needsReconnection(instance: SqlInstance, look: Look, confirms: b
 
 /** Undefined if the primary does not let this host in. It creates the account of a confirmer a moment later. */
 async function admittedUser(instance: SqlInstance, host: string): Promise<string | undefined> {
+  instance.refusal = undefined;
   for (const user of new Set([wantedUser(instance), 'koi'])) {
     try {
       (await instance.openPeer(host, user)).close();
       return user;
     } catch (error) {
       if (!(error instanceof Refusal)) return undefined;
+      if (user !== 'koi') instance.refusal = messageOf(error.cause ?? error);
     }
   }
   return undefined;

@@ -1,0 +1,43 @@
+// What administrators and audits do to koi's accounts. These tests use the shared cluster.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import type { Host } from '../agents/replicated-trial.ts';
+import type { ServerKind } from './server-kind.ts';
+import { settledTrial } from './shared-sql-trial.ts';
+import type { SqlTrial } from './sql-trial.ts';
+
+/** Changes a standby's account on the primary alone, and makes the standby log in again. */
+function changeAccount(trial: SqlTrial, primary: Host, standby: Host, statement: string): void {
+  const ids = `select id from information_schema.processlist where user = 'koi-${standby}'`;
+  const id = trial.sql(primary, `${ids} order by id desc limit 1`);
+  trial.sql(primary, `set sql_log_bin = 0; ${statement}; kill ${id}`);
+}
+
+export function testAccounts(kind: ServerKind): void {
+  const test = skipIfMissing(anyTest.serial, kind.missing);
+
+  test("koi restores a standby's account after a new password, a lock and a revoked right", async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    changeAccount(trial, a, b, `alter user 'koi-${b}' identified by 'another' account lock`);
+    changeAccount(trial, a, c, `revoke replication slave on *.* from 'koi-${c}'`);
+    await trial.untilFollowed();
+    trial.write(a, 'confirmed');
+    t.is(trial.rows(a), 'confirmed');
+  });
+
+  if (kind.agent !== 'mariadb') return;
+
+  test('a standby that cannot confirm leaves the hosts in sync, and says why', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const rival = `'koi-${b}'@'${trial.network.addressOf(b)}'`;
+    changeAccount(trial, a, b, `create user ${rival} identified by 'another'`);
+    await trial.until('it has left', () => trial.leader.set?.members.includes(b) === false);
+    t.regex(
+      await trial.untilCheck(b, 'confirms', 'failed', [a, b]),
+      /Access denied for user 'koi-/,
+    );
+    trial.sql(a, `set sql_log_bin = 0; drop user ${rival}`);
+    await trial.untilFollowed();
+    await trial.untilCheck(b, 'confirms', 'passed');
+  });
+}
