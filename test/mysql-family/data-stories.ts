@@ -200,6 +200,46 @@ export function testData(kind: ServerKind): void {
     trial.master = '';
   });
 
+  test('a replica is not taken over if only its relay log has a transaction', async (t) => {
+    const trial = await SqlTrial.openFor(t, kind);
+    const isMariadb = kind.agent === 'mariadb';
+    const gtids = isMariadb ? 'log_bin\nlog_slave_updates' : 'gtid_mode = ON\nenforce_gtid_consistency = ON';
+    for (const [index, host] of HOSTS.entries())
+      trial.configure(host, `${gtids}\nserver_id = ${index + 1}\nbind-address = *`);
+    const ends = await Promise.all(HOSTS.map((host) => trial.startByHand(host)));
+    trial.sql(
+      'c',
+      "create user copier identified by 'copier'; grant replication slave on *.* to copier",
+    );
+    const { source, replica } = kind;
+    const login = `${source}_host = '${trial.network.addressOf('c')}', ${source}_user = 'copier',
+      ${source}_password = 'copier'`;
+    const change = isMariadb
+      ? `change master to ${login}, master_use_gtid = slave_pos`
+      : `change replication source to ${login}, source_auto_position = 1, source_ssl = 1`;
+    for (const host of ['a', 'b'] as const) {
+      trial.sql(host, `${change}; start ${replica}`);
+      await trial.untilAnswer(host, 'show grants for copier', /REPLICATION SLAVE/);
+    }
+    // An administrator makes a the primary, although b has received more from the old one.
+    trial.sql('a', `stop ${replica}; reset ${replica} all`);
+    trial.sql('b', `stop ${replica} sql_thread`);
+    trial.sql('c', 'create database last_words');
+    const data = join(trial.files.folder, 'b/data');
+    const hasIt = () =>
+      readdirSync(data).some(
+        (name) =>
+          /relay.*\.\d+$/.test(name) &&
+          readFileSync(join(data, name), 'latin1').includes('last_words'),
+      );
+    await trial.until('b has received it', hasIt, []);
+    await Promise.all(ends.map((end) => end()));
+    trial.mustPromote('a');
+    for (const _ of ['first', 'again'])
+      t.regex(trial.run('b', 'start').said, /has received changes that a does not have/);
+    t.true(hasIt());
+  });
+
   test('a file that only root can read prevents a takeover, but not a later start', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     const main = join(trial.files.folder, 'a/my.cnf');

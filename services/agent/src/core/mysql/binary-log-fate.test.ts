@@ -18,7 +18,10 @@ for (const [title, logged, applied, adoption] of [
 ] as const) {
   test(`a MariaDB replica that ${title}: ${adoption.kind}`, (t) => {
     const primary = { logged: '0-1-9', writer: '1' };
-    t.deepEqual(adoptionOf(MARIADB_GTIDS, { logged, applied }, primary), adoption);
+    t.deepEqual(
+      adoptionOf(MARIADB_GTIDS, { logged, applied }, { received: '' }, primary),
+      adoption,
+    );
   });
 }
 
@@ -33,7 +36,27 @@ for (const [title, logged, adoption] of [
 ] as const) {
   test(`a MySQL replica that ${title}: ${adoption.kind}`, (t) => {
     const primary = { logged: `${ONE}:1-9`, writer: ONE };
-    t.deepEqual(adoptionOf(MYSQL_GTIDS, { logged, applied: '' }, primary), adoption);
+    t.deepEqual(
+      adoptionOf(MYSQL_GTIDS, { logged, applied: '' }, { received: '' }, primary),
+      adoption,
+    );
+  });
+}
+
+for (const [title, gtids, relayLog, kind] of [
+  ['has what the primary has', MARIADB_GTIDS, { received: '0-1-9' }, 'adopt'],
+  ['has more', MARIADB_GTIDS, { received: '0-1-10' }, 'has-received-more'],
+  ["has a dead primary's transaction", MARIADB_GTIDS, { received: '0-2-6' }, 'has-received-more'],
+  ['has a part of the set', MYSQL_GTIDS, { received: `${ONE}:4-9` }, 'adopt'],
+  ['has what the primary has lost', MYSQL_GTIDS, { received: `${ONE}:10` }, 'has-received-more'],
+  ['is unreadable, but executed', MYSQL_GTIDS, { unread: 'damaged', isExecuted: true }, 'adopt'],
+  ['is unreadable', MYSQL_GTIDS, { unread: 'damaged', isExecuted: false }, 'unread'],
+] as const) {
+  test(`a replica whose relay log ${title}: ${kind}`, (t) => {
+    const [executed, logged, writer] =
+      gtids === MYSQL_GTIDS ? [`${ONE}:1-5`, `${ONE}:1-9`, ONE] : ['0-1-5', '0-1-9', '1'];
+    const replica = { logged: executed, applied: '' };
+    t.is(adoptionOf(gtids, replica, relayLog, { logged, writer }).kind, kind);
   });
 }
 

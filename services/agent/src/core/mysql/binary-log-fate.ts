@@ -5,13 +5,31 @@ import { MARIADB_GTIDS } from './mariadb-gtids.ts';
 export type Adoption =
   | { readonly kind: 'adopt' }
   | { readonly kind: 'no-gtids' }
-  | { readonly kind: 'ahead'; readonly lacked: string };
+  | { readonly kind: 'ahead'; readonly lacked: string }
+  | { readonly kind: 'has-received-more'; readonly received: string }
+  | { readonly kind: 'unread'; readonly why: string };
+
+/** What a replica's relay log has. If koi cannot read it, only the server can tell that it has executed all. */
+export type RelayLogContents =
+  | { readonly received: string }
+  | { readonly unread: string; readonly isExecuted: boolean };
 
 /** A replica that was made without koi loses its relay log, and in MariaDB its binary log. */
-export function adoptionOf(gtids: GtidForm, replica: OwnLists, primary: PrimaryList): Adoption {
+export function adoptionOf(
+  gtids: GtidForm,
+  replica: OwnLists,
+  relayLog: RelayLogContents,
+  primary: PrimaryList,
+): Adoption {
   if (gtids.merge([replica.logged, replica.applied]) === '') return { kind: 'no-gtids' };
   const lacked = gtids.lackedBy(replica, primary);
-  return lacked === '' ? { kind: 'adopt' } : { kind: 'ahead', lacked };
+  if (lacked !== '') return { kind: 'ahead', lacked };
+  if ('unread' in relayLog)
+    return relayLog.isExecuted ? { kind: 'adopt' } : { kind: 'unread', why: relayLog.unread };
+  // The primary's own transactions count too: it may have lost them in a crash.
+  return gtids.contains(primary.logged, relayLog.received, 'nobody')
+    ? { kind: 'adopt' }
+    : { kind: 'has-received-more', received: relayLog.received };
 }
 
 /**

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import type { Gtid } from '../../core/mysql/mariadb-gtids.ts';
+import { type Gtid, gtidText } from '../../core/mysql/mariadb-gtids.ts';
 
 const MAGIC = 0xfe_62_69_6e;
 const HEADER_BYTES = 19;
@@ -13,7 +13,9 @@ const CHUNK_BYTES = 256 * 1024;
 const QUERY = 2;
 const COMMIT = 16;
 const MYSQL_GTID = 33;
+const MYSQL_NO_GTID = 34;
 const XA_PREPARE = 38;
+const MYSQL_TAGGED_GTID = 42;
 const MARIADB_GTID = 162;
 const ENCRYPTION = 164;
 const COMPRESSED_QUERY = 165;
@@ -89,6 +91,25 @@ function gtidIn({ type, writer, body }: LogEvent): Gtid | undefined {
   if (type === MARIADB_GTID)
     return { domain: body.readUInt32LE(8), writer, number: body.readBigUInt64LE(0) };
   return type === MYSQL_GTID ? { domain: 0, writer, number: body.readBigUInt64LE(17) } : undefined;
+}
+
+/** The GTID of each transaction that begins in these files, as a list has it. Rejects with `Unreadable`. */
+export async function* gtidsIn(files: readonly string[]): AsyncGenerator<string> {
+  for (const file of files) {
+    for await (const event of eventsIn(file)) {
+      if (event.type === MYSQL_TAGGED_GTID) throw new Unreadable(`${file} has GTIDs with tags`);
+      if (event.type === MYSQL_NO_GTID)
+        throw new Unreadable(`${file} has transactions without GTIDs`);
+      const gtid = gtidIn(event);
+      if (gtid === undefined) continue;
+      if (event.type === MARIADB_GTID) yield gtidText(gtid);
+      else yield `${uuidIn(event.body.subarray(1, 17))}:${gtid.number}`;
+    }
+  }
+}
+
+function uuidIn(bytes: Buffer): string {
+  return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
 /** Only complete ones. Rejects with `Unreadable` when it gets to a part that it cannot read. */

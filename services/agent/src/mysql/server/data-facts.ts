@@ -54,18 +54,31 @@ export function relayLogGapOf(instance: SqlInstance, look: Look): string | undef
   return relayLogGap({ index, files, place: look.channel?.relayPlace });
 }
 
-/** Whether the server has followed another one when it last ran. */
-export function wasReplica(instance: SqlInstance): boolean {
-  if (instance.data === '') return false;
-  const { relayLog, relayIndex, sourceFile } = instance.places;
-  if (instance.dialect.name === 'MariaDB')
-    return Boolean(textOf(resolve(instance.data, sourceFile)));
-  // Only a running MySQL can read its source. But without one, it has at most one relay log.
-  const indexes = [
+function configuredRelayIndexes({
+  places: { relayLog, relayIndex },
+}: SqlInstance): readonly string[] {
+  return [
     ...(relayIndex === '' ? [] : [relayIndex]),
     `${relayLog}.index`,
     `${relayLog.replace(/\.[^./]*$/, '')}.index`,
     OWN_RELAY_INDEX,
   ];
+}
+
+/** The relay logs of a server that has run without koi. Their default name depends on the host's name at that time. */
+export function earlierRelayLogsOf(instance: SqlInstance): readonly string[] {
+  const found = namesIn(instance.data).filter((name) => /-relay-bin\.index$/.test(name));
+  const indexes = [...configuredRelayIndexes(instance), ...found];
+  const files = new Set(indexes.flatMap((index) => filesInIndex(instance, index)));
+  return [...files].filter((file) => existsSync(file));
+}
+
+/** Whether the server has followed another one when it last ran. */
+export function wasReplica(instance: SqlInstance): boolean {
+  if (instance.data === '') return false;
+  if (instance.dialect.name === 'MariaDB')
+    return Boolean(textOf(resolve(instance.data, instance.places.sourceFile)));
+  // Only a running MySQL can read its source. But without one, it has at most one relay log.
+  const indexes = configuredRelayIndexes(instance);
   return new Set(indexes.flatMap((index) => filesInIndex(instance, index))).size > 1;
 }

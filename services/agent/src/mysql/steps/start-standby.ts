@@ -1,19 +1,30 @@
 // Starts the server with the cluster's data, or with those of a replica that was made without koi.
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
-import { adoptionOf, mayTakeBack } from '../../core/mysql/binary-log-fate.ts';
+import {
+  adoptionOf,
+  mayTakeBack,
+  type RelayLogContents,
+} from '../../core/mysql/binary-log-fate.ts';
 import { newRole } from '../../core/mysql/role-text.ts';
 import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
-import { pause } from '../../io/waiting.ts';
+import { NoAnswer, pause, within } from '../../io/waiting.ts';
+import { gtidsIn, Unreadable } from '../server/binary-log.ts';
+import { earlierRelayLogsOf } from '../server/data-facts.ts';
 import { isPauseNoted } from '../server/replay-pause.ts';
+import type { Look } from '../server/server-look.ts';
+import type { SqlInstance } from '../server/sql-instance.ts';
 import { askPrimary } from './ask-primary.ts';
-import { stopServer } from './end-server.ts';
+import { stopServer, waitPatiently } from './end-server.ts';
 import { launchServer } from './launch-server.ts';
 import { awaitExecution } from './relay-log.ts';
 import type { SqlServer } from './sql-server.ts';
 
 /** A longer relay log is executed while the server stands by. */
 const executionMax: Duration = 2_000;
+
+const GTIDS_AT_ONCE = 1_000;
 
 export async function startStandby(server: SqlServer, task: Task): Promise<void> {
   const { instance } = server;
@@ -40,20 +51,64 @@ export async function startStandby(server: SqlServer, task: Task): Promise<void>
   if (!isReplica) await awaitExecution(instance, executionMax, task);
 }
 
+/** Under koi the relay log has another name, so the server does not tell what the earlier one has. */
+async function readRelayLog(
+  instance: SqlInstance,
+  { channel }: Look,
+  signal: AbortSignal,
+): Promise<RelayLogContents> {
+  const { gtids } = instance.dialect;
+  let lists = [channel?.retrieved ?? ''];
+  try {
+    for await (const gtid of gtidsIn(earlierRelayLogsOf(instance))) {
+      signal.throwIfAborted();
+      if (lists.push(gtid) > GTIDS_AT_ONCE) lists = [gtids.merge(lists)];
+    }
+  } catch (error) {
+    if (!(error instanceof Unreadable)) throw error;
+    const isExecuted =
+      Boolean(channel?.readTo.file) && deepEqual(channel?.readTo, channel?.executedTo);
+    return { unread: error.message, isExecuted };
+  }
+  return { received: gtids.merge(lists) };
+}
+
 /** Why the replica cannot continue under koi. */
 async function objectionTo(server: SqlServer, task: Task): Promise<string | undefined> {
   const { instance } = server;
   const { data, assignment, dialect } = instance;
   const look = await instance.look();
+  const reading = readRelayLog(instance, look, task.signal);
+  // A long relay log needs more time than a start has.
+  const isRead = () =>
+    within(10, reading).then(
+      () => true,
+      (error) => !(error instanceof NoAnswer),
+    );
+  await waitPatiently(instance, isRead, task);
+  const relayLog = await reading;
   const { primary, detail } = await askPrimary(instance, 0, task);
   if (primary === undefined)
     return `koi cannot compare ${data} with the primary yet: ${detail ?? 'it is read-only'}`;
   const remedy = 'move its data away to get a copy';
-  const adoption = adoptionOf(dialect.gtids, look, primary);
-  if (adoption.kind === 'adopt') return undefined;
-  if (adoption.kind === 'no-gtids') return `the replica in ${data} has no GTIDs: ${remedy}`;
-  const { lacked } = adoption;
-  return `the replica in ${data} has changes that ${assignment.master?.name} does not have (${lacked}): ${remedy}`;
+  const adoption = adoptionOf(dialect.gtids, look, relayLog, primary);
+  const [replica, master] = [`the replica in ${data}`, assignment.master?.name];
+  const execute = 'Start it without koi, and let it execute its relay log';
+  switch (adoption.kind) {
+    case 'adopt':
+      return undefined;
+    case 'no-gtids':
+      return `${replica} has no GTIDs: ${remedy}`;
+    case 'ahead':
+      return `${replica} has changes that ${master} does not have (${adoption.lacked}): ${remedy}`;
+    case 'has-received-more':
+      return (
+        `${replica} has received changes that ${master} does not have (among ${adoption.received}): ` +
+        `save them from its relay log, and ${remedy}`
+      );
+    case 'unread':
+      return `koi cannot tell what ${replica} has received: ${adoption.why}. ${execute}, or ${remedy}`;
+  }
 }
 
 export async function takeOverReplica(server: SqlServer, task: Task): Promise<void> {
