@@ -72,10 +72,10 @@ export function testActs(kind: ServerKind): void {
     for (const host of HOSTS) trial.enter(host);
   });
 
-  test('A5: a lease that ends while a promotion changes accounts keeps the server read-only', async (t) => {
+  test('A5: a lease that ends in the middle of a promotion keeps the server read-only', async (t) => {
     const [primary, standby] = await trial.untilFollowed();
     t.is(trial.run(primary, 'demote', { KOI_REASON: 'planned' }).code, 0);
-    const isBefore = `select count(*) = 0 from mysql.user where user = 'koi-${primary}'`;
+    const isBefore = `select @@rpl_semi_sync_${kind.source}_enabled = 0`;
     const { said } = trial.promote(standby, { KOI_LEASE: leaseWhile(t, standby, isBefore) });
     t.regex(said, /its lease has ended/);
     t.is(trial.sql(standby, 'select @@read_only'), '1');

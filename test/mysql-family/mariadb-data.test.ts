@@ -13,11 +13,13 @@ import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
 import { PASSWORD } from './sql-files.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
+import { testTakeovers } from './takeover-stories.ts';
 
 const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
 testData(MARIADB);
 testAccounts(MARIADB);
+testTakeovers(MARIADB);
 
 test('an old primary takes back what nobody has confirmed, or is copied, as an empty host is', async (t) => {
   const { trial, a, b, c } = await settledTrial(t, MARIADB);

@@ -13,11 +13,13 @@ import { testData } from './data-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
 import { COPIES, SqlTrial } from './sql-trial.ts';
+import { testTakeovers } from './takeover-stories.ts';
 
 const test = skipIfMissing(anyTest.serial, MYSQL.missing);
 
 testData(MYSQL);
 testAccounts(MYSQL);
+testTakeovers(MYSQL);
 
 test('an old primary is copied only if it has commits that nobody has confirmed', async (t) => {
   const trial = await SqlTrial.openFor(t, MYSQL);

@@ -24,6 +24,7 @@ import { tellErrors } from './steps/launch-server.ts';
 import { MariadbServer } from './steps/mariadb-server.ts';
 import { MysqlServer } from './steps/mysql-server.ts';
 import { checkReplaceable, layoutOf } from './steps/replace-data.ts';
+import { withRightOfWay } from './steps/right-of-way.ts';
 import type { SqlServer } from './steps/sql-server.ts';
 import { startStandby, takeOverReplica } from './steps/start-standby.ts';
 
@@ -99,7 +100,9 @@ class SqlDatabase implements Database {
       return findings;
     }
     if (step.kind === 'catch-up') {
-      const detail = await catchUp(this.#assigned.server, step.host, task);
+      const detail = await withRightOfWay(instance, task, () =>
+        catchUp(this.#assigned.server, step.host, task),
+      );
       return detail === undefined ? undefined : { detail };
     }
     // A statement may be waiting for a lock, and would change something later (A5).
@@ -141,9 +144,9 @@ class SqlDatabase implements Database {
       case 'flush':
         return (await instance.look()).isReadOnly ? undefined : await observer.upkeep.noteEvents();
       case 'follow':
-        return await follow(server, step.source, task);
+        return await withRightOfWay(instance, task, () => follow(server, step.source, task));
       case 'fetch':
-        return await fetchFrom(server, step.host, task);
+        return await withRightOfWay(instance, task, () => fetchFrom(server, step.host, task));
       case 'forget-copies':
         return instance.run.remove('copies');
       case 'set-confirmers':

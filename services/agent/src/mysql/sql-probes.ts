@@ -1,4 +1,5 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+import { dirname, resolve } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
 import { probeDisks } from '../io/disk-probe.ts';
@@ -9,6 +10,11 @@ import type { SqlInstance } from './server/sql-instance.ts';
 const diskEvery: Duration = 5_000;
 const loginEvery: Duration = 10_000;
 
+/** A promotion writes to both. */
+function directoriesOf({ data, places }: SqlInstance): readonly string[] {
+  return places.binaryLog.includes('/') ? [data, dirname(resolve(data, places.binaryLog))] : [data];
+}
+
 export class SqlProbes {
   readonly #instance: SqlInstance;
   readonly #disk: RepeatedProbe;
@@ -18,7 +24,7 @@ export class SqlProbes {
   constructor(instance: SqlInstance) {
     const wake = () => instance.agent.wake();
     this.#instance = instance;
-    this.#disk = new RepeatedProbe(() => probeDisks([instance.data], 'koi.probe'), wake);
+    this.#disk = new RepeatedProbe(() => probeDisks(directoriesOf(instance), 'koi.probe'), wake);
     this.#client = new RepeatedProbe(async () => (await instance.openLocal()).close(), wake);
   }
 

@@ -8,6 +8,7 @@ import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
 import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import type { Task } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
+import { AccountRehearsal } from './account-rehearsal.ts';
 import type { Import } from './import-watch.ts';
 import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
 import {
@@ -70,6 +71,7 @@ export class SqlUpkeep {
   readonly #server: SqlServer;
   readonly #writes: LoggedWrites;
   readonly #tableWatch: TableWatch;
+  readonly #rehearsal: AccountRehearsal;
   #details = {
     at: Number.NEGATIVE_INFINITY,
     of: '',
@@ -91,6 +93,7 @@ export class SqlUpkeep {
     this.#server = server;
     this.#writes = new LoggedWrites(server.instance);
     this.#tableWatch = new TableWatch(server.instance);
+    this.#rehearsal = new AccountRehearsal(server);
   }
 
   /** The next comparison reads everything. */
@@ -145,6 +148,12 @@ export class SqlUpkeep {
       : this.#choresOfStandby(look, values.get(confirms));
     this.chores = new Map([...chores, ...ofRole, ...own]);
     if (primary === undefined) this.#tableWatch.forget();
+    else this.#rehearsal.forget();
+    // While the accounts cannot be read, a check says so.
+    const mayRehearse =
+      primary === undefined && this.#trouble === undefined && !passwordFaultOf(instance);
+    const rehearse = mayRehearse ? await this.#rehearsal.dueWork() : undefined;
+    if (rehearse !== undefined) this.chores.set('prepares-accounts', rehearse);
     const { channel } = look;
     const facts = {
       passwordFault: passwordFaultOf(instance),

@@ -46,7 +46,7 @@ function ifAny(names: readonly string[], text: (names: string) => string): strin
 
 const NO_CONFIRMATIONS = 'Turn semi-synchronous replication off on that replica';
 
-const SQL_CHECKS: readonly SqlCheck[] = [
+export const SQL_CHECKS: readonly SqlCheck[] = [
   { name: 'has-password', result: 'failed', failure: ({ passwordFault }) => passwordFault },
   {
     name: 'is-online',

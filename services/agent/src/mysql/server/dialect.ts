@@ -2,6 +2,7 @@
 import type { GtidForm } from '../../core/mysql/gtid-form.ts';
 import { MARIADB_GTIDS } from '../../core/mysql/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../../core/mysql/mysql-gtids.ts';
+import { nativeHash, sha2Hash } from './password-hashes.ts';
 import { literal, type Statement } from './sql-session.ts';
 
 export interface Dialect {
@@ -37,6 +38,19 @@ function settingPassword(name: string, secret: string): Statement {
   return { purpose: `set the password of ${name}`, secret };
 }
 
+/** With rules for passwords, MariaDB refuses a hash by default. As one statement, this also ends if the agent dies. */
+function admittingHashes(statement: string): string {
+  const restore = 'set global strict_password_validation = was';
+  return [
+    'begin not atomic declare was int default @@global.strict_password_validation',
+    `declare exit handler for sqlexception begin ${restore}; resignal; end`,
+    'set global strict_password_validation = 0',
+    statement,
+    restore,
+    'end',
+  ].join('; ');
+}
+
 export const MARIADB: Dialect = {
   name: 'MariaDB',
   program: 'mariadbd',
@@ -57,7 +71,12 @@ export const MARIADB: Dialect = {
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   accountTable: 'mysql.global_priv',
   account: (name, password, rights) => [
-    settingPassword(name, `grant ${rights} on *.* to ${name} identified by ${literal(password)}`),
+    settingPassword(
+      name,
+      admittingHashes(
+        `grant ${rights} on *.* to ${name} identified via mysql_native_password using '${nativeHash(password)}'`,
+      ),
+    ),
     `alter user ${name} password expire never account unlock`,
   ],
 };
@@ -79,13 +98,13 @@ export const MYSQL: Dialect = {
   unlogged: ['set sql_log_bin = 0, max_execution_time = 0'],
   peerRights: 'replication slave, replication client, process, backup_admin',
   accountTable: 'mysql.user',
-  account: (name, password, rights) => [
-    settingPassword(name, `create user if not exists ${name} identified by ${literal(password)}`),
-    settingPassword(
-      name,
-      `alter user ${name} identified by ${literal(password)}
-      password expire never password history 0 password reuse interval 0 day account unlock`,
-    ),
-    `grant ${rights} on *.* to ${name}`,
-  ],
+  account: (name, password, rights) => {
+    const account = `${name} identified with caching_sha2_password as ${literal(sha2Hash(password))}`;
+    const lasting = 'password expire never password history 0 password reuse interval 0 day';
+    return [
+      settingPassword(name, `create user if not exists ${account}`),
+      settingPassword(name, `alter user ${account} ${lasting} account unlock`),
+      `grant ${rights} on *.* to ${name}`,
+    ];
+  },
 };

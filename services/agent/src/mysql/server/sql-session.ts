@@ -21,6 +21,7 @@ export const ERRORS = {
   hostNotAdmitted: 1130,
   noSuchTable: 1146,
   tooManyOfUser: 1203,
+  lockTimeout: 1205,
   limitOfAccount: 1226,
   lacksRight: 1227,
   /** To hide that a user does not exist, MySQL may blame a plugin. */
@@ -36,6 +37,7 @@ export const ERRORS = {
   blockedInMysql: 3955,
   blockedInMariadb: 4150,
   lockedInMariadb: 4151,
+  lockedForBackup: 3857,
 } as const;
 
 const REFUSALS: readonly number[] = [

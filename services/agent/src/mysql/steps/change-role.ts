@@ -12,9 +12,10 @@ import { wasReplica } from '../server/data-facts.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
-import { admitConfirmers, setWaiting } from './confirming-accounts.ts';
+import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confirming-accounts.ts';
 import { launchServer } from './launch-server.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
+import { withRightOfWay } from './right-of-way.ts';
 import type { SqlServer } from './sql-server.ts';
 
 async function checkLease(task: Task): Promise<void> {
@@ -31,6 +32,22 @@ export async function allowWrites(instance: SqlInstance, task: Task): Promise<vo
   instance.run.write('writable', `${instance.assignment.epoch}`);
 }
 
+/** The accounts are there already, unless the hosts in sync have just changed. Only a spare one endangers data. */
+async function correctAccounts(
+  server: SqlServer,
+  hosts: readonly string[],
+  task: Task,
+): Promise<void> {
+  const { instance } = server;
+  if (hosts.length === 0 || (await admitsExactly(instance, hosts))) return;
+  await server.withAccounts(async () => {
+    await dismissOthers(instance, hosts);
+    await admitMissing(instance, hosts).catch((error) =>
+      task.say(`creates the accounts of its standbys later: ${messageOf(error)}`),
+    );
+  });
+}
+
 /** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
 async function becomePrimary(
   server: SqlServer,
@@ -39,21 +56,21 @@ async function becomePrimary(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
-  await server.forgetSource(task);
-  // Old connections would write as a standby.
-  await endClients(instance);
-  await checkLease(task);
-  const look = await instance.look();
-  const harmless = instance.dialect.gtids.lastOf(look.logged, look.writer);
-  await instance.changeRole({ source: '', own: undefined, harmless });
-  await setWaiting(instance, false);
-  await server.beginHistory(instance.progressOf(look).executed, isFirst);
-  await endClients(instance);
-  await setWaiting(instance, hosts.length > 0);
-  await checkLease(task);
-  // MySQL changes no account while it keeps administrators from writing.
-  if (instance.dialect.name === 'MySQL') await instance.execute(['set global super_read_only = 0']);
-  await admitConfirmers(instance, hosts);
+  await withRightOfWay(instance, task, async () => {
+    // Their locks would hold up what follows.
+    await endClients(instance);
+    await server.forgetSource(task);
+    await checkLease(task);
+    const look = await instance.look();
+    const harmless = instance.dialect.gtids.lastOf(look.logged, look.writer);
+    await instance.changeRole({ source: '', own: undefined, harmless });
+    await setWaiting(instance, false);
+    await server.beginHistory(instance.progressOf(look).executed, isFirst);
+    // Old connections would write as a standby.
+    await endClients(instance);
+    await setWaiting(instance, hosts.length > 0);
+    await correctAccounts(server, hosts, task);
+  });
   await allowWrites(instance, task);
 }
 
@@ -62,7 +79,7 @@ export async function promoteServer(server: SqlServer, task: Task): Promise<void
   const { confirmers, assignment } = instance;
   if (confirmers === undefined || confirmers.needed > 1)
     throw new Declined(`${instance.dialect.name} cannot make commits wait for these hosts in sync`);
-  await stopReceiving(server, task);
+  await withRightOfWay(instance, task, () => stopReceiving(server, task));
   const execution = await awaitExecution(instance, assignment.timeLimit / 3, task);
   const fate = fateAtPromotion(execution, assignment.needed !== undefined);
   if (fate === 'wait') throw new Declined('it has not executed all transactions yet');
@@ -101,8 +118,9 @@ export async function demoteServer(
   const { channel, feeds } = await instance.look();
   if (feeds.length > 0)
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
-  if (channel !== undefined || feeds.length > 0) await server.stopFeeds();
+  if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
   await endClients(instance);
-  await server.refuseWrites(patience);
+  // A client may have connected again, and taken a lock.
+  await withRightOfWay(instance, task, () => server.refuseWrites(patience));
   await endClients(instance);
 }

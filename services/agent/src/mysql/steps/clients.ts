@@ -25,18 +25,26 @@ export async function clientsOf(instance: SqlInstance, session: SqlSession) {
 export async function endClients(
   instance: SqlInstance,
   stays?: (connection: Connection) => boolean,
+  kept = instance.steps,
 ): Promise<void> {
-  const session = await instance.steps.get();
+  const session = await kept.get();
   for (const one of await clientsOf(instance, session))
     if (!waitsForStandby(one) && !stays?.(one)) await session.kill(`${one.id}`);
 }
 
-/** Ends them if the standby waits for a lock, as during a dump. Resolves with whether it does. */
-export async function endBlockingClients(instance: SqlInstance): Promise<boolean> {
+/** Whether the execution of the relay log waits for a lock, as during a dump. */
+export async function isExecutionBlocked(
+  instance: SqlInstance,
+  session: SqlSession,
+): Promise<boolean> {
   const condition =
     "user = 'system user' and (state like 'Waiting for%lock%' or time > 1 and state like '%row%')";
-  const isBlocked =
-    (await connectionsOf(await instance.steps.get(), instance.dialect, condition)).length > 0;
+  return (await connectionsOf(session, instance.dialect, condition)).length > 0;
+}
+
+/** Ends them if the standby waits for a lock. Resolves with whether it does. */
+export async function endBlockingClients(instance: SqlInstance): Promise<boolean> {
+  const isBlocked = await isExecutionBlocked(instance, await instance.steps.get());
   if (isBlocked) await endClients(instance);
   return isBlocked;
 }

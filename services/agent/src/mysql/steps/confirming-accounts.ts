@@ -12,8 +12,10 @@ import {
   type Replication,
   replicationOf,
   variablesOf,
+  waitsForStandby,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
+import type { SqlSession } from '../server/sql-session.ts';
 import {
   accountName,
   CONFIRMER_ACCOUNTS,
@@ -21,6 +23,7 @@ import {
   dropStatement,
   noteAccounts,
 } from './accounts.ts';
+import { endBackups, withRightOfWay } from './right-of-way.ts';
 
 /** A replica that connects or leaves is not counted everywhere at once. */
 const settlesWithin: Duration = 100;
@@ -54,30 +57,61 @@ export async function setWaiting(instance: SqlInstance, shallWait: boolean): Pro
   if (shallWait) await session.run(`set global ${name} = 1`);
 }
 
-export async function admitConfirmers(
+function confirmingConnections(session: SqlSession, { dialect }: SqlInstance) {
+  return connectionsOf(session, dialect, "user like 'koi-%' or user like 'unauth%'");
+}
+
+/** The users that lack an account, and those that must not confirm, but have an account or a connection. */
+async function wrongUsers(instance: SqlInstance, session: SqlSession, hosts: readonly string[]) {
+  const wanted = hosts.map(confirmerUser);
+  const present = (await accountsOf(session, CONFIRMER_ACCOUNTS)).map(({ user }) => user);
+  const connected = (await confirmingConnections(session, instance)).filter(isConfirmer);
+  const known = new Set([...present, ...connected.map(({ user }) => user)]);
+  return {
+    missing: wanted.filter((user) => !present.includes(user)),
+    others: [...known].filter((user) => !wanted.includes(user)),
+  };
+}
+
+export async function admitsExactly(
+  instance: SqlInstance,
+  hosts: readonly string[],
+): Promise<boolean> {
+  const { missing, others } = await wrongUsers(instance, await instance.looks.get(), hosts);
+  return missing.length + others.length === 0;
+}
+
+/** Afterwards no other host can confirm a commit. */
+export async function dismissOthers(
   instance: SqlInstance,
   hosts: readonly string[],
 ): Promise<void> {
   const session = await instance.steps.get();
-  const wanted = hosts.map(confirmerUser);
-  const present = (await accountsOf(session, CONFIRMER_ACCOUNTS)).map(({ user }) => user);
-  const connected = () =>
-    connectionsOf(session, instance.dialect, "user like 'koi-%' or user like 'unauth%'");
-  const others = new Set([
-    ...present,
-    ...(await connected()).filter(isConfirmer).map(({ user }) => user),
-  ]);
-  for (const user of wanted) others.delete(user);
-  const missing = wanted.filter((user) => !present.includes(user));
-  await instance.execute([
-    ...[...missing, ...others].map((user) => dropStatement({ user, host: '%' })),
-    ...missing.flatMap((user) => confirmerStatements(instance, user)),
-  ]);
-  if (missing.length > 0) await noteAccounts(instance, missing);
-  if (others.size === 0) return;
+  const { others } = await wrongUsers(instance, session, hosts);
+  if (others.length === 0) return;
+  await instance.execute(others.map((user) => dropStatement({ user, host: '%' })));
   // Some of them may be logging in.
-  for (const { id, user } of await connected())
-    if (!wanted.includes(user)) await session.kill(`${id}`);
+  for (const { id, user } of await confirmingConnections(session, instance))
+    if (!hosts.map(confirmerUser).includes(user)) await session.kill(`${id}`);
+}
+
+export async function admitMissing(instance: SqlInstance, hosts: readonly string[]): Promise<void> {
+  const { missing } = await wrongUsers(instance, await instance.steps.get(), hosts);
+  for (const user of missing) {
+    await instance.execute([
+      dropStatement({ user, host: '%' }),
+      ...confirmerStatements(instance, user),
+    ]);
+    await noteAccounts(instance, [user]);
+  }
+}
+
+export async function admitConfirmers(
+  instance: SqlInstance,
+  hosts: readonly string[],
+): Promise<void> {
+  await dismissOthers(instance, hosts);
+  await admitMissing(instance, hosts);
 }
 
 /** On a primary. */
@@ -85,15 +119,21 @@ export async function setConfirmers(
   instance: SqlInstance,
   { needed, hosts }: Confirmers,
   patience: Duration,
-  { signal }: Task,
+  task: Task,
 ): Promise<void> {
+  const { signal } = task;
   const { dialect, assignment } = instance;
   if (needed > 1) throw new Error(`${dialect.name} cannot wait for ${needed} standbys`);
   // First, since a change of accounts may wait for a backup, and that for the commits.
   if (needed === 0) await setWaiting(instance, false);
-  await admitConfirmers(instance, hosts);
-  if (needed === 0) return;
   const session = await instance.steps.get();
+  const { connections } = await replicationOf(session, dialect);
+  const admit = () => admitConfirmers(instance, hosts);
+  // A backup gives way only if commits wait for this change.
+  if (connections.some((one) => waitsForStandby(one) && one.time > 1n))
+    await withRightOfWay(instance, task, admit, () => endBackups(instance));
+  else await admit();
+  if (needed === 0) return;
   const hasConfirmer = async () => (await replicationOf(session, dialect)).clients > 0;
   // The first standby connects first: until then, commits would wait in vain.
   const isFirst = assignment.inSync?.members.length === 1 && assignment.commits !== 'strict';

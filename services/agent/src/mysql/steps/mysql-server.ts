@@ -7,15 +7,16 @@ import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
-import { becomesTrue } from '../../io/waiting.ts';
+import { becomesTrue, now, pause } from '../../io/waiting.ts';
 import { transactionsIn, Unreadable } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
 import { type Connection, connectionsOf, type Look, variablesOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
-import { literal, type SqlSession } from '../server/sql-session.ts';
+import { ERRORS, literal, numberOf, type SqlSession } from '../server/sql-session.ts';
+import { endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
-import { LoggedWrites, writeLogged } from './logged-writes.ts';
+import { LoggedWrites } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
 import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
@@ -159,23 +160,24 @@ export class MysqlServer implements SqlServer {
   }
 
   /** The change keeps the relay log only while the other thread runs. */
-  async endDelay(): Promise<void> {
+  async endDelay(task: Task): Promise<void> {
     const change = ['stop replica sql_thread', 'change replication source to source_delay = 0'];
-    await this.instance.execute(
+    await this.#despiteBackups(
       ['start replica io_thread', ...change, 'start replica sql_thread'],
-      stopMax,
+      task,
     );
   }
 
-  async stopFeeds(): Promise<void> {
-    await this.instance.execute(['stop replica', 'reset replica all'], stopMax);
+  async stopFeeds(task: Task): Promise<void> {
+    await this.#despiteBackups(['stop replica', 'reset replica all'], task);
   }
 
   /**
    * If the primary has died in the middle of sending a transaction, `stop replica` would wait a minute for the rest. A
    * killed applier rolls it back at once.
    */
-  async forgetSource({ signal }: Task): Promise<void> {
+  async forgetSource(task: Task): Promise<void> {
+    const { signal } = task;
     const { instance } = this;
     const session = await instance.steps.get();
     const isIdle = async () => {
@@ -188,7 +190,23 @@ export class MysqlServer implements SqlServer {
       return false;
     };
     await becomesTrue(isIdle, { limit: stopMax, signal });
-    await instance.execute(['stop replica', 'reset replica all'], stopMax);
+    await this.#despiteBackups(['stop replica', 'reset replica all'], task);
+  }
+
+  /** While a backup has locked the instance, the server refuses to stop its SQL thread, and does not wait. */
+  async #despiteBackups(statements: readonly string[], task: Task): Promise<void> {
+    const { instance } = this;
+    const deadline = now() + stopMax;
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await instance.execute(statements, stopMax);
+      } catch (error) {
+        if (numberOf(error) !== ERRORS.lockedForBackup || now() > deadline) throw error;
+      }
+      if (isFirst) task.say('ends the clients, since a backup has locked the instance');
+      await endClients(instance);
+      await pause(10, task.signal);
+    }
   }
 
   /** By default, MySQL gives up after ten attempts to connect. */
@@ -221,7 +239,17 @@ export class MysqlServer implements SqlServer {
   async beginHistory(executed: string): Promise<void> {
     const { instance } = this;
     const anchor = MYSQL_GTIDS.hasAnchor(executed) ? [] : emptyTransaction(`${newAnchor()}:1`);
-    await writeLogged(instance, [...emptyTransaction(this.#epochMark), ...anchor]);
+    const statements = [...emptyTransaction(this.#epochMark), ...anchor];
+    try {
+      // Clients may have taken every free connection.
+      await instance.execute(
+        ['set sql_log_bin = 1', ...statements, 'set sql_log_bin = 0'],
+        stopMax,
+      );
+    } catch (error) {
+      instance.steps.close();
+      throw error;
+    }
   }
 
   get #epochMark(): string {

@@ -47,7 +47,7 @@ export interface SqlServer {
   /** Makes it execute its relay log at once, and loses none of that. */
   endDelay(task: Task): Promise<void>;
   /** Receives nothing more from the sources that somebody else has given it. */
-  stopFeeds(): Promise<void>;
+  stopFeeds(task: Task): Promise<void>;
   /** Forgets its source, and deletes the relay log. */
   forgetSource(task: Task): Promise<void>;
   /** Follows a source after `forgetSource`. */

@@ -1,0 +1,51 @@
+// Gives a standby the accounts that its own standbys would need, so that a promotion has to change none (T1).
+import type { Duration } from '@koi/lib/base/time';
+import { confirmersOfSet } from '../core/rules/confirmers.ts';
+import { now } from '../io/waiting.ts';
+import { ERRORS, numberOf } from './server/sql-session.ts';
+import { admitConfirmers, admitsExactly } from './steps/confirming-accounts.ts';
+import type { SqlServer, Work } from './steps/sql-server.ts';
+
+const compareEvery: Duration = 30_000;
+
+export class AccountRehearsal {
+  readonly #server: SqlServer;
+  #settled = { at: Number.NEGATIVE_INFINITY, hosts: '' };
+
+  constructor(server: SqlServer) {
+    this.#server = server;
+  }
+
+  /** The server is no standby now. */
+  forget(): void {
+    this.#settled.at = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Undefined if there is nothing to do. */
+  async dueWork(): Promise<Work | undefined> {
+    const server = this.#server;
+    const { instance } = server;
+    const { assignment, isReplica } = instance;
+    const { inSync, host, master } = assignment;
+    if (inSync === undefined || master === undefined || isReplica) return undefined;
+    const members = [...new Set([...inSync.members, host])];
+    const { hosts } = confirmersOfSet(assignment, { ...inSync, members, next: [] });
+    const settled = { at: now(), hosts: hosts.toSorted().join() };
+    if (settled.hosts === this.#settled.hosts && settled.at - this.#settled.at < compareEvery)
+      return undefined;
+    if (await admitsExactly(instance, hosts).catch(unlessLocked)) {
+      this.#settled = settled;
+      return undefined;
+    }
+    return async () => {
+      await server.withAccounts(() => admitConfirmers(instance, hosts)).catch(unlessLocked);
+      this.#settled = settled;
+    };
+  }
+}
+
+/** A backup may continue for now: a promotion would end it. */
+function unlessLocked(error: unknown): true {
+  if (numberOf(error) !== ERRORS.lockTimeout) throw error;
+  return true;
+}

@@ -1,0 +1,51 @@
+// What may stand in the way of a takeover. These tests use the shared cluster.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import { HOSTS } from '../agents/replicated-trial.ts';
+import type { ServerKind } from './server-kind.ts';
+import { settledTrial } from './shared-sql-trial.ts';
+
+const SLEEPERS = "select count(*) from information_schema.processlist where info like 'do sl%'";
+
+/** The statements that add and remove rules for passwords which koi's own does not satisfy, and two backups. */
+const WORDS = {
+  mariadb: {
+    demand: "install soname 'simple_password_check'",
+    relent: "uninstall soname 'simple_password_check'",
+    backups: ['backup stage start; backup stage block_commit', 'flush tables with read lock'],
+  },
+  mysql: {
+    demand: "install component 'file://component_validate_password'",
+    relent: "uninstall component 'file://component_validate_password'",
+    backups: ['lock instance for backup', 'lock instance for backup; flush tables with read lock'],
+  },
+} as const;
+
+export function testTakeovers(kind: ServerKind): void {
+  const test = skipIfMissing(anyTest.serial, kind.missing);
+  const { demand, relent, backups } = WORDS[kind.agent];
+
+  test('T1, T2: neither backups nor rules for passwords stop a takeover or a restart', async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    const accounts = "select user from mysql.user where user like 'koi-%' order by 1";
+    const others = HOSTS.filter((host) => host !== b).map((host) => `koi-${host}`);
+    await trial.until('b has the accounts', () => trial.sql(b, accounts) === others.join('\n'));
+    trial.sql(a, demand);
+    for (const [index, host] of [b, c].entries()) {
+      trial.begin(t, host, `${backups[index]}; do sleep(29)`);
+      await trial.untilAnswer(host, SLEEPERS, '1');
+    }
+    trial.kill(a);
+    trial.mustPromote(b);
+    t.notRegex(trial.run(c, 'master-changed').said, /follow: /);
+    trial.write(b, '1');
+    t.is(trial.run(a, 'start').code, 0, trial.said(a));
+    await trial.untilFollowed();
+    await trial.until('a has new accounts', () => trial.sql(a, accounts).includes(`koi-${b}`));
+    t.is(trial.run(b, 'demote', { KOI_REASON: 'planned' }).code, 0);
+    trial.mustPromote(a);
+    await trial.untilFollowed();
+    if (kind.agent === 'mariadb') t.is(trial.sql(a, 'select @@strict_password_validation'), '1');
+    trial.sql(a, relent);
+  });
+}
