@@ -1,4 +1,7 @@
 // What may stand in the way of a takeover. These tests use the shared cluster.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
@@ -47,5 +50,42 @@ export function testTakeovers(kind: ServerKind): void {
     await trial.untilFollowed();
     if (kind.agent === 'mariadb') t.is(trial.sql(a, 'select @@strict_password_validation'), '1');
     trial.sql(a, relent);
+  });
+
+  if (kind.agent !== 'mariadb') return;
+
+  test('T6: a primary whose tmpdir is full keeps its role, and a check names the directory', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const directory = join(trial.files.folder, b, 'temporary');
+    mkdirSync(directory);
+    execFileSync('chown', ['mysql', directory]);
+    trial.configure(b, `tmpdir = ${directory}`);
+    t.is(trial.run(b, 'stop').code, 0);
+    await trial.untilFollowed();
+    t.is(trial.run(a, 'demote', { KOI_REASON: 'planned' }).code, 0);
+    trial.mustPromote(b);
+    await trial.untilFollowed();
+    execFileSync('mount', [
+      '-t',
+      'tmpfs',
+      '-o',
+      'size=4k,nr_inodes=1,mode=1777',
+      'tmpfs',
+      directory,
+    ]);
+    try {
+      t.regex(await trial.untilCheck(b, 'writes-temporary-files', 'warning'), /temporary is full/);
+      t.is(trial.run(b, 'status').code, 90);
+      t.deepEqual(
+        trial
+          .health(b)
+          .checks.filter(({ result }) => result !== 'passed')
+          .map(({ name }) => name),
+        ['writes-temporary-files'],
+      );
+      trial.write(b, '1');
+    } finally {
+      execFileSync('umount', ['--lazy', directory]);
+    }
   });
 }

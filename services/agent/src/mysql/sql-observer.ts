@@ -3,15 +3,24 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isNamedReplica } from '../core/facts/read-replica.ts';
-import type { Data, Mark, Primary, Server, Snapshot, Standby } from '../core/facts/snapshot.ts';
+import type {
+  Check,
+  Data,
+  Mark,
+  Primary,
+  Server,
+  Snapshot,
+  Standby,
+} from '../core/facts/snapshot.ts';
 import { MYSQL_TRAITS } from '../core/facts/traits.ts';
 import { type Filtering, nextFiltering } from '../core/mysql/missed-changes.ts';
+import { resourceChecks } from '../core/mysql/resource-checks.ts';
 import { markOf } from '../core/mysql/role-text.ts';
 import { staysPrimary } from '../core/mysql/write-access.ts';
 import { peersOf } from '../core/rules/readiness.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import { Refusal } from '../io/repeated-probe.ts';
-import { NoAnswer, within } from '../io/waiting.ts';
+import { NoAnswer, now, within } from '../io/waiting.ts';
 import { ImportWatch } from './import-watch.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
@@ -24,6 +33,7 @@ import {
   variablesOf,
 } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
+import { isAnswer } from './server/sql-session.ts';
 import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
 import { StandbyWatch } from './standby-watch.ts';
@@ -60,6 +70,8 @@ export class SqlObserver {
   /** How much the standby had received at the last look. */
   #received = 0n;
   #filtering: Filtering = { kind: 'unknown' };
+  /** The error with which the server has answered a query of this look. */
+  #queryError: string | undefined;
   /** The work of the chores that the last snapshot has named. */
   chores: ReadonlyMap<string, Work> = new Map();
 
@@ -78,12 +90,13 @@ export class SqlObserver {
     const instance = this.#instance;
     const { run, role, assignment } = instance;
     this.chores = new Map();
+    this.#queryError = undefined;
     const isTended = isThorough && role !== undefined;
     const seen = await this.#lookAtServer(
       assignment.action === 'demote' ? answerMin : patience,
       isTended,
     );
-    if (isTended && seen.server.kind !== 'stopped') await this.#probe(seen.look !== undefined);
+    if (isTended && seen.server.kind !== 'stopped') await this.#probe(seen.look);
     return {
       traits: MYSQL_TRAITS,
       data: await this.#dataOf(seen),
@@ -95,10 +108,33 @@ export class SqlObserver {
       repair: instance.repair.state,
       hasUnprovedCopy: run.has('copies'),
       probes: this.#probes.results,
-      checks: [...instance.crashes.checks, ...(isTended && seen.look ? this.upkeep.checks : [])],
+      checks: [
+        ...instance.crashes.checks,
+        ...(isTended && seen.look ? this.#checksOf(seen.server) : []),
+      ],
       chores: [...this.chores.keys()],
       log: instance.places.log,
     };
+  }
+
+  #checksOf(server: Server): readonly Check[] {
+    const facts = {
+      isPrimary: server.kind === 'primary',
+      queryError: this.#queryError,
+      temporaryFault: this.#probes.temporaryFault,
+    };
+    return [...this.upkeep.checks, ...resourceChecks(facts, now())];
+  }
+
+  /** A server that has told its role keeps it, even if it answers a further query with an error (T6). */
+  async #unlessRefused<Value>(query: Promise<Value>): Promise<Value | undefined> {
+    try {
+      return await query;
+    } catch (error) {
+      if (!isAnswer(error)) throw error;
+      this.#queryError = messageOf(error);
+      return undefined;
+    }
   }
 
   #markOf({ server }: Seen): Mark {
@@ -157,7 +193,11 @@ export class SqlObserver {
         if (attempt === 1 && !(error instanceof NoAnswer)) continue;
         if (instance.process === undefined) break;
         return {
-          server: { kind: 'silent', why: messageOf(error), servesOthers: error instanceof Refusal },
+          server: {
+            kind: 'silent',
+            why: messageOf(error),
+            servesOthers: error instanceof Refusal || isAnswer(error),
+          },
         };
       }
     }
@@ -175,8 +215,8 @@ export class SqlObserver {
     await steps.get().catch(() => {});
     // Clients wait while a standby seals, and the last checks are enough for that.
     if (assignment.isSealing && this.upkeep.checks.length > 0) return;
-    await this.upkeep.compare(look, primary);
-    if (!assignment.isSealing) this.chores = this.upkeep.chores;
+    await this.#unlessRefused(this.upkeep.compare(look, primary));
+    if (!assignment.isSealing && this.#queryError === undefined) this.chores = this.upkeep.chores;
   }
 
   async #primaryOf(first: Look, isTended: boolean): Promise<Seen> {
@@ -213,7 +253,8 @@ export class SqlObserver {
     const running = await this.#imports.find(look, session);
     // No copy is complete before the import is, so this host alone has all commits.
     const followers = running === undefined ? this.#standbys.followersOf(look) : [];
-    const replication = await replicationOf(session, instance.dialect);
+    const replication = await this.#unlessRefused(replicationOf(session, instance.dialect));
+    if (replication === undefined) return { server: { ...server, followers }, look };
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variablesOf(session, [name])).get(name) === '1';
     // The restore of a dump locks their table for a moment. The accounts themselves stay as they are meanwhile.
@@ -301,10 +342,10 @@ export class SqlObserver {
     return hasSkipped;
   }
 
-  async #probe(answers: boolean): Promise<void> {
+  async #probe(look: Look | undefined): Promise<void> {
     const { assignment } = this.#instance;
     const inSync = assignment.inSync ?? { commits: assignment.commits, members: [], next: [] };
-    const probing = this.#probes.refresh(peersOf({ assignment, inSync }), answers);
+    const probing = this.#probes.refresh(peersOf({ assignment, inSync }), look);
     // A probe without a result is reported as such.
     await within(assignment.isSealing ? firstProbeMaxInSeal : firstProbeMax, probing).catch(
       () => {},

@@ -1,14 +1,26 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+import { statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
-import { lookAt } from './server/server-look.ts';
+import { type Look, lookAt } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 
 const diskEvery: Duration = 5_000;
+const clientEvery: Duration = 5_000;
 const loginEvery: Duration = 10_000;
+
+const ROOM_MIN = 2 ** 20;
+
+async function checkRoom(directories: readonly string[]): Promise<void> {
+  for (const directory of directories) {
+    const { bavail, bsize, files, ffree } = await statfs(directory);
+    if (bavail * bsize < ROOM_MIN || (files > 0 && ffree === 0))
+      throw new Error(`${directory} is full`);
+  }
+}
 
 /** A promotion writes to both. */
 function directoriesOf({ data, places }: SqlInstance): readonly string[] {
@@ -19,6 +31,8 @@ export class SqlProbes {
   readonly #instance: SqlInstance;
   readonly #disk: RepeatedProbe;
   readonly #client: RepeatedProbe;
+  readonly #room: RepeatedProbe;
+  #temporary: readonly string[] = [];
   readonly #logins = new Map<string, RepeatedProbe>();
 
   constructor(instance: SqlInstance) {
@@ -26,6 +40,12 @@ export class SqlProbes {
     this.#instance = instance;
     this.#disk = new RepeatedProbe(() => probeDisks(directoriesOf(instance), 'koi.probe'), wake);
     this.#client = new RepeatedProbe(async () => (await instance.openLocal()).close(), wake);
+    this.#room = new RepeatedProbe(() => checkRoom(this.#temporary), wake);
+  }
+
+  /** Why the server cannot write temporary files. */
+  get temporaryFault(): string | undefined {
+    return this.#room.result?.failure?.why;
   }
 
   get results(): Probes {
@@ -36,13 +56,22 @@ export class SqlProbes {
   }
 
   /** Resolves when each probe has a result. */
-  async refresh(peers: readonly string[], answers: boolean): Promise<void> {
+  async refresh(peers: readonly string[], look: Look | undefined): Promise<void> {
     const { settings, accounts, agent } = this.#instance;
     const attempts = [this.#disk.refresh(diskEvery)];
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
-    if (answers) attempts.push(this.#client.refresh(loginEvery, [...accounts.values()].join()));
+    this.#temporary =
+      look?.temporary.split(':').map((one) => resolve(this.#instance.data, one)) ?? [];
+    if (look) attempts.push(this.#room.refresh(diskEvery));
+    if (look)
+      attempts.push(
+        this.#client.refresh(
+          look.isReadOnly ? loginEvery : clientEvery,
+          [...accounts.values()].join(),
+        ),
+      );
     else this.#client.forget();
-    for (const host of answers ? peers : []) {
+    for (const host of look ? peers : []) {
       const probe =
         this.#logins.get(host) ??
         new RepeatedProbe(

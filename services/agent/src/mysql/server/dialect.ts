@@ -22,6 +22,10 @@ export interface Dialect {
   readonly innodbTables: string;
   /** What `kill` needs to cancel exactly one statement. */
   readonly queryColumn: string;
+  /** The start of a connection's statement, or nothing if the server would need a temporary file for it. */
+  readonly cheapStatement: string;
+  /** Frees a session from the configuration's limits, and keeps its small temporary tables in memory. */
+  readonly unlimited: string;
   /** The error of a standby whose primary lacks the log for it. */
   readonly lacksLog: number;
   /** Keep koi's own statements from being replicated, and its password out of the server's logs. */
@@ -33,6 +37,11 @@ export interface Dialect {
   /** Creates an account, or gives it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
+
+export const STATEMENT_START = 'left(info, 200)';
+
+const UNLIMITED =
+  'sql_big_selects = 1, big_tables = 0, tmp_table_size = 16777216, max_heap_table_size = 16777216';
 
 function settingPassword(name: string, secret: string): Statement {
   return { purpose: `set the password of ${name}`, secret };
@@ -63,9 +72,11 @@ export const MARIADB: Dialect = {
     '' purged, @@have_ssl = 'YES' hasTls, 0 isOffline, @@replicate_events_marked_for_skip marked`,
   innodbTables: 'information_schema.innodb_sys_tables',
   queryColumn: 'query_id',
+  cheapStatement: "''",
+  unlimited: `set max_statement_time = 0, ${UNLIMITED}`,
   lacksLog: 1236,
   unlogged: [
-    'set sql_log_bin = 0, sql_log_off = 1, slow_query_log = 0, max_statement_time = 0',
+    'set sql_log_bin = 0, sql_log_off = 1, slow_query_log = 0',
     "update performance_schema.threads set instrumented = 'NO' where processlist_id = connection_id()",
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
@@ -93,9 +104,11 @@ export const MYSQL: Dialect = {
     1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,
   innodbTables: 'information_schema.innodb_tables',
   queryColumn: 'id',
+  cheapStatement: STATEMENT_START,
+  unlimited: `set max_execution_time = 0, ${UNLIMITED}`,
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.
-  unlogged: ['set sql_log_bin = 0, max_execution_time = 0'],
+  unlogged: ['set sql_log_bin = 0'],
   peerRights: 'replication slave, replication client, process, backup_admin',
   accountTable: 'mysql.user',
   account: (name, password, rights) => {

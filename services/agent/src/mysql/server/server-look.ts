@@ -27,6 +27,8 @@ const State = v.object({
   /** The files that list its binary logs and its relay logs. */
   logIndex: Text,
   relayIndex: Text,
+  /** The directories for temporary files, with colons between them. */
+  temporary: Text,
 });
 
 /** In MariaDB's words. */
@@ -132,7 +134,7 @@ export async function lookAt(
   const own = channels.find((row) => !row['Channel_Name'] && !row['Connection_name']);
   const state = await session.row(
     `select @@global.read_only isReadOnly, @@log_bin_index logIndex, @@relay_log_index relayIndex,
-      ${dialect.columns}`,
+      @@tmpdir \`temporary\`, ${dialect.columns}`,
     State,
     limit,
   );
@@ -159,10 +161,16 @@ const Connection = v.object({
 
 export type Connection = v.InferOutput<typeof Connection>;
 
-export function connectionsOf(session: SqlSession, { queryColumn }: Dialect, condition = 'true') {
-  const columns = `id, ${queryColumn} \`query\`, user, command, state, greatest(time, 0) time, left(info, 200) info`;
+/** `statement`: the column that becomes `info`. */
+export function connectionsOf(
+  session: SqlSession,
+  dialect: Dialect,
+  condition = 'true',
+  statement = dialect.cheapStatement,
+) {
+  const columns = `id, ${dialect.queryColumn} \`query\`, user, command, state, greatest(time, 0) time`;
   return session.rows(
-    `select ${columns} from information_schema.processlist where ${condition}`,
+    `select ${columns}, ${statement} \`info\` from information_schema.processlist where ${condition}`,
     Connection,
   );
 }

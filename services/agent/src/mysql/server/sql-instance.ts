@@ -194,7 +194,10 @@ export class SqlInstance {
       user: 'koi',
       password: this.settings.password,
     };
-    return SqlSession.open({ ...options, connectTimeout: 3_000 }, this.dialect.unlogged);
+    return SqlSession.open({ ...options, connectTimeout: 3_000 }, [
+      this.dialect.unlimited,
+      ...this.dialect.unlogged,
+    ]);
   }
 
   async openPeer(host: string, user = 'koi'): Promise<SqlSession> {
@@ -223,20 +226,19 @@ export class SqlInstance {
       ...(mayBeFar && { connectTimeout: farConnectMax }),
     };
     const secure = { ...plain, ssl: { rejectUnauthorized: false } };
+    const open = (options: typeof plain) => SqlSession.open(options, [this.dialect.unlimited]);
     const lacksTls = (error: unknown) =>
       error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');
     if (this.#hasTls.get(host) ?? this.dialect.name === 'MySQL')
-      return await SqlSession.open(secure).catch((error) =>
-        lacksTls(error) ? SqlSession.open(plain) : Promise.reject(error),
+      return await open(secure).catch((error) =>
+        lacksTls(error) ? open(plain) : Promise.reject(error),
       );
     try {
-      return await SqlSession.open(plain);
+      return await open(plain);
     } catch (refusal) {
       // With require_secure_transport, MariaDB may only say that it denies access.
       if (!(refusal instanceof Refusal)) throw refusal;
-      return await SqlSession.open(secure).catch((error) =>
-        Promise.reject(lacksTls(error) ? refusal : error),
-      );
+      return await open(secure).catch((error) => Promise.reject(lacksTls(error) ? refusal : error));
     }
   }
 

@@ -15,10 +15,13 @@ import { NoAnswer, within } from '../../io/waiting.ts';
 /** The servers' numbers for errors. */
 export const ERRORS = {
   tooManyConnections: 1040,
+  outOfResources: 1041,
   denied: 1045,
+  shutsDown: 1053,
   noSuchConnection: 1094,
   hostBlocked: 1129,
   hostNotAdmitted: 1130,
+  noThread: 1135,
   noSuchTable: 1146,
   tooManyOfUser: 1203,
   lockTimeout: 1205,
@@ -29,6 +32,7 @@ export const ERRORS = {
   deniedWithoutPassword: 1698,
   mustChangePassword: 1820,
   passwordExpired: 1862,
+  connectionKilled: 1927,
   noSuchQuery: 1957,
   offline: 3032,
   lockedInMysql: 3118,
@@ -51,6 +55,8 @@ const REFUSALS: readonly number[] = [
   ERRORS.offline,
   ERRORS.needsTls,
   ERRORS.tooManyOfUser,
+  ERRORS.outOfResources,
+  ERRORS.noThread,
   ERRORS.limitOfAccount,
   ERRORS.mustChangePassword,
   ERRORS.passwordExpired,
@@ -65,6 +71,12 @@ const answerMax: Duration = 5_000;
 export function numberOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   return 'errno' in error && typeof error.errno === 'number' ? error.errno : numberOf(error.cause);
+}
+
+/** Whether a server that continues to work has sent this error (T6). The system's errors have negative numbers. */
+export function isAnswer(error: unknown): boolean {
+  const number = numberOf(error) ?? 0;
+  return number > 0 && number !== ERRORS.shutsDown && number !== ERRORS.connectionKilled;
 }
 
 /** A text as part of a statement. Every session has the `sql_mode` that this needs. */

@@ -55,6 +55,7 @@ async function writeInitFile(instance: SqlInstance): Promise<void> {
   const { places, run, dialect } = instance;
   const statements = [
     "set sql_mode = ''",
+    dialect.unlimited,
     ...dialect.unlogged,
     ...localAccountStatements(instance).map(textOfStatement),
   ];

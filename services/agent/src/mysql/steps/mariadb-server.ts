@@ -33,7 +33,7 @@ import { findProgram } from '../server/sql-places.ts';
 import { literal, type SqlSession, Text } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
-import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
+import { copyRequestAmong, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { distrustRelayLog, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
@@ -281,8 +281,11 @@ export class MariadbServer implements SqlServer {
         this.#mighty = [];
       });
     }
-    const request = connections.find(isCopyRequest);
-    if (request !== undefined && instance.sending.state === undefined) {
+    const request =
+      instance.sending.state === undefined
+        ? await copyRequestAmong(instance, connections)
+        : undefined;
+    if (request !== undefined) {
       chores.set('sends-copies', async () =>
         instance.sending.begin('sends', (job) => sendCopy(instance, request, job)),
       );

@@ -1,0 +1,30 @@
+// A table of what a server lacks, and the results of its checks.
+import test from 'ava';
+import { resourceChecks } from './resource-checks.ts';
+
+for (const [title, facts, results] of [
+  ['a sound primary', { isPrimary: true }, 'passed passed'],
+  [
+    'a primary with a full tmpdir',
+    { isPrimary: true, temporaryFault: '/tmp is full' },
+    'warning passed',
+  ],
+  [
+    'a standby with a full tmpdir',
+    { isPrimary: false, temporaryFault: '/tmp is full' },
+    'failed passed',
+  ],
+  [
+    'a primary that refuses a query',
+    { isPrimary: true, queryError: 'Too many open files' },
+    'passed failed',
+  ],
+] as const) {
+  test(`the resources of ${title}: ${results}`, (t) => {
+    const checks = resourceChecks(
+      { queryError: undefined, temporaryFault: undefined, ...facts },
+      0,
+    );
+    t.is(checks.map(({ result }) => result).join(' '), results);
+  });
+}
