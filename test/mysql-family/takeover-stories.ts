@@ -54,6 +54,33 @@ export function testTakeovers(kind: ServerKind): void {
 
   if (kind.agent !== 'mariadb') return;
 
+  test('a standby restarts during a session with a temporary table, and a time limit ends no copy', async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
+      do get_lock('job', 29); insert into shop.deed select text from shop.work`;
+    trial.begin(t, a, "do get_lock('job', 1); do sleep(29)");
+    await trial.untilAnswer(a, SLEEPERS, '1');
+    trial.begin(t, a, job);
+    await trial.untilAnswer(a, SLEEPERS.replace('do sl', 'do get'), '1');
+    await trial.untilHas(b, a);
+    const before = trial.filesOf(b);
+    t.is(trial.run(b, 'stop').code, 0);
+    t.is(trial.run(b, 'start').code, 0);
+    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
+    await trial.until(
+      'b has the row',
+      () => trial.run(b, 'status').code === 91 && trial.rows(b) === 'sum',
+    );
+    t.is(trial.filesOf(b), before);
+
+    trial.sql(a, 'set global max_statement_time = 0.3');
+    trial.kill(c);
+    trial.files.wipe(c);
+    await trial.untilHas(c, a);
+    trial.sql(a, 'set global max_statement_time = 0');
+    t.notRegex(trial.said(c), /incomplete|sends no copy/);
+  });
+
   test('T6: a primary whose tmpdir is full keeps its role, and a check names the directory', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
     const directory = join(trial.files.folder, b, 'temporary');

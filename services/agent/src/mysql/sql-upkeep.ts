@@ -1,7 +1,6 @@
 // Compares a server that answers with what koi's promises need (A3): which corrections are due, and which checks fail.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import * as v from 'valibot';
 import type { Check, Follower } from '../core/facts/snapshot.ts';
 import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
 import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
@@ -21,7 +20,7 @@ import {
   variablesOf,
   waitsForStandby,
 } from './server/server-look.ts';
-import { literal, Text } from './server/sql-session.ts';
+import { literal } from './server/sql-session.ts';
 import { areAccountsAsSet, setAccounts } from './steps/accounts.ts';
 import { passwordFaultOf } from './steps/check-host.ts';
 import {
@@ -37,25 +36,21 @@ import {
   sourceOf,
   wantedUser,
 } from './steps/follow-source.ts';
+import { mayChooseFormat } from './steps/log-format.ts';
 import { LoggedWrites } from './steps/logged-writes.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import type { SqlServer, Work } from './steps/sql-server.ts';
 import { setVariables, wantedVariables } from './steps/variables.ts';
 import { TableWatch } from './table-watch.ts';
 
-/** Accounts and events are read less often, and the definition of every table rarely. */
+/** Accounts and events are read less often. */
 const detailsEvery: Duration = 4_500;
-const tablesEvery: Duration = 600_000;
 
 /** Longer than the primary keeps such a standby from joining again. */
 const refusalKeptFor: Duration = 60_000;
 
 /** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */
 const RESET_MARGIN = 1_000_000n;
-
-const UNSAFE_TABLES = `select concat(table_schema, '.', table_name) name from information_schema.tables
-  where engine in ('MEMORY', 'MyISAM', 'Aria')
-    and table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema') limit 4`;
 
 /** What a look at a primary has shown. */
 export interface PrimaryFacts extends Replication {
@@ -78,7 +73,6 @@ export class SqlUpkeep {
     areAccountsSound: true,
     events: planEvents([], []),
   };
-  #tables = { at: Number.NEGATIVE_INFINITY, names: [] as readonly string[] };
   #hasTemporaryTables = false;
   #refused: { readonly lapse: Lapse | undefined; readonly why: string } = {
     lapse: undefined,
@@ -173,7 +167,7 @@ export class SqlUpkeep {
       suspects: primary && suspectsIn(primary)?.users,
       shutOut: primary ? run.lines('shut-out') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
-      unsafeTables: primary ? this.#tables.names : [],
+      unsafeTables: primary ? instance.tables.unsafe : [],
       importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
       missingTables: primary ? this.#missingTables(primary) : [],
       unread: this.#trouble,
@@ -231,11 +225,10 @@ export class SqlUpkeep {
       };
       await this.#forgetReadmitted();
       this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
-      if (
-        primary &&
-        now() - this.#tables.at > (this.#tables.names.length > 0 ? 30_000 : tablesEvery)
-      )
-        this.#findTables();
+      void instance.tables.refresh(
+        mayChooseFormat(instance) && !instance.isReplica,
+        primary !== undefined,
+      );
       const chores = await this.#server.dueChores(connections, true);
       this.#trouble = undefined;
       return chores;
@@ -257,22 +250,6 @@ export class SqlUpkeep {
       'shut-out',
       users.filter((user) => !admitted.some((one) => one.user === user)).join('\n'),
     );
-  }
-
-  /** With many tables this takes long, so no look waits for it. */
-  #findTables(): void {
-    const { instance } = this.#server;
-    this.#tables.at = now();
-    instance
-      .openLocal()
-      .then((session) =>
-        session.use(() => session.rows(UNSAFE_TABLES, v.object({ name: Text }), tablesEvery)),
-      )
-      .then(
-        (rows) => Object.assign(this.#tables, { names: rows.map(({ name }) => name) }),
-        (error) =>
-          instance.agent.log(`cannot list the tables that are not InnoDB: ${messageOf(error)}`),
-      );
   }
 
   #choresOfPrimary(look: Look, primary: PrimaryFacts): ReadonlyMap<string, Work> {

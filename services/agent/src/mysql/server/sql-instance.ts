@@ -22,6 +22,7 @@ import { type Look, lookAt } from './server-look.ts';
 import { askPlaces, findProgram, type SqlPlaces, sqlPlacesIn } from './sql-places.ts';
 import { ERRORS, KeptSession, numberOf, SqlSession, type Statement } from './sql-session.ts';
 import type { SqlSettings } from './sql-settings.ts';
+import { TableSurvey } from './table-survey.ts';
 
 type RunFile =
   /** The text of `SqlPlaces`. The kill after a lost lease reads the socket in its second line. */
@@ -34,6 +35,8 @@ type RunFile =
   | 'writable'
   /** The statements that the server executes when it starts. */
   | 'init.sql'
+  /** koi has set `binlog_format` to ROW for a primary. */
+  | 'logs-rows'
   /** The host that the standby shall follow, its address, and the master's epoch. */
   | 'source'
   /** The standby has every commit that it has confirmed. A power cut may take some, and takes this file. */
@@ -77,6 +80,10 @@ export class SqlInstance {
   /** Looks have a connection of their own, so that they get an answer while a step waits. */
   readonly looks = new KeptSession(() => this.openLocal());
   readonly steps = new KeptSession(() => this.openLocal());
+  readonly tables = new TableSurvey(
+    () => this.openLocal(),
+    (text) => this.agent.log(text),
+  );
   assignment: Assignment;
   settings: SqlSettings;
   places: SqlPlaces;

@@ -72,6 +72,7 @@ async function becomePrimary(
     await correctAccounts(server, hosts, task);
   });
   await allowWrites(instance, task);
+  instance.tables.forget();
 }
 
 export async function promoteServer(server: SqlServer, task: Task): Promise<void> {
