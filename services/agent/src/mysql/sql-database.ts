@@ -13,7 +13,7 @@ import { SqlInstance } from './server/sql-instance.ts';
 import { sqlSettingsIn } from './server/sql-settings.ts';
 import { SqlObserver } from './sql-observer.ts';
 import { askPrimary, compare, type Findings } from './steps/ask-primary.ts';
-import { demoteServer, makeFirst, promoteServer } from './steps/change-role.ts';
+import { checkDemotion, demoteServer, makeFirst, promoteServer } from './steps/change-role.ts';
 import { checkHost, checkNothingIsLost } from './steps/check-host.ts';
 import { endBlockingClients } from './steps/clients.ts';
 import { setConfirmers } from './steps/confirming-accounts.ts';
@@ -142,7 +142,9 @@ class SqlDatabase implements Database {
         await instance.sending.end();
         return await demoteServer(server, step.patience, task);
       case 'flush':
-        return (await instance.look()).isReadOnly ? undefined : await observer.upkeep.noteEvents();
+        if ((await instance.look()).isReadOnly) return;
+        await checkDemotion(instance);
+        return await observer.upkeep.noteEvents();
       case 'follow':
         return await withRightOfWay(instance, task, () => follow(server, step.source, task));
       case 'fetch':

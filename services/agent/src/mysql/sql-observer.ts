@@ -21,6 +21,7 @@ import { peersOf } from '../core/rules/readiness.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
+import { BacklogWatch } from './backlog-watch.ts';
 import { ImportWatch } from './import-watch.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
@@ -64,6 +65,7 @@ export class SqlObserver {
   readonly #standbys: StandbyWatch;
   readonly #writes: LocalWrites;
   readonly #imports: ImportWatch;
+  readonly #backlog: BacklogWatch;
   readonly upkeep: SqlUpkeep;
   /** The accounts of confirmers, as last read. */
   #confirming: readonly string[] = [];
@@ -82,6 +84,7 @@ export class SqlObserver {
     this.#standbys = new StandbyWatch(instance);
     this.#writes = new LocalWrites(instance);
     this.#imports = new ImportWatch(instance);
+    this.#backlog = new BacklogWatch(instance);
     this.upkeep = new SqlUpkeep(server);
   }
 
@@ -308,6 +311,7 @@ export class SqlObserver {
       kind: 'standby',
       position,
       replayed: instance.positionOf(executed).offset,
+      ...(isTended && (await this.#unlessRefused(this.#backlog.measure(look)))),
       confirmers: instance.confirmers,
       pending: [],
       receiver: channel?.receives === 'yes' && !hasFailed ? 1 : undefined,

@@ -1,13 +1,11 @@
 // A primary does not know how far its standbys have got. So its agent asks their servers at each look.
-import { statSync } from 'node:fs';
-import { basename } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Follower } from '../core/facts/snapshot.ts';
 import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
 import { confirmersOfSet } from '../core/rules/confirmers.ts';
 import { now, within } from '../io/waiting.ts';
-import { binaryLogsOf } from './server/data-facts.ts';
-import type { LogPlace, Look } from './server/server-look.ts';
+import { binaryLogsOf, bytesAfter, endsOf } from './server/data-facts.ts';
+import type { Look } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 import { confirmerUser } from './steps/confirming-accounts.ts';
 
@@ -32,16 +30,6 @@ interface Peer {
   answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
   hasFailed?: boolean;
   lapse?: Lapse | undefined;
-}
-
-/** The bytes of the binary logs that come after a place. */
-function bytesAfter(logs: readonly LogPlace[], { file, offset }: LogPlace): bigint {
-  const later = logs.filter((log) => log.file >= file);
-  const bytes = later.reduce(
-    (sum, log) => sum + log.offset,
-    later[0]?.file === file ? -offset : 0n,
-  );
-  return bytes > 0n ? bytes : 0n;
 }
 
 export class StandbyWatch {
@@ -108,10 +96,7 @@ export class StandbyWatch {
   /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
   followersOf(own: Look): readonly Follower[] {
     const instance = this.#instance;
-    const logs = binaryLogsOf(instance, own).map((path) => ({
-      file: basename(path),
-      offset: statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n,
-    }));
+    const logs = endsOf(binaryLogsOf(instance, own));
     const { members = [], next = [] } = instance.assignment.inSync ?? {};
     return [...this.#peers].flatMap(([host, { answer, lapse }]) => {
       const channel = answer?.look.channel;

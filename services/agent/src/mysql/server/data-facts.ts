@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { relayLogGap } from '../../core/mysql/relay-log-fate.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
-import type { Look } from './server-look.ts';
+import type { LogPlace, Look } from './server-look.ts';
 import type { SqlInstance } from './sql-instance.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
@@ -25,6 +25,23 @@ export function ownDatabases(instance: SqlInstance): readonly string[] {
 export function filesInIndex(instance: SqlInstance, index: string): readonly string[] {
   const lines = (textOf(resolve(instance.inData(), index)) ?? '').split('\n');
   return lines.filter((line) => line !== '').map((line) => resolve(instance.inData(), line));
+}
+
+export function endsOf(logs: readonly string[]): readonly LogPlace[] {
+  return logs.map((path) => ({
+    file: basename(path),
+    offset: statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n,
+  }));
+}
+
+/** The bytes of the logs with these ends that come after a place. */
+export function bytesAfter(ends: readonly LogPlace[], { file, offset }: LogPlace): bigint {
+  const later = ends.filter((log) => log.file >= file);
+  const bytes = later.reduce(
+    (sum, log) => sum + log.offset,
+    later[0]?.file === file ? -offset : 0n,
+  );
+  return bytes > 0n ? bytes : 0n;
 }
 
 /** The server's own answer would have to wait as long as its commits do. */

@@ -2,6 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { errorText } from '../../core/mysql/server-errors.ts';
+import type { Writer } from '../../core/mysql/slow-work.ts';
 import type { Dialect } from './dialect.ts';
 import { Count, rowOf, type SqlSession, Text } from './sql-session.ts';
 
@@ -186,6 +187,13 @@ export function waitsForStandby({ state }: Connection): boolean {
 /** Only koi's standbys in sync have such accounts. */
 export function isConfirmer({ user }: Pick<Connection, 'user'>): boolean {
   return user.startsWith('koi-');
+}
+
+/** The open transactions that have changed rows. */
+export function writersOf(session: SqlSession): Promise<readonly Writer[]> {
+  const query = `select trx_mysql_thread_id id, trx_rows_modified \`rows\` from information_schema.innodb_trx
+    where trx_rows_modified > 0`;
+  return session.rows(query, v.object({ id: Count, rows: Count }));
 }
 
 /** The values of global variables. */

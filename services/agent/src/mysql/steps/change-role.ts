@@ -6,9 +6,11 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Confirmers } from '../../core/facts/snapshot.ts';
 import { fateAtPromotion } from '../../core/mysql/relay-log-fate.ts';
 import { newRole } from '../../core/mysql/role-text.ts';
+import { obstacleToDemotion } from '../../core/mysql/slow-work.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { wasReplica } from '../server/data-facts.ts';
+import { connectionsOf, writersOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
@@ -106,6 +108,18 @@ export async function makeFirst(server: SqlServer, task: Task): Promise<void> {
   instance.run.remove('unprepared');
   const inSync = assignment.inSync ?? { commits: assignment.commits, members: [], next: [] };
   await becomePrimary(server, confirmersOfSet(assignment, inSync), true, task);
+}
+
+/** Before a switchover, while clients still write. Rejects with `Declined` if they would have to wait for long. */
+export async function checkDemotion({ looks, dialect }: SqlInstance): Promise<void> {
+  const session = await looks.get();
+  const waiting = await connectionsOf(
+    session,
+    dialect,
+    "state like 'Waiting for semi%' and time > 1",
+  );
+  const obstacle = obstacleToDemotion(await writersOf(session), waiting.length > 0);
+  if (obstacle !== undefined) throw new Declined(obstacle);
 }
 
 /** Clients connect to the next primary, which must have the last transaction. */

@@ -37,14 +37,18 @@ export async function isExecutionBlocked(
   instance: SqlInstance,
   session: SqlSession,
 ): Promise<boolean> {
-  const condition =
-    "user = 'system user' and (state like 'Waiting for%lock%' or time > 1 and state like '%row%')";
+  const condition = `user = 'system user' and (state like 'Waiting for%lock%'
+    or id in (select trx_mysql_thread_id from information_schema.innodb_trx where trx_state = 'LOCK WAIT'))`;
   return (await connectionsOf(session, instance.dialect, condition)).length > 0;
 }
 
 /** Ends them if the standby waits for a lock. Resolves with whether it does. */
 export async function endBlockingClients(instance: SqlInstance): Promise<boolean> {
-  const isBlocked = await isExecutionBlocked(instance, await instance.steps.get());
+  // The list of transactions is not renewed while it is read often, so a long change of rows counts too.
+  const condition =
+    "user = 'system user' and (state like 'Waiting for%lock%' or time > 1 and state like '%row%')";
+  const isBlocked =
+    (await connectionsOf(await instance.steps.get(), instance.dialect, condition)).length > 0;
   if (isBlocked) await endClients(instance);
   return isBlocked;
 }

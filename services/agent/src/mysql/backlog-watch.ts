@@ -1,0 +1,49 @@
+// What a standby would have to finish before it could take over. The servers count transactions, which may be of any size.
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Standby } from '../core/facts/snapshot.ts';
+import { workOf } from '../core/mysql/slow-work.ts';
+import { now } from '../io/waiting.ts';
+import { bytesAfter, endsOf, relayLogsOf } from './server/data-facts.ts';
+import { connectionsOf, type Look, writersOf } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { isExecutionBlocked } from './steps/clients.ts';
+import { hasExecutedAll } from './steps/relay-log.ts';
+
+/** A shorter standstill is not worth a query. */
+const standstillMin: Duration = 1_000;
+
+export class BacklogWatch {
+  readonly #instance: SqlInstance;
+  #still: { readonly executed: string; readonly since: Instant } | undefined;
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  async measure(look: Look): Promise<Pick<Standby, 'backlogBytes' | 'work'>> {
+    const instance = this.#instance;
+    const { channel } = look;
+    const before = this.#still;
+    this.#still = undefined;
+    if (channel === undefined || instance.isReplica) return {};
+    const isComplete = !hasExecutedAll(instance, look);
+    const backlogBytes = isComplete
+      ? bytesAfter(endsOf(relayLogsOf(instance, look)), channel.relayPlace)
+      : 0n;
+    if (!channel.executes || (!isComplete && deepEqual(channel.readTo, channel.executedTo)))
+      return { backlogBytes };
+    const { executed } = instance.progressOf(look);
+    this.#still = before?.executed === executed ? before : { executed, since: now() };
+    const lasted = now() - this.#still.since;
+    if (lasted < standstillMin) return { backlogBytes };
+    const session = await instance.looks.get();
+    const isBlocked = await isExecutionBlocked(instance, session);
+    const threads = await connectionsOf(session, instance.dialect, "user = 'system user'");
+    const own = (await writersOf(session)).filter(({ id }) => threads.some((one) => one.id === id));
+    const rows = own.reduce((sum, one) => sum + one.rows, 0n);
+    // An idle standby's two places may differ. That time is no part of the next transaction.
+    if (isBlocked || (!isComplete && rows === 0n)) this.#still = undefined;
+    return { backlogBytes, work: workOf({ lasted, isComplete, rows, isBlocked }) };
+  }
+}
