@@ -35,6 +35,11 @@ settings:
     summary: by how much `delayed-replicas` are late
     type: duration
     default: 1h
+  differs:
+    summary: the settings, plugins and libraries in which a standby may differ from the primary, as the checks name them
+    type: text
+    many: true
+    example: max_connections
   port:
     summary: the server's port, the same on all hosts
     type: number

@@ -23,6 +23,7 @@ import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
 import { BacklogWatch } from './backlog-watch.ts';
 import { ImportWatch } from './import-watch.ts';
+import { PrimaryComparison } from './primary-comparison.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import { LocalWrites } from './server/local-writes.ts';
 import { isPaused } from './server/replay-pause.ts';
@@ -66,6 +67,7 @@ export class SqlObserver {
   readonly #writes: LocalWrites;
   readonly #imports: ImportWatch;
   readonly #backlog: BacklogWatch;
+  readonly #comparison: PrimaryComparison;
   readonly upkeep: SqlUpkeep;
   /** The accounts of confirmers, as last read. */
   #confirming: readonly string[] = [];
@@ -85,6 +87,7 @@ export class SqlObserver {
     this.#writes = new LocalWrites(instance);
     this.#imports = new ImportWatch(instance);
     this.#backlog = new BacklogWatch(instance);
+    this.#comparison = new PrimaryComparison(instance);
     this.upkeep = new SqlUpkeep(server);
   }
 
@@ -126,7 +129,7 @@ export class SqlObserver {
       queryError: this.#queryError,
       temporaryFault: this.#probes.temporaryFault,
     };
-    return [...this.upkeep.checks, ...resourceChecks(facts, now())];
+    return [...this.upkeep.checks, ...resourceChecks(facts, now()), ...this.#comparison.checks];
   }
 
   /** A server that has told its role keeps it, even if it answers a further query with an error (T6). */
@@ -207,6 +210,7 @@ export class SqlObserver {
     instance.disconnect();
     instance.run.remove('source');
     this.upkeep.forget();
+    this.#comparison.forget();
     this.#imports.forget();
     this.#filtering = { kind: 'unknown' };
     return { server: { kind: 'stopped', hasRemains: false } };
@@ -228,6 +232,7 @@ export class SqlObserver {
     this.#received = 0n;
     this.#filtering = { kind: 'unknown' };
     instance.confirmers = undefined;
+    this.#comparison.forget();
     const isMaster = isTended && isPromoted && state === 'master';
     if (isMaster) await this.#standbys.refresh(first);
     const look = isMaster ? await instance.look() : first;
@@ -295,6 +300,7 @@ export class SqlObserver {
     this.#imports.forget();
     const written = await this.#writes.judge(look);
     if (isTended) await this.#tend(look, undefined);
+    if (isTended) this.#comparison.refresh();
     if (isTended && written?.areHarmless) {
       const note = () => instance.changeRole({ harmless: written.last });
       this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
