@@ -67,8 +67,8 @@ export async function compare(
     };
   }
   if (isBeyondRepair(instance, look)) {
-    task.say(`cannot execute a transaction of the primary: ${channel?.executeError}`);
-    return { finding: 'diverged' };
+    const detail = `cannot execute a transaction of the primary: ${channel?.executeError}`;
+    return { finding: 'diverged', detail };
   }
   if (isReplica && (await needsRelayLog(server, look, instance.assignment.master?.name ?? ''))) {
     const detail = "it first executes its relay log, since the primary's binary log begins later";
