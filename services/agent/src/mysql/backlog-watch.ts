@@ -5,9 +5,14 @@ import type { Standby } from '../core/facts/snapshot.ts';
 import { workOf } from '../core/mysql/slow-work.ts';
 import { now } from '../io/waiting.ts';
 import { bytesAfter, endsOf, relayLogsOf } from './server/data-facts.ts';
-import { connectionsOf, type Look, writersOf } from './server/server-look.ts';
+import {
+  connectionsOf,
+  isSystem,
+  type Look,
+  waitsForLock,
+  writersOf,
+} from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
-import { isExecutionBlocked } from './steps/clients.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
 
 /** A shorter standstill is not worth a query. */
@@ -38,9 +43,9 @@ export class BacklogWatch {
     const lasted = now() - this.#still.since;
     if (lasted < standstillMin) return { backlogBytes };
     const session = await instance.looks.get();
-    const isBlocked = await isExecutionBlocked(instance, session);
-    const threads = await connectionsOf(session, instance.dialect, "user = 'system user'");
+    const threads = (await connectionsOf(session)).filter(isSystem);
     const own = (await writersOf(session)).filter(({ id }) => threads.some((one) => one.id === id));
+    const isBlocked = threads.some(waitsForLock) || own.some(({ state }) => state === 'LOCK WAIT');
     const rows = own.reduce((sum, one) => sum + one.rows, 0n);
     // An idle standby's two places may differ. That time is no part of the next transaction.
     if (isBlocked || (!isComplete && rows === 0n)) this.#still = undefined;

@@ -3,7 +3,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Check, Follower } from '../core/facts/snapshot.ts';
 import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
-import { type EventPlan, planEvents } from '../core/mysql/event-plan.ts';
+import { planEvents } from '../core/mysql/event-plan.ts';
 import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import type { Task } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
@@ -15,10 +15,10 @@ import {
   filtersOf,
   hasTemporaryTables,
   isReplica,
+  isStalled,
   type Look,
   type Replication,
   variablesOf,
-  waitsForStandby,
 } from './server/server-look.ts';
 import { literal } from './server/sql-session.ts';
 import { areAccountsAsSet, setAccounts } from './steps/accounts.ts';
@@ -131,11 +131,7 @@ export class SqlUpkeep {
       `${settings.password} ${primary?.eventChanges} ${primary?.lapsing}`,
       primary,
     );
-    if (
-      !this.#details.areAccountsSound &&
-      this.#trouble === undefined &&
-      !passwordFaultOf(instance)
-    )
+    if (!this.#details.areAccountsSound && !passwordFaultOf(instance))
       chores.set('keeps-accounts', (task) => setAccounts(server, task));
     const ofRole = primary
       ? this.#choresOfPrimary(look, primary)
@@ -214,15 +210,11 @@ export class SqlUpkeep {
     const connections = primary?.connections ?? [];
     if (now() - this.#details.at < detailsEvery && of === this.#details.of)
       return await this.#server.dueChores(connections, false);
-    this.#details = { ...this.#details, at: now(), of };
+    this.#details = { ...this.#details, at: now(), of, areAccountsSound: true };
     try {
       const session = await instance.looks.get();
-      const events: EventPlan = primary ? await eventPlanOf(session) : planEvents([], []);
-      this.#details = {
-        ...this.#details,
-        areAccountsSound: await areAccountsAsSet(instance),
-        events,
-      };
+      this.#details.areAccountsSound = await areAccountsAsSet(instance);
+      this.#details.events = primary ? await eventPlanOf(session) : planEvents([], []);
       await this.#forgetReadmitted();
       this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
       void instance.tables.refresh(
@@ -265,7 +257,7 @@ export class SqlUpkeep {
       return confirms && flushed >= offset && bytes?.unflushed === 0n;
     });
     // A standby may have received a commit before it confirmed any. The primary would wait for that for ever.
-    if (hasAll && connections.some((one) => waitsForStandby(one) && one.time > 1n))
+    if (hasAll && connections.some(isStalled))
       chores.set('releases-commits', () => server.releaseCommits(connections));
     const { running, deadEnds } = primary;
     if (deadEnds.length > 0 && running === undefined)

@@ -20,10 +20,6 @@ export interface Dialect {
   readonly columns: string;
   /** Lists InnoDB's tables, also to an account without rights on them. */
   readonly innodbTables: string;
-  /** What `kill` needs to cancel exactly one statement. */
-  readonly queryColumn: string;
-  /** The start of a connection's statement, or nothing if the server would need a temporary file for it. */
-  readonly cheapStatement: string;
   /** Frees a session from the configuration's limits, and keeps its small temporary tables in memory. */
   readonly unlimited: string;
   /** The error of a standby whose primary lacks the log for it. */
@@ -37,8 +33,6 @@ export interface Dialect {
   /** Creates an account, or gives it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
-
-export const STATEMENT_START = 'left(info, 200)';
 
 const UNLIMITED =
   'sql_big_selects = 1, big_tables = 0, tmp_table_size = 16777216, max_heap_table_size = 16777216';
@@ -71,8 +65,6 @@ export const MARIADB: Dialect = {
   columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
     '' purged, @@have_ssl = 'YES' hasTls, 0 isOffline, @@replicate_events_marked_for_skip marked`,
   innodbTables: 'information_schema.innodb_sys_tables',
-  queryColumn: 'query_id',
-  cheapStatement: "''",
   unlimited: `set max_statement_time = 0, ${UNLIMITED}`,
   lacksLog: 1236,
   unlogged: [
@@ -103,8 +95,6 @@ export const MYSQL: Dialect = {
   columns: `@@global.gtid_executed logged, '' applied, @@global.gtid_purged purged, @@server_uuid writer,
     1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,
   innodbTables: 'information_schema.innodb_tables',
-  queryColumn: 'id',
-  cheapStatement: STATEMENT_START,
   unlimited: `set max_execution_time = 0, ${UNLIMITED}`,
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.

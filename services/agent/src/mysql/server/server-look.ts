@@ -2,9 +2,8 @@
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { errorText } from '../../core/mysql/server-errors.ts';
-import type { Writer } from '../../core/mysql/slow-work.ts';
 import type { Dialect } from './dialect.ts';
-import { Count, rowOf, type SqlSession, Text } from './sql-session.ts';
+import { Count, isAnswer, rowOf, type SqlSession, Text } from './sql-session.ts';
 
 const Flag = v.pipe(
   v.string(),
@@ -150,30 +149,77 @@ export function filtersOf({ channel, marked }: Look): readonly string[] {
   return [...(channel?.filters ?? []), ...ofMarks];
 }
 
-const Connection = v.object({
-  id: Count,
-  query: Count,
-  user: Text,
-  command: Text,
-  state: Text,
-  time: Count,
-  info: Text,
+/** The clock of a replicated statement may be ahead. */
+const Seconds = v.pipe(
+  Text,
+  v.transform((text) => (/^\d+$/.test(text) ? BigInt(text) : 0n)),
+);
+
+const ProcessRow = v.object({
+  Id: Count,
+  Query_id: Count,
+  User: Text,
+  Host: Text,
+  Command: Text,
+  State: Text,
+  Time: Seconds,
+  Info: Text,
 });
 
-export type Connection = v.InferOutput<typeof Connection>;
+export interface Connection {
+  readonly id: bigint;
+  /** What MariaDB's `kill` needs to cancel exactly this statement; 0 unless it comes from `statementsOf`. */
+  readonly query: bigint;
+  readonly user: string;
+  readonly host: string;
+  readonly command: string;
+  readonly state: string;
+  readonly time: bigint;
+  /** The start of its statement. */
+  readonly info: string;
+}
 
-/** `statement`: the column that becomes `info`. */
-export function connectionsOf(
-  session: SqlSession,
-  dialect: Dialect,
-  condition = 'true',
-  statement = dialect.cheapStatement,
-) {
-  const columns = `id, ${dialect.queryColumn} \`query\`, user, command, state, greatest(time, 0) time`;
-  return session.rows(
-    `select ${columns}, ${statement} \`info\` from information_schema.processlist where ${condition}`,
-    Connection,
+async function processesOf(session: SqlSession, query: string): Promise<readonly Connection[]> {
+  return (await session.rows(query, ProcessRow)).map((row) => ({
+    id: row.Id,
+    query: row.Query_id,
+    user: row.User,
+    host: row.Host,
+    command: row.Command,
+    state: row.State,
+    time: row.Time,
+    info: row.Info,
+  }));
+}
+
+/** Unlike the table with the same list, this needs no temporary file. */
+export function connectionsOf(session: SqlSession): Promise<readonly Connection[]> {
+  return processesOf(session, 'show processlist');
+}
+
+/** Only MariaDB: with `query`, and more of each statement. It fails while `tmpdir` is full. */
+export function statementsOf(session: SqlSession): Promise<readonly Connection[]> {
+  const columns = ['Id', 'Query_id', 'User', 'Host', 'Command', 'State', 'Time'].map(
+    (name) => `${name} \`${name}\``,
   );
+  return processesOf(
+    session,
+    `select ${columns}, left(info, 200) \`Info\` from information_schema.processlist`,
+  );
+}
+
+/** A thread of the server's replication. */
+export function isSystem({ user }: Connection): boolean {
+  return user === 'system user';
+}
+
+export function waitsForLock({ state }: Connection): boolean {
+  return /^Waiting for .*(lock|flush)/.test(state);
+}
+
+/** A commit that no standby has confirmed for more than a second. */
+export function isStalled(connection: Connection): boolean {
+  return waitsForStandby(connection) && connection.time > 1n;
 }
 
 export function isReplica({ command }: Connection): boolean {
@@ -189,11 +235,11 @@ export function isConfirmer({ user }: Pick<Connection, 'user'>): boolean {
   return user.startsWith('koi-');
 }
 
-/** The open transactions that have changed rows. */
-export function writersOf(session: SqlSession): Promise<readonly Writer[]> {
-  const query = `select trx_mysql_thread_id id, trx_rows_modified \`rows\` from information_schema.innodb_trx
-    where trx_rows_modified > 0`;
-  return session.rows(query, v.object({ id: Count, rows: Count }));
+/** The open transactions that have changed rows, or wait for the lock of one. */
+export function writersOf(session: SqlSession) {
+  const query = `select trx_mysql_thread_id id, trx_rows_modified \`rows\`, trx_state \`state\`
+    from information_schema.innodb_trx where trx_rows_modified > 0 or trx_state = 'LOCK WAIT'`;
+  return session.rows(query, v.object({ id: Count, rows: Count, state: Text }));
 }
 
 /** The values of global variables. */
@@ -218,9 +264,17 @@ export interface Replication {
 }
 
 export async function replicationOf(session: SqlSession, dialect: Dialect): Promise<Replication> {
-  const condition =
-    "command like 'Binlog Dump%' or user like 'koi%' or state like 'Waiting for semi%'";
-  const connections = await connectionsOf(session, dialect, condition);
+  const all = await connectionsOf(session);
+  // koi may have to release a commit, or to read the request for a copy.
+  const needsMore =
+    dialect.name === 'MariaDB' &&
+    all.some((one) => isStalled(one) || (one.user === 'koi' && one.state === 'User sleep'));
+  const listed = needsMore
+    ? await statementsOf(session).catch((error) => (isAnswer(error) ? all : Promise.reject(error)))
+    : all;
+  const connections = listed.filter(
+    (one) => isReplica(one) || one.user.startsWith('koi') || waitsForStandby(one),
+  );
   const Variable = v.object({ Variable_name: Text, Value: Text });
   const status = await session.rows(
     `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'

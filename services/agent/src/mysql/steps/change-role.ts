@@ -10,7 +10,7 @@ import { obstacleToDemotion } from '../../core/mysql/slow-work.ts';
 import { confirmersOfSet } from '../../core/rules/confirmers.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { wasReplica } from '../server/data-facts.ts';
-import { connectionsOf, writersOf } from '../server/server-look.ts';
+import { connectionsOf, isStalled, writersOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
@@ -111,14 +111,10 @@ export async function makeFirst(server: SqlServer, task: Task): Promise<void> {
 }
 
 /** Before a switchover, while clients still write. Rejects with `Declined` if they would have to wait for long. */
-export async function checkDemotion({ looks, dialect }: SqlInstance): Promise<void> {
+export async function checkDemotion({ looks }: SqlInstance): Promise<void> {
   const session = await looks.get();
-  const waiting = await connectionsOf(
-    session,
-    dialect,
-    "state like 'Waiting for semi%' and time > 1",
-  );
-  const obstacle = obstacleToDemotion(await writersOf(session), waiting.length > 0);
+  const commitsWait = (await connectionsOf(session)).some(isStalled);
+  const obstacle = obstacleToDemotion(await writersOf(session), commitsWait);
   if (obstacle !== undefined) throw new Declined(obstacle);
 }
 

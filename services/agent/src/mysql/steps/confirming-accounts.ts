@@ -9,10 +9,10 @@ import {
   connectionsOf,
   isConfirmer,
   isReplica,
+  isStalled,
   type Replication,
   replicationOf,
   variablesOf,
-  waitsForStandby,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import type { SqlSession } from '../server/sql-session.ts';
@@ -57,15 +57,11 @@ export async function setWaiting(instance: SqlInstance, shallWait: boolean): Pro
   if (shallWait) await session.run(`set global ${name} = 1`);
 }
 
-function confirmingConnections(session: SqlSession, { dialect }: SqlInstance) {
-  return connectionsOf(session, dialect, "user like 'koi-%' or user like 'unauth%'");
-}
-
 /** The users that lack an account, and those that must not confirm, but have an account or a connection. */
-async function wrongUsers(instance: SqlInstance, session: SqlSession, hosts: readonly string[]) {
+async function wrongUsers(session: SqlSession, hosts: readonly string[]) {
   const wanted = hosts.map(confirmerUser);
   const present = (await accountsOf(session, CONFIRMER_ACCOUNTS)).map(({ user }) => user);
-  const connected = (await confirmingConnections(session, instance)).filter(isConfirmer);
+  const connected = (await connectionsOf(session)).filter(isConfirmer);
   const known = new Set([...present, ...connected.map(({ user }) => user)]);
   return {
     missing: wanted.filter((user) => !present.includes(user)),
@@ -77,7 +73,7 @@ export async function admitsExactly(
   instance: SqlInstance,
   hosts: readonly string[],
 ): Promise<boolean> {
-  const { missing, others } = await wrongUsers(instance, await instance.looks.get(), hosts);
+  const { missing, others } = await wrongUsers(await instance.looks.get(), hosts);
   return missing.length + others.length === 0;
 }
 
@@ -87,16 +83,18 @@ export async function dismissOthers(
   hosts: readonly string[],
 ): Promise<void> {
   const session = await instance.steps.get();
-  const { others } = await wrongUsers(instance, session, hosts);
+  const { others } = await wrongUsers(session, hosts);
   if (others.length === 0) return;
   await instance.execute(others.map((user) => dropStatement({ user, host: '%' })));
   // Some of them may be logging in.
-  for (const { id, user } of await confirmingConnections(session, instance))
-    if (!hosts.map(confirmerUser).includes(user)) await session.kill(`${id}`);
+  for (const one of await connectionsOf(session)) {
+    const mayConfirm = isConfirmer(one) || one.user.startsWith('unauth');
+    if (mayConfirm && !hosts.map(confirmerUser).includes(one.user)) await session.kill(`${one.id}`);
+  }
 }
 
 export async function admitMissing(instance: SqlInstance, hosts: readonly string[]): Promise<void> {
-  const { missing } = await wrongUsers(instance, await instance.steps.get(), hosts);
+  const { missing } = await wrongUsers(await instance.steps.get(), hosts);
   for (const user of missing) {
     await instance.execute([
       dropStatement({ user, host: '%' }),
@@ -127,10 +125,9 @@ export async function setConfirmers(
   // First, since a change of accounts may wait for a backup, and that for the commits.
   if (needed === 0) await setWaiting(instance, false);
   const session = await instance.steps.get();
-  const { connections } = await replicationOf(session, dialect);
   const admit = () => admitConfirmers(instance, hosts);
   // A backup gives way only if commits wait for this change.
-  if (connections.some((one) => waitsForStandby(one) && one.time > 1n))
+  if ((await connectionsOf(session)).some(isStalled))
     await withRightOfWay(instance, task, admit, () => endBackups(instance));
   else await admit();
   if (needed === 0) return;

@@ -16,7 +16,6 @@ import type { JobTask } from '../../io/background-job.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { pause, unlessAborted } from '../../io/waiting.ts';
-import { STATEMENT_START } from '../server/dialect.ts';
 import { type Connection, connectionsOf, replicationOf } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { literal, Text } from '../server/sql-session.ts';
@@ -131,15 +130,9 @@ export async function receiveCopy(
   if (!succeeded) throw new Error(`the copy cannot be used: ${errors.split('\n').at(-1)}`);
 }
 
-/** Any user can type the statement. Its text is read only if necessary, since that needs a temporary file. */
-export async function copyRequestAmong(
-  { looks, dialect }: SqlInstance,
-  connections: readonly Connection[],
-): Promise<Connection | undefined> {
-  if (!connections.some(({ user, state }) => user === 'koi' && state === 'User sleep'))
-    return undefined;
-  const own = await connectionsOf(await looks.get(), dialect, "user = 'koi'", STATEMENT_START);
-  return own.find(({ user, info }) => user === 'koi' && REQUEST.test(info));
+/** Any user can type the statement. */
+export function isCopyRequest({ user, info }: Connection): boolean {
+  return user === 'koi' && REQUEST.test(info);
 }
 
 /** The backup gets its lock as soon as the commits have ended. */
@@ -152,9 +145,9 @@ async function passWaitingCommits(instance: SqlInstance, task: JobTask): Promise
     await withoutWriters(instance, () => pause(100, task.signal), task);
 }
 
-async function holdsUpClients({ steps, dialect }: SqlInstance): Promise<boolean> {
-  const condition = "user <> 'koi' and state like '%backup lock'";
-  return (await connectionsOf(await steps.get(), dialect, condition)).length > 0;
+async function holdsUpClients({ steps }: SqlInstance): Promise<boolean> {
+  const connections = await connectionsOf(await steps.get());
+  return connections.some(({ user, state }) => user !== 'koi' && state.endsWith('backup lock'));
 }
 
 async function sendBackup(

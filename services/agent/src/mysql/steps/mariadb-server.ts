@@ -34,7 +34,7 @@ import { literal, type SqlSession, Text } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { logAsReceived, logRows } from './log-format.ts';
 import { writeLogged } from './logged-writes.ts';
-import { copyRequestAmong, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
+import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { distrustRelayLog, relayLogBlocksFetch } from './relay-log.ts';
 import type { Login, Pace, SqlServer, Work } from './sql-server.ts';
@@ -284,11 +284,8 @@ export class MariadbServer implements SqlServer {
         this.#mighty = [];
       });
     }
-    const request =
-      instance.sending.state === undefined
-        ? await copyRequestAmong(instance, connections)
-        : undefined;
-    if (request !== undefined) {
+    const request = connections.find(isCopyRequest);
+    if (request !== undefined && instance.sending.state === undefined) {
       chores.set('sends-copies', async () =>
         instance.sending.begin('sends', (job) => sendCopy(instance, request, job)),
       );

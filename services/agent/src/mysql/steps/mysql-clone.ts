@@ -158,8 +158,7 @@ export function isClone({ user, command }: Connection): boolean {
 /** Only turning semi-sync off ends a commit's wait. It stays off until they have ended, or they may wait again. */
 async function releaseCommits(instance: SqlInstance, session: SqlSession, task: JobTask) {
   const name = 'rpl_semi_sync_source_enabled';
-  const noneWaits = async () =>
-    !(await connectionsOf(session, instance.dialect)).some(waitsForStandby);
+  const noneWaits = async () => !(await connectionsOf(session)).some(waitsForStandby);
   for (let tries = 0; tries < RELEASES_MAX; tries += 1) {
     try {
       await session.run(`set global ${name} = 0`);
@@ -176,7 +175,7 @@ export async function letClonesPass(instance: SqlInstance, task: JobTask): Promi
   const meanwhile = async (session: SqlSession) => {
     await releaseCommits(instance, session, task);
     const isOver = async () => {
-      const connections = await connectionsOf(session, instance.dialect, "user like 'koi%'");
+      const connections = await connectionsOf(session);
       return !connections.some(isClone) || connections.some(isConfirmer);
     };
     await becomesTrue(isOver, { limit: WEEK, signal: task.signal, every: 200 });

@@ -10,7 +10,13 @@ import { outputOf } from '../../io/programs.ts';
 import { becomesTrue, now, pause } from '../../io/waiting.ts';
 import { transactionsIn, Unreadable } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
-import { type Connection, connectionsOf, type Look, variablesOf } from '../server/server-look.ts';
+import {
+  type Connection,
+  connectionsOf,
+  isSystem,
+  type Look,
+  variablesOf,
+} from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
 import { ERRORS, literal, numberOf, type SqlSession } from '../server/sql-session.ts';
@@ -185,7 +191,7 @@ export class MysqlServer implements SqlServer {
       if (!channel?.executes) return true;
       if ((await variablesOf(session, ['gtid_owned'])).get('gtid_owned') === '')
         return /has read all relay log|until SOURCE_DELAY/.test(channel.state);
-      for (const { id } of await connectionsOf(session, instance.dialect, "user = 'system user'"))
+      for (const { id } of (await connectionsOf(session)).filter(isSystem))
         await session.kill(`${id}`);
       return false;
     };

@@ -4,24 +4,31 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { pause } from '../../io/waiting.ts';
-import { type Connection, connectionsOf } from '../server/server-look.ts';
+import {
+  type Connection,
+  connectionsOf,
+  isSystem,
+  statementsOf,
+  waitsForLock,
+} from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import { endClients } from './clients.ts';
 
 /** A statement that is not blocked ends sooner. */
 const lookEvery: Duration = 200;
 
-const OWN = "user = 'system user' or user = 'koi' and host like 'localhost%'";
-
 /** A statement of koi may also wait for a thread of the replication, and that for a lock. */
-async function isHeldUp({ looks, dialect }: SqlInstance): Promise<boolean> {
+async function isHeldUp({ looks }: SqlInstance): Promise<boolean> {
   const session = await looks.get();
-  const own = await connectionsOf(session, dialect, OWN);
-  return (
-    own.some(
-      ({ id, user, command }) => user === 'koi' && command === 'Query' && id !== session.id,
-    ) && own.some(({ state }) => /^Waiting for .*(lock|flush)$/.test(state))
+  const all = await connectionsOf(session);
+  const own = all.filter(
+    (one) =>
+      isOwn(one) &&
+      one.host.startsWith('localhost') &&
+      one.command === 'Query' &&
+      one.id !== session.id,
   );
+  return own.length > 0 && [...own, ...all.filter(isSystem)].some(waitsForLock);
 }
 
 /** Ends the clients whenever a statement of `work` waits for a lock. */
@@ -64,7 +71,7 @@ export async function endBackups(instance: SqlInstance): Promise<void> {
   const { looks, dialect } = instance;
   if (dialect.name === 'MySQL') return await endClients(instance, isOwn, looks);
   const session = await looks.get();
-  const condition = "user <> 'koi' and info rlike '^(flush|backup|lock) '";
-  for (const { query } of await connectionsOf(session, dialect, condition))
-    await session.kill(`query id ${query}`);
+  for (const one of await statementsOf(session))
+    if (!isOwn(one) && /^(flush|backup|lock) /i.test(one.info) && waitsForLock(one))
+      await session.kill(`query id ${one.query}`);
 }

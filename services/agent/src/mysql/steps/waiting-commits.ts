@@ -7,6 +7,7 @@ import {
   type Connection,
   connectionsOf,
   isConfirmer,
+  isStalled,
   waitsForStandby,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
@@ -17,10 +18,7 @@ const closeMax: Duration = 2_000;
 const DAY: Duration = 86_400_000;
 
 export function waitsInVain(connections: readonly Connection[]): boolean {
-  return (
-    !connections.some(isConfirmer) &&
-    connections.some((one) => waitsForStandby(one) && one.time > 1n)
-  );
+  return !connections.some(isConfirmer) && connections.some(isStalled);
 }
 
 /** Nobody can begin to write until `meanwhile` has ended, and no client that has begun gets an answer. */
@@ -33,7 +31,7 @@ export async function withoutWriters(
     'disconnects the clients: their commits wait for a standby, and its copy waits for them',
   );
   await (await instance.openLocal()).use(async (session) => {
-    const connections = () => connectionsOf(session, instance.dialect);
+    const connections = () => connectionsOf(session);
     const gate = await instance.openLocal();
     try {
       // It keeps new writers out while it waits for the commits, too. The kill below ends it.
