@@ -103,6 +103,11 @@ async function untilServed(
   if (failure.startsWith('standby')) await sleep(standbyAway);
   const since = failure.startsWith('standby') ? performance.now() : failedAt;
   await waitFor(patience, () =>
-    firstWriteAfter(failure, { writes: client.writes, failedAt: since, primary }),
+    firstWriteAfter(failure, {
+      writes: client.writes,
+      errors: client.errorsOf(primary),
+      failedAt: since,
+      primary,
+    }),
   );
 }

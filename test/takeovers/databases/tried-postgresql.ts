@@ -113,11 +113,11 @@ const CONDITIONS: Readonly<Record<keyof typeof POSTGRESQL_CONDITIONS, Begin>> = 
     for (const host of hosts) await scene.begin(host, 'checkpoint');
   },
   'dirty-pages': dirtyPages,
-  // The replay reads WAL page by page, so this is 8 s of work.
+  // The replay reads WAL page by page, so this is 12 s of work.
   async 'slow-replay'(scene, hosts) {
     for (const host of hosts)
       await scene.slowDown(await processOf(scene, host, 'startup'), 'pread64', 10);
-    await scene.site.ask(scene.primary, insertPages('bulk', 800));
+    await scene.site.ask(scene.primary, insertPages('bulk', 1_200));
   },
   // More than a segment of WAL waits behind it.
   async report(scene, hosts) {

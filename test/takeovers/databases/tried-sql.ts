@@ -52,7 +52,7 @@ function conditionsOf({ agent }: ServerKind): Readonly<Record<keyof typeof SQL_C
     'other-sort-buffer': changedSetting('sort_buffer_size', '1048576'),
     // Administrators skip it, so only the application is turned away.
     'failing-init-connect': changedSetting('init_connect', "'call audit.login()'"),
-    // Each statement sleeps only on these hosts, which makes 8 s of work.
+    // Each statement sleeps only on these hosts, which makes 12 s of work.
     async 'slow-replay'(scene, hosts) {
       const places: string[] = [];
       for (const host of hosts) places.push(await scene.site.ask(host, 'select @@datadir'));
@@ -60,7 +60,7 @@ function conditionsOf({ agent }: ServerKind): Readonly<Record<keyof typeof SQL_C
       await scene.site.ask(
         scene.primary,
         'set binlog_format = statement',
-        repeated(40, () => insert('bulk', pause)),
+        repeated(60, () => insert('bulk', pause)),
       );
     },
     async report(scene, hosts) {

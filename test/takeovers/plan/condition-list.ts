@@ -35,6 +35,10 @@ const SILENCING = {
 } as const;
 
 const HELD_UP = /replay|behind|backlog|holds up|\block/i;
+
+/** koi needs several looks to measure the speed. */
+const SLOW_REPLAY = { on: 'standby', words: HELD_UP, noticedWithin: 6_000 } as const;
+
 const TRANSACTION = { on: 'primary', words: /transaction/i } as const;
 
 /** koi's own disk has the elector's record. The system's has the configuration, the logs and the data's mount point. */
@@ -55,7 +59,7 @@ export const POSTGRESQL_CONDITIONS = {
   'other-work-mem': { on: 'either', words: /work_mem/ },
   'slow-checkpoint': { on: 'either', words: /checkpoint|restartpoint/i },
   'dirty-pages': { on: 'primary', words: /checkpoint/i },
-  'slow-replay': { on: 'standby', words: HELD_UP },
+  'slow-replay': SLOW_REPLAY,
   report: { on: 'standby', words: HELD_UP },
   'no-rule-of-access': { ...COMPARED, words: /pg_hba/ },
   'read-only-default': { ...COMPARED, words: /default_transaction_read_only/ },
@@ -72,7 +76,7 @@ export const SQL_CONDITIONS = {
   'temporary-table': { on: 'primary', words: /temporary/i },
   'other-sort-buffer': { on: 'either', words: /sort_buffer_size/ },
   'failing-init-connect': { ...COMPARED, words: /init_connect/ },
-  'slow-replay': { on: 'standby', words: HELD_UP },
+  'slow-replay': SLOW_REPLAY,
   report: { on: 'standby', words: HELD_UP },
   'table-lock': { on: 'either', words: HELD_UP },
   'catalog-lock': { on: 'either', words: /\block|accounts/i },

@@ -67,6 +67,17 @@ const STORIES: readonly [string, Partial<Combination>, Partial<Observation>, Fau
     { writes: [write('a', 9, -1)] },
     'no-writes',
   ],
+  [
+    'writes only in a session that outlives its server',
+    { failure: 'primary-killed' },
+    { writes: [write('a', 9)], errors: [50] },
+    'no-writes',
+  ],
+  [
+    'a killed server that starts again',
+    { failure: 'primary-killed' },
+    { writes: [write('a', 2_000)], errors: [50] },
+  ],
   ['READY without a time', {}, { claim: { ...READY, time: undefined } }, 'no-time'],
   ['a boot within its allowance', { failure: 'all-power-cut' }, nextAt(6_000 + BOOT_ALLOWANCE)],
   ['a slower boot', { failure: 'all-power-cut' }, nextAt(6_001 + BOOT_ALLOWANCE), 'late'],

@@ -1,5 +1,5 @@
 // Judges a combination by koi's claim before the failure, and by the writes of the application's client.
-import { type Duration, describeDuration, type Instant } from '@koi/lib/base/time';
+import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
 import { type Combination, conditionsOf, type FailureName } from './combination.ts';
 
 /**
@@ -75,13 +75,21 @@ export function outageBound(failure: FailureName, time: Duration): Duration {
   return 2 * time + (failure === 'all-power-cut' ? BOOT_ALLOWANCE : 0);
 }
 
-/** The first write that shows the end of the outage. A primary that is cut off may write until its lease ends. */
+/**
+ * The first write that shows the end of the outage. The old primary may still write for a moment: until its lease ends
+ * if it is cut off, and in the open sessions if only its main process is killed.
+ */
 export function firstWriteAfter(
   failure: FailureName,
-  { writes, failedAt, primary }: Pick<Observation, 'writes' | 'failedAt' | 'primary'>,
+  seen: Pick<Observation, 'writes' | 'errors' | 'failedAt' | 'primary'>,
 ): Write | undefined {
-  const mustMove = failure === 'primary-cut-off' || failure === 'switchover';
-  return writes.find(({ begunAt, host }) => begunAt > failedAt && !(mustMove && host === primary));
+  const { writes, errors, failedAt, primary } = seen;
+  const endOfOld = (): Instant => {
+    if (failure === 'primary-killed') return errors.find((at) => at > failedAt) ?? NEVER;
+    return failure === 'primary-cut-off' || failure === 'switchover' ? NEVER : failedAt;
+  };
+  const oldUntil = endOfOld();
+  return writes.find(({ begunAt, host }) => begunAt > (host === primary ? oldUntil : failedAt));
 }
 
 /** How long the client could not write. Undefined: not again before the run has lifted the conditions. */
