@@ -44,6 +44,18 @@ export function missedServices(host: Report, model: Report | undefined): readonl
   );
 }
 
+/**
+ * The new services that serve clients on the master already, and that a host could not promote yet. A database is
+ * such a service from its first promotion, before it has reported that it replicates.
+ */
+export function unreadyServices(host: Report, master: Report | undefined): readonly string[] {
+  if (master === undefined) return [];
+  return master.services
+    .filter(({ state, onProbation, removed }) => state === 'promoted' && onProbation && !removed)
+    .filter(({ name }) => serviceIn(host, name)?.promotable !== true && !isMeant(name, host, master))
+    .map(({ name }) => name);
+}
+
 /** The settings, as SERVICE.SETTING, in which two hosts differ without saying so. */
 export function differingSettings(host: Report, model: Report): readonly string[] {
   return model.services.flatMap((service) => {

@@ -1,8 +1,8 @@
 // Tests whether an automatic failover is reported as possible (READY), or which reasons are reported against it
 // (BLOCKED).
 
-import type { Report } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import type { Report, ServiceReport } from '@koi/lib/protocol/report';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf, type Driver, LED_AT, lead, optionsFor } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
@@ -38,6 +38,20 @@ test('READY: another runner can be master, and a majority of the electors is lef
   t.deepEqual(blocked(ready(onHosts, { b: HOLDING, c: {} })), []);
 });
 
+function withNew(part: Partial<ServiceReport>): Partial<Report> {
+  return { services: [serviceReportOf('database', { onProbation: true, ...part })] };
+}
+
+const FIRST_PRIMARY = { ...HOLDING, ...withNew({ state: 'promoted' }) };
+const WITHOUT_DATA = withNew({ promotable: false });
+
+test('READY: a new service serves nobody yet, or a standby could promote it, or need not', (t) => {
+  const starting = { ...HOLDING, ...withNew({ state: 'starting' }) };
+  t.deepEqual(blocked(ready({}, { r: starting, s: WITHOUT_DATA })), []);
+  t.deepEqual(blocked(ready({}, { r: FIRST_PRIMARY, s: withNew({}) })), []);
+  t.deepEqual(blocked(ready({}, { r: FIRST_PRIMARY, s: { differs: ['database'] } })), []);
+});
+
 const BLOCKED: readonly {
   readonly title: string;
   readonly charter?: Partial<Charter>;
@@ -60,6 +74,11 @@ const BLOCKED: readonly {
     title: 'each other runner has its reason',
     charter: { runners: ['r', 's', 'u'], stopped: ['s'] },
     says: /^no other runner can be master: s: stopped by an administrator; u: has not reported yet$/,
+  },
+  {
+    title: 'a new database is promoted, and its standby has no data yet',
+    runners: { r: FIRST_PRIMARY, s: WITHOUT_DATA },
+    says: /^no other runner is ready .*: s: it cannot promote the new service database yet$/,
   },
   {
     title: 'nobody else',

@@ -7,7 +7,7 @@ import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
-import { lastMasterOf, missedServices } from '../choice/service-differences.ts';
+import { lastMasterOf, missedServices, unreadyServices } from '../choice/service-differences.ts';
 import { slownessOf, takeoverTime } from '../choice/takeover-time.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
@@ -114,8 +114,12 @@ function slowFindings(input: RuleInput): readonly string[] {
 
 function lackOf(name: string, input: RuleInput): string | undefined {
   const report = input.roster.get(name)?.report;
-  const missed = report === undefined ? [] : missedServices(report, lastMasterOf(input)?.report);
-  return missed.length === 0 ? undefined : `it lacks ${missed.join(', ')}`;
+  if (report === undefined) return undefined;
+  const master = lastMasterOf(input)?.report;
+  const missed = missedServices(report, master);
+  if (missed.length > 0) return `it lacks ${missed.join(', ')}`;
+  const unready = unreadyServices(report, master).join(', ');
+  return unready === '' ? undefined : `it cannot promote the new service ${unready} yet`;
 }
 
 /** The last checks of a runner that is not heard say nothing about the present. */
