@@ -154,3 +154,20 @@ test('a missing name is added below the cluster', (t) => {
   const written = textForNode(clusterFile(FILE, text, 'a'), 'true');
   t.regex(written, /^# Ours\.\ncluster: shop +# since 2019\nname: "true"\n/);
 });
+
+test("another host never gets this host's address for HTTP", (t) => {
+  const httpOf = (name: string, http: string) => {
+    const electors = '[{ name: a, address: "10.0.0.1:1" }, { name: b, address: "[fd00::2]:1" }]';
+    const text = `cluster: koi\nname: a\nelectors: ${electors}\nhttp: ${http}\n`;
+    const file = clusterFile(FILE, completeClusterText(FILE, text), 'a');
+    return parseConfig(textForNode(file, name), FILE, 'x').http;
+  };
+  const DEFAULT = '127.0.0.1:42080';
+  t.is(httpOf('a', '{ listen: "10.0.0.1:8008" }'), '10.0.0.1:8008');
+  t.is(httpOf('b', '{ listen: "10.0.0.1:8008" }'), '[fd00::2]:8008');
+  t.is(httpOf('b', '{ listen: "192.168.0.1:8008" }'), DEFAULT);
+  t.is(httpOf('d', '{ listen: "10.0.0.1:8008" }'), DEFAULT);
+  t.is(httpOf('d', '{ listen: "0.0.0.0:8008" }'), '0.0.0.0:8008');
+  t.is(httpOf('d', '{ listen: "127.0.0.1:8008" }'), '127.0.0.1:8008');
+  t.is(httpOf('d', 'off'), undefined);
+});

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '@koi/lib/config/config';
-import { hostOf } from '@koi/lib/config/config-address';
+import { hostOf, isLoopback } from '@koi/lib/config/config-address';
 import { parseConfig, readConfigText } from '@koi/lib/config/config-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { isMap, isScalar, parseDocument, type Scalar, stringify, visit } from 'yaml';
@@ -115,8 +115,8 @@ function namesHostFiles(file: string, tls: unknown): boolean {
 }
 
 /**
- * The configuration for another host or a user, with its name and the TLS files of a bundle. This host's own listen
- * address is left out.
+ * The configuration for another host or a user, with its name and the TLS files of a bundle. It has none of this host's
+ * own addresses to listen on.
  */
 export function textForNode({ file, text, config }: ClusterFile, name: string): string {
   // Throws if the configuration names other TLS files.
@@ -139,14 +139,34 @@ export function textForNode({ file, text, config }: ClusterFile, name: string): 
   // Relative paths are right wherever the bundle is unpacked.
   for (const [key, path] of Object.entries(HOST_FILES)) document.setIn(['tls', key], path);
   const place = ['elector', 'listen'];
-  // These mean all addresses of a host, so they are right for every host.
-  const isWildcard = ['0.0.0.0', '::'].includes(hostOf(config.elector.listen));
-  const foreign = name !== config.name && !isWildcard;
+  const foreign = name !== config.name && !isWildcard(config.elector.listen);
   if (foreign && document.hasIn(place)) document.deleteIn(place);
+  const http = httpAddressFor(name, config);
+  if (http === undefined && config.http !== undefined) document.delete('http');
+  else if (http !== config.http) document.setIn(['http', 'listen'], http);
   const adapted = document.toString({ lineWidth: 0 });
   // Throws if the daemons would refuse it.
   parseConfig(adapted, file, name);
   return adapted;
+}
+
+/** These mean all addresses of a host, so they are right for every host. */
+function isWildcard(address: string | undefined): boolean {
+  return ['0.0.0.0', '::'].includes(hostOf(address));
+}
+
+/**
+ * Where another host answers HTTP. If this host does so at its address as an elector, the other one does the same.
+ * Undefined: HTTP is off, or that host's address in the same network is not known.
+ */
+function httpAddressFor(name: string, config: Config): string | undefined {
+  const { http, electors } = config;
+  if (http === undefined || name === config.name || isWildcard(http) || isLoopback(http)) return http;
+  const [own, other] = [config.name, name].map(
+    (host) => electors.find((elector) => elector.name === host)?.address,
+  );
+  if (other === undefined || hostOf(own) !== hostOf(http)) return undefined;
+  return `${other.slice(0, other.lastIndexOf(':'))}${http.slice(http.lastIndexOf(':'))}`;
 }
 
 /** The text of a name as typed, even if YAML reads it as a number or a boolean. */
