@@ -50,6 +50,13 @@ const CHANGES: readonly (readonly [pattern: RegExp, change: Change])[] = [
     },
   ],
   [
+    /^([a-z]) declines every switchover$/,
+    (cluster, name) => {
+      const { runner } = cluster.host(name);
+      if (runner !== undefined) runner.scripts.speech.clings = true;
+    },
+  ],
+  [
     /^hang ([a-z])$/,
     (cluster, name) => {
       const { runner } = cluster.host(name);

@@ -1,6 +1,7 @@
-// Tests with real daemons that the checks, lag and progress of a scripted service reach the API and the metrics, and
-// that a promote script can ask for its lease.
+// Tests with real daemons that the checks, lag, progress and times of a scripted service reach the API and the
+// metrics, and that a promote script can ask for its lease.
 import { readFileSync } from 'node:fs';
+import { durationMs } from '@bufbuild/protobuf/wkt';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import test from 'ava';
@@ -42,6 +43,30 @@ test.serial('a failed check blocks the verdict, and the metrics have all reports
     '4096',
   ]);
   t.regex(cluster.host(master).tail(), /base: check disk has failed/);
+});
+
+test.serial('READY has the time that the standbys report, up to the limit', async (t) => {
+  const { master } = await cluster.untilSettled();
+  const tell = (backlog: number) => {
+    for (const host of cluster.others(master))
+      reporting.setReports(host, `koi_tell_takeover ${backlog} 500 replays`, 'koi_tell_rule lags');
+  };
+  reporting.setReports(master);
+  tell(9_000);
+  const { runners, successor } = await cluster.until(
+    'the time is known',
+    ({ takeover }) => takeover !== undefined && durationMs(takeover) === 9_500,
+  );
+  const { services = [] } = runners.find(({ name }) => name === successor) ?? {};
+  t.like(services.find(({ name }) => name === 'base')?.rules, [{ rule: 'lags' }]);
+  t.regex(await reporting.metricsOf(master), /^koi_takeover_seconds\{.*\} [\d.]+$/m);
+  tell(600_000);
+  const { blocked } = await cluster.until('it is too slow', (seen) => seen.blocked.length > 0);
+  t.regex(blocked.join(), /a takeover would take about 10 min, .*: base: replays/);
+  for (const host of cluster.others(master)) reporting.setReports(host);
+  await cluster.until('all have taken it back', (seen) =>
+    seen.runners.every(({ services }) => services.every(({ takeover }) => takeover === undefined)),
+  );
 });
 
 test.serial('nothing is left of reports that are taken back, or of a dead host', async (t) => {

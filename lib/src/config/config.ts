@@ -79,9 +79,11 @@ const recovery = value.optionalSection({
   promotionHold: v.optional(value.duration(0), '1m'),
 });
 
+export const HTTP_DEFAULT = '127.0.0.1:42080';
+
 /** Where the elector listens for load balancers, Prometheus and browsers. By default only this host can reach it. */
 const httpSection = value.optionalSection(
-  { listen: v.optional(value.address, '127.0.0.1:42080') },
+  { listen: v.optional(value.address, HTTP_DEFAULT) },
   '"off" or a section with listen',
 );
 const httpOn = value.mapped(httpSection, ({ listen }) => listen);

@@ -161,7 +161,8 @@ function isWildcard(address: string | undefined): boolean {
  */
 function httpAddressFor(name: string, config: Config): string | undefined {
   const { http, electors } = config;
-  if (http === undefined || name === config.name || isWildcard(http) || isLoopback(http)) return http;
+  if (http === undefined || name === config.name || isWildcard(http) || isLoopback(http))
+    return http;
   const [own, other] = [config.name, name].map(
     (host) => electors.find((elector) => elector.name === host)?.address,
   );

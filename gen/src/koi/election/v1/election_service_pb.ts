@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/election/v1/election_service.proto.
  */
 export const file_koi_election_v1_election_service: GenFile = /*@__PURE__*/
-  fileDesc("CiZrb2kvZWxlY3Rpb24vdjEvZWxlY3Rpb25fc2VydmljZS5wcm90bxIPa29pLmVsZWN0aW9uLnYxIuUDCg9Db252ZXJzZVJlcXVlc3QSDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBInCgVoZWxsbxgDIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWxsb0gAEi8KCWhlYXJ0YmVhdBgEIAEoCzIaLmtvaS5lbGVjdGlvbi52MS5IZWFydGJlYXRIABItCghlbGVjdGlvbhgFIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5FbGVjdGlvbkgAEjMKC2Nvb3JkaW5hdG9yGAYgASgLMhwua29pLmVsZWN0aW9uLnYxLkNvb3JkaW5hdG9ySAASKQoGcmVzaWduGAcgASgLMhcua29pLmVsZWN0aW9uLnYxLlJlc2lnbkgAEicKBXN0b3JlGAggASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASKQoGc3RvcmVkGAkgASgLMhcua29pLmVsZWN0aW9uLnYxLlN0b3JlZEgAEjgKDnJlbGF5ZWRfcmVwb3J0GAogASgLMh4ua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRSZXBvcnRIABItCghoYW5kb3ZlchgLIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5IYW5kb3ZlckgAQgkKB21lc3NhZ2Ui3AMKEENvbnZlcnNlUmVzcG9uc2USDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBIrCgd3ZWxjb21lGAMgASgLMhgua29pLmVsZWN0aW9uLnYxLldlbGNvbWVIABIpCgZhbnN3ZXIYBCABKAsyFy5rb2kuZWxlY3Rpb24udjEuQW5zd2VySAASLQoIcHJvc3BlY3QYBSABKAsyGS5rb2kuZWxlY3Rpb24udjEuUHJvc3BlY3RIABInCgVncmFudBgGIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5HcmFudEgAEisKB3JlZnVzYWwYByABKAsyGC5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbEgAEikKBnN0b3JlZBgIIAEoCzIXLmtvaS5lbGVjdGlvbi52MS5TdG9yZWRIABInCgVoZWFyZBgJIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWFyZEgAEicKBXN0b3JlGAogASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASQAoScmVsYXllZF9hc3NpZ25tZW50GAsgASgLMiIua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRBc3NpZ25tZW50SABCCQoHbWVzc2FnZSLUAQoMSW50cm9kdWN0aW9uEg8KB2NsdXN0ZXIYASABKAkSDAoEbmFtZRgCIAEoCRIQCghwcm90b2NvbBgDIAEoDRIPCgd2ZXJzaW9uGAQgASgJEg4KBmRpZ2VzdBgFIAEoCRIpCgdjaGFydGVyGAYgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISFAoMa25vd3NfZ3JvdXBzGAcgASgIEjEKB2R1cmFibGUYCCADKAsyIC5rb2kuZWxlY3Rpb24udjEuRHVyYWJsZVBvc2l0aW9uImAKD0R1cmFibGVQb3NpdGlvbhINCgVncm91cBgBIAEoCRIPCgdzZXJ2aWNlGAIgASgJEgwKBGhvc3QYAyABKAkSDQoFZXBvY2gYBCABKAQSEAoIcG9zaXRpb24YBSABKAkiPAoFSGVsbG8SMwoMaW50cm9kdWN0aW9uGAEgASgLMh0ua29pLmVsZWN0aW9uLnYxLkludHJvZHVjdGlvbiI+CgdXZWxjb21lEjMKDGludHJvZHVjdGlvbhgBIAEoCzIdLmtvaS5lbGVjdGlvbi52MS5JbnRyb2R1Y3Rpb24imQEKCUhlYXJ0YmVhdBIPCgdsZWFkaW5nGAEgASgIEgwKBHRlcm0YAiABKAQSDQoFcm91bmQYAyABKAQSLwoMbG9uZ2VzdF9hd2F5GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iGQoIRWxlY3Rpb24SDQoFcHJvYmUYASABKAQiKgoLQ29vcmRpbmF0b3ISDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBCIWCgZSZXNpZ24SDAoEdGVybRgBIAEoBCLHAQoFR3JhbnQSDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBBIqCgdyZXNpZHVlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD2NhcnJpZXNfY2hhcnRlchgEIAEoCBIpCgdjaGFydGVyGAUgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISMQoHZHVyYWJsZRgGIAMoCzIgLmtvaS5lbGVjdGlvbi52MS5EdXJhYmxlUG9zaXRpb24ilgEKB1JlZnVzYWwSDAoEdGVybRgBIAEoBBINCgVyb3VuZBgCIAEoBBIuCgZyZWFzb24YAyABKA4yHi5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbFJlYXNvbhIQCghib3VuZF90bxgEIAEoCRIsCglib3VuZF9mb3IYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24itAEKCFByb3NwZWN0Eg0KBXByb2JlGAEgASgEEhMKC3dvdWxkX2dyYW50GAIgASgIEhAKCGJvdW5kX3RvGAMgASgJEiwKCWJvdW5kX2ZvchgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxoaWdoZXN0X3Rlcm0YBSABKAQSLgoGcmVhc29uGAYgASgOMh4ua29pLmVsZWN0aW9uLnYxLlJlZnVzYWxSZWFzb24iNQoGQW5zd2VyEisKCHByb3NwZWN0GAEgASgLMhkua29pLmVsZWN0aW9uLnYxLlByb3NwZWN0IjIKBVN0b3JlEikKB2NoYXJ0ZXIYASABKAsyGC5rb2kuZWxlY3Rpb24udjEuQ2hhcnRlciI6CgZTdG9yZWQSMAoHdmVyc2lvbhgBIAEoCzIfLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyVmVyc2lvbiIlCgVIZWFyZBINCgVyb3VuZBgBIAEoBBINCgVmZXdlchgCIAEoCCJ2Cg1SZWxheWVkUmVwb3J0Eg4KBnJ1bm5lchgBIAEoCRIPCgdzZXNzaW9uGAIgASgJEg4KBmRpZ2VzdBgDIAEoCRIlCgZyZXBvcnQYBCABKAsyFS5rb2kucnVubmVyLnYxLlJlcG9ydBINCgVncm91cBgFIAEoCSJhChFSZWxheWVkQXNzaWdubWVudBIOCgZydW5uZXIYASABKAkSLQoKYXNzaWdubWVudBgCIAEoCzIZLmtvaS5ydW5uZXIudjEuQXNzaWdubWVudBINCgVncm91cBgDIAEoCSIYCghIYW5kb3ZlchIMCgR0ZXJtGAEgASgEKs8BCg1SZWZ1c2FsUmVhc29uEh4KGlJFRlVTQUxfUkVBU09OX1VOU1BFQ0lGSUVEEAASFwoTUkVGVVNBTF9SRUFTT05fVEVSTRABEhgKFFJFRlVTQUxfUkVBU09OX0JPVU5EEAISHQoZUkVGVVNBTF9SRUFTT05fQUJTVEFJTklORxADEhkKFVJFRlVTQUxfUkVBU09OX0RJR0VTVBAEEhcKE1JFRlVTQUxfUkVBU09OX0xJU1QQBRIYChRSRUZVU0FMX1JFQVNPTl9FTVBUWRAGMmYKD0VsZWN0aW9uU2VydmljZRJTCghDb252ZXJzZRIgLmtvaS5lbGVjdGlvbi52MS5Db252ZXJzZVJlcXVlc3QaIS5rb2kuZWxlY3Rpb24udjEuQ29udmVyc2VSZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration, file_koi_election_v1_charter, file_koi_runner_v1_runner_service]);
+  fileDesc("CiZrb2kvZWxlY3Rpb24vdjEvZWxlY3Rpb25fc2VydmljZS5wcm90bxIPa29pLmVsZWN0aW9uLnYxIuUDCg9Db252ZXJzZVJlcXVlc3QSDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBInCgVoZWxsbxgDIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWxsb0gAEi8KCWhlYXJ0YmVhdBgEIAEoCzIaLmtvaS5lbGVjdGlvbi52MS5IZWFydGJlYXRIABItCghlbGVjdGlvbhgFIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5FbGVjdGlvbkgAEjMKC2Nvb3JkaW5hdG9yGAYgASgLMhwua29pLmVsZWN0aW9uLnYxLkNvb3JkaW5hdG9ySAASKQoGcmVzaWduGAcgASgLMhcua29pLmVsZWN0aW9uLnYxLlJlc2lnbkgAEicKBXN0b3JlGAggASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASKQoGc3RvcmVkGAkgASgLMhcua29pLmVsZWN0aW9uLnYxLlN0b3JlZEgAEjgKDnJlbGF5ZWRfcmVwb3J0GAogASgLMh4ua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRSZXBvcnRIABItCghoYW5kb3ZlchgLIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5IYW5kb3ZlckgAQgkKB21lc3NhZ2Ui3AMKEENvbnZlcnNlUmVzcG9uc2USDAoEdGVybRgBIAEoBBITCgtoYXNfY2hhcnRlchgCIAEoCBIrCgd3ZWxjb21lGAMgASgLMhgua29pLmVsZWN0aW9uLnYxLldlbGNvbWVIABIpCgZhbnN3ZXIYBCABKAsyFy5rb2kuZWxlY3Rpb24udjEuQW5zd2VySAASLQoIcHJvc3BlY3QYBSABKAsyGS5rb2kuZWxlY3Rpb24udjEuUHJvc3BlY3RIABInCgVncmFudBgGIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5HcmFudEgAEisKB3JlZnVzYWwYByABKAsyGC5rb2kuZWxlY3Rpb24udjEuUmVmdXNhbEgAEikKBnN0b3JlZBgIIAEoCzIXLmtvaS5lbGVjdGlvbi52MS5TdG9yZWRIABInCgVoZWFyZBgJIAEoCzIWLmtvaS5lbGVjdGlvbi52MS5IZWFyZEgAEicKBXN0b3JlGAogASgLMhYua29pLmVsZWN0aW9uLnYxLlN0b3JlSAASQAoScmVsYXllZF9hc3NpZ25tZW50GAsgASgLMiIua29pLmVsZWN0aW9uLnYxLlJlbGF5ZWRBc3NpZ25tZW50SABCCQoHbWVzc2FnZSLUAQoMSW50cm9kdWN0aW9uEg8KB2NsdXN0ZXIYASABKAkSDAoEbmFtZRgCIAEoCRIQCghwcm90b2NvbBgDIAEoDRIPCgd2ZXJzaW9uGAQgASgJEg4KBmRpZ2VzdBgFIAEoCRIpCgdjaGFydGVyGAYgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXISFAoMa25vd3NfZ3JvdXBzGAcgASgIEjEKB2R1cmFibGUYCCADKAsyIC5rb2kuZWxlY3Rpb24udjEuRHVyYWJsZVBvc2l0aW9uImAKD0R1cmFibGVQb3NpdGlvbhINCgVncm91cBgBIAEoCRIPCgdzZXJ2aWNlGAIgASgJEgwKBGhvc3QYAyABKAkSDQoFZXBvY2gYBCABKAQSEAoIcG9zaXRpb24YBSABKAkiPAoFSGVsbG8SMwoMaW50cm9kdWN0aW9uGAEgASgLMh0ua29pLmVsZWN0aW9uLnYxLkludHJvZHVjdGlvbiI+CgdXZWxjb21lEjMKDGludHJvZHVjdGlvbhgBIAEoCzIdLmtvaS5lbGVjdGlvbi52MS5JbnRyb2R1Y3Rpb24izAEKCUhlYXJ0YmVhdBIPCgdsZWFkaW5nGAEgASgIEgwKBHRlcm0YAiABKAQSDQoFcm91bmQYAyABKAQSLwoMbG9uZ2VzdF9hd2F5GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMQoJY29uZGl0aW9uGAYgASgLMh4ua29pLmVsZWN0aW9uLnYxLkhvc3RDb25kaXRpb24iZQoNSG9zdENvbmRpdGlvbhIoCgRodHRwGAEgASgOMhoua29pLmVsZWN0aW9uLnYxLkh0dHBSZWFjaBIUCgxodHRwX3Byb2JsZW0YAiABKAkSFAoMZGlza19wcm9ibGVtGAMgASgJIhkKCEVsZWN0aW9uEg0KBXByb2JlGAEgASgEIioKC0Nvb3JkaW5hdG9yEgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQiFgoGUmVzaWduEgwKBHRlcm0YASABKAQixwEKBUdyYW50EgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQSKgoHcmVzaWR1ZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9jYXJyaWVzX2NoYXJ0ZXIYBCABKAgSKQoHY2hhcnRlchgFIAEoCzIYLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyEjEKB2R1cmFibGUYBiADKAsyIC5rb2kuZWxlY3Rpb24udjEuRHVyYWJsZVBvc2l0aW9uIpYBCgdSZWZ1c2FsEgwKBHRlcm0YASABKAQSDQoFcm91bmQYAiABKAQSLgoGcmVhc29uGAMgASgOMh4ua29pLmVsZWN0aW9uLnYxLlJlZnVzYWxSZWFzb24SEAoIYm91bmRfdG8YBCABKAkSLAoJYm91bmRfZm9yGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIrQBCghQcm9zcGVjdBINCgVwcm9iZRgBIAEoBBITCgt3b3VsZF9ncmFudBgCIAEoCBIQCghib3VuZF90bxgDIAEoCRIsCglib3VuZF9mb3IYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMaGlnaGVzdF90ZXJtGAUgASgEEi4KBnJlYXNvbhgGIAEoDjIeLmtvaS5lbGVjdGlvbi52MS5SZWZ1c2FsUmVhc29uIjUKBkFuc3dlchIrCghwcm9zcGVjdBgBIAEoCzIZLmtvaS5lbGVjdGlvbi52MS5Qcm9zcGVjdCIyCgVTdG9yZRIpCgdjaGFydGVyGAEgASgLMhgua29pLmVsZWN0aW9uLnYxLkNoYXJ0ZXIiOgoGU3RvcmVkEjAKB3ZlcnNpb24YASABKAsyHy5rb2kuZWxlY3Rpb24udjEuQ2hhcnRlclZlcnNpb24iJQoFSGVhcmQSDQoFcm91bmQYASABKAQSDQoFZmV3ZXIYAiABKAgidgoNUmVsYXllZFJlcG9ydBIOCgZydW5uZXIYASABKAkSDwoHc2Vzc2lvbhgCIAEoCRIOCgZkaWdlc3QYAyABKAkSJQoGcmVwb3J0GAQgASgLMhUua29pLnJ1bm5lci52MS5SZXBvcnQSDQoFZ3JvdXAYBSABKAkiYQoRUmVsYXllZEFzc2lnbm1lbnQSDgoGcnVubmVyGAEgASgJEi0KCmFzc2lnbm1lbnQYAiABKAsyGS5rb2kucnVubmVyLnYxLkFzc2lnbm1lbnQSDQoFZ3JvdXAYAyABKAkiGAoISGFuZG92ZXISDAoEdGVybRgBIAEoBCprCglIdHRwUmVhY2gSGgoWSFRUUF9SRUFDSF9VTlNQRUNJRklFRBAAEhQKEEhUVFBfUkVBQ0hfVU5TRVQQARIUChBIVFRQX1JFQUNIX0xPQ0FMEAISFgoSSFRUUF9SRUFDSF9ORVRXT1JLEAMqzwEKDVJlZnVzYWxSZWFzb24SHgoaUkVGVVNBTF9SRUFTT05fVU5TUEVDSUZJRUQQABIXChNSRUZVU0FMX1JFQVNPTl9URVJNEAESGAoUUkVGVVNBTF9SRUFTT05fQk9VTkQQAhIdChlSRUZVU0FMX1JFQVNPTl9BQlNUQUlOSU5HEAMSGQoVUkVGVVNBTF9SRUFTT05fRElHRVNUEAQSFwoTUkVGVVNBTF9SRUFTT05fTElTVBAFEhgKFFJFRlVTQUxfUkVBU09OX0VNUFRZEAYyZgoPRWxlY3Rpb25TZXJ2aWNlElMKCENvbnZlcnNlEiAua29pLmVsZWN0aW9uLnYxLkNvbnZlcnNlUmVxdWVzdBohLmtvaS5lbGVjdGlvbi52MS5Db252ZXJzZVJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration, file_koi_election_v1_charter, file_koi_runner_v1_runner_service]);
 
 /**
  * A message to another elector.
@@ -436,6 +436,13 @@ export type Heartbeat = Message<"koi.election.v1.Heartbeat"> & {
    * @generated from field: google.protobuf.Duration since_away = 5;
    */
   sinceAway?: Duration | undefined;
+
+  /**
+   * What a takeover would need of the sender's host. Absent: the sender has an earlier version of koi.
+   *
+   * @generated from field: koi.election.v1.HostCondition condition = 6;
+   */
+  condition?: HostCondition | undefined;
 };
 
 /**
@@ -444,6 +451,41 @@ export type Heartbeat = Message<"koi.election.v1.Heartbeat"> & {
  */
 export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
   messageDesc(file_koi_election_v1_election_service, 6);
+
+/**
+ * What a takeover would need of an elector's host. It counts for READY, and no rule of the protocol depends on it.
+ *
+ * @generated from message koi.election.v1.HostCondition
+ */
+export type HostCondition = Message<"koi.election.v1.HostCondition"> & {
+  /**
+   * Who can reach its HTTP listener.
+   *
+   * @generated from field: koi.election.v1.HttpReach http = 1;
+   */
+  http: HttpReach;
+
+  /**
+   * Why that listener is not open. Empty: it is, or `http` is HTTP_REACH_UNSET.
+   *
+   * @generated from field: string http_problem = 2;
+   */
+  httpProblem: string;
+
+  /**
+   * Why it could not store its next vote. Empty: no reason is known.
+   *
+   * @generated from field: string disk_problem = 3;
+   */
+  diskProblem: string;
+};
+
+/**
+ * Describes the message koi.election.v1.HostCondition.
+ * Use `create(HostConditionSchema)` to create a new message.
+ */
+export const HostConditionSchema: GenMessage<HostCondition> = /*@__PURE__*/
+  messageDesc(file_koi_election_v1_election_service, 7);
 
 /**
  * Asks whether the receiver would grant the sender a term (a probe). It binds nobody.
@@ -464,7 +506,7 @@ export type Election = Message<"koi.election.v1.Election"> & {
  * Use `create(ElectionSchema)` to create a new message.
  */
 export const ElectionSchema: GenMessage<Election> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 7);
+  messageDesc(file_koi_election_v1_election_service, 8);
 
 /**
  * Claims a term. The claimant repeats it each heartbeat until a majority has granted the term.
@@ -492,7 +534,7 @@ export type Coordinator = Message<"koi.election.v1.Coordinator"> & {
  * Use `create(CoordinatorSchema)` to create a new message.
  */
 export const CoordinatorSchema: GenMessage<Coordinator> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 8);
+  messageDesc(file_koi_election_v1_election_service, 9);
 
 /**
  * Ends a leadership, and at once all bindings to its term. They still count as residue (rule P3).
@@ -513,7 +555,7 @@ export type Resign = Message<"koi.election.v1.Resign"> & {
  * Use `create(ResignSchema)` to create a new message.
  */
 export const ResignSchema: GenMessage<Resign> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 9);
+  messageDesc(file_koi_election_v1_election_service, 10);
 
 /**
  * Allows the receiver to lead for leaderLease, counted from when it sent the round.
@@ -569,7 +611,7 @@ export type Grant = Message<"koi.election.v1.Grant"> & {
  * Use `create(GrantSchema)` to create a new message.
  */
 export const GrantSchema: GenMessage<Grant> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 10);
+  messageDesc(file_koi_election_v1_election_service, 11);
 
 /**
  * Refuses to grant a term or to renew a lease, for now or for good.
@@ -618,7 +660,7 @@ export type Refusal = Message<"koi.election.v1.Refusal"> & {
  * Use `create(RefusalSchema)` to create a new message.
  */
 export const RefusalSchema: GenMessage<Refusal> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 11);
+  messageDesc(file_koi_election_v1_election_service, 12);
 
 /**
  * Forecasts the sender's reply if the candidate claimed a term now.
@@ -674,7 +716,7 @@ export type Prospect = Message<"koi.election.v1.Prospect"> & {
  * Use `create(ProspectSchema)` to create a new message.
  */
 export const ProspectSchema: GenMessage<Prospect> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 12);
+  messageDesc(file_koi_election_v1_election_service, 13);
 
 /**
  * Tells a candidate that the sender ranks higher and stands at once (the answer of the bully algorithm).
@@ -695,7 +737,7 @@ export type Answer = Message<"koi.election.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 13);
+  messageDesc(file_koi_election_v1_election_service, 14);
 
 /**
  * Asks the receiver to store a version of the charter. Storing it counts as a grant of the version's term (rule C1).
@@ -716,7 +758,7 @@ export type Store = Message<"koi.election.v1.Store"> & {
  * Use `create(StoreSchema)` to create a new message.
  */
 export const StoreSchema: GenMessage<Store> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 14);
+  messageDesc(file_koi_election_v1_election_service, 15);
 
 /**
  * Confirms that a version of the charter is on the sender's disk.
@@ -737,7 +779,7 @@ export type Stored = Message<"koi.election.v1.Stored"> & {
  * Use `create(StoredSchema)` to create a new message.
  */
 export const StoredSchema: GenMessage<Stored> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 15);
+  messageDesc(file_koi_election_v1_election_service, 16);
 
 /**
  * Confirms that a follower's heartbeat has arrived.
@@ -766,7 +808,7 @@ export type Heard = Message<"koi.election.v1.Heard"> & {
  * Use `create(HeardSchema)` to create a new message.
  */
 export const HeardSchema: GenMessage<Heard> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 16);
+  messageDesc(file_koi_election_v1_election_service, 17);
 
 /**
  * Relays a report that a runner could not send to the leader itself. Electors bound to that leader send such reports in the
@@ -816,7 +858,7 @@ export type RelayedReport = Message<"koi.election.v1.RelayedReport"> & {
  * Use `create(RelayedReportSchema)` to create a new message.
  */
 export const RelayedReportSchema: GenMessage<RelayedReport> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 17);
+  messageDesc(file_koi_election_v1_election_service, 18);
 
 /**
  * Carries the leader's answer to a relayed report. The elector passes it on unchanged to the session named in it.
@@ -851,7 +893,7 @@ export type RelayedAssignment = Message<"koi.election.v1.RelayedAssignment"> & {
  * Use `create(RelayedAssignmentSchema)` to create a new message.
  */
 export const RelayedAssignmentSchema: GenMessage<RelayedAssignment> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 18);
+  messageDesc(file_koi_election_v1_election_service, 19);
 
 /**
  * Asks a leader to resign in favour of the sender, which ranks higher and which a majority would grant a term. Sent only if the
@@ -873,7 +915,55 @@ export type Handover = Message<"koi.election.v1.Handover"> & {
  * Use `create(HandoverSchema)` to create a new message.
  */
 export const HandoverSchema: GenMessage<Handover> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_election_service, 19);
+  messageDesc(file_koi_election_v1_election_service, 20);
+
+/**
+ * Who can reach an elector's HTTP listener, by its configuration.
+ *
+ * @generated from enum koi.election.v1.HttpReach
+ */
+export const HttpReach = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: HTTP_REACH_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * HTTP is off, or has its default address.
+   *
+   * @generated from enum value: HTTP_REACH_UNSET = 1;
+   */
+  UNSET: 1,
+
+  /**
+   * Another address on loopback is set.
+   *
+   * @generated from enum value: HTTP_REACH_LOCAL = 2;
+   */
+  LOCAL: 2,
+
+  /**
+   * Other hosts can reach it.
+   *
+   * @generated from enum value: HTTP_REACH_NETWORK = 3;
+   */
+  NETWORK: 3,
+} as const;
+
+/**
+ * Who can reach an elector's HTTP listener, by its configuration.
+ *
+ * @generated from enum koi.election.v1.HttpReach
+ */
+export type HttpReach = (typeof HttpReach)[keyof typeof HttpReach] | UnknownEnum;
+
+/**
+ * Describes the enum koi.election.v1.HttpReach.
+ */
+export const HttpReachSchema: GenEnum<HttpReach> = /*@__PURE__*/
+  enumDesc(file_koi_election_v1_election_service, 0);
 
 /**
  * The reason why a term was not granted, or a lease not renewed.
@@ -942,7 +1032,7 @@ export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason] |
  * Describes the enum koi.election.v1.RefusalReason.
  */
 export const RefusalReasonSchema: GenEnum<RefusalReason> = /*@__PURE__*/
-  enumDesc(file_koi_election_v1_election_service, 0);
+  enumDesc(file_koi_election_v1_election_service, 1);
 
 /**
  * Elects a leader and replicates the charter. Every elector serves it to all others.

@@ -52,7 +52,9 @@ export function unreadyServices(host: Report, master: Report | undefined): reado
   if (master === undefined) return [];
   return master.services
     .filter(({ state, onProbation, removed }) => state === 'promoted' && onProbation && !removed)
-    .filter(({ name }) => serviceIn(host, name)?.promotable !== true && !isMeant(name, host, master))
+    .filter(
+      ({ name }) => serviceIn(host, name)?.promotable !== true && !isMeant(name, host, master),
+    )
     .map(({ name }) => name);
 }
 

@@ -2,6 +2,7 @@
 // arrive in the order in which the facts became known.
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Report } from '@koi/lib/protocol/report';
+import type { HostCondition } from './host-condition.ts';
 import type { Body, Message, RunnerSession } from './message.ts';
 import type { ChangeableOptions } from './options.ts';
 
@@ -65,6 +66,8 @@ export type Input =
   | { readonly kind: 'wall'; readonly offset: WallTime }
   /** The loop was paused for this long before the current step. */
   | { readonly kind: 'late'; readonly away: Duration }
+  /** Reported at the start, and when it changes. */
+  | { readonly kind: 'condition'; readonly condition: HostCondition }
   /** Notifications were sent for all events up to this number. */
   | { readonly kind: 'notified'; readonly number: number }
   /** The configuration was read again. */

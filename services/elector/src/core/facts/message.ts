@@ -4,6 +4,7 @@ import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment, Report } from '@koi/lib/protocol/report';
 import type { Charter, Version } from './charter.ts';
+import type { HostCondition } from './host-condition.ts';
 
 /** D9: a host has reported that its service has everything up to `position` on disk, under the master of `epoch`. */
 export interface DurablePosition extends OfGroup {
@@ -79,6 +80,8 @@ export type RequestBody =
       readonly round: number;
       /** The longest recent pause of the sender's loop. */
       readonly standstill?: StandstillReport | undefined;
+      /** Absent: an earlier version of koi. */
+      readonly condition?: HostCondition | undefined;
     }
   | { readonly kind: 'election'; readonly probe: number }
   | { readonly kind: 'coordinator'; readonly term: number; readonly round: number }

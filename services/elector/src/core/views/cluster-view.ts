@@ -20,6 +20,7 @@ import { outranks, type Peers } from '../leadership/peers.ts';
 import { lastGivingUp } from '../timeline/failovers.ts';
 import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
+import { listenerWarnings } from './load-balancers.ts';
 import type { ViewSource } from './view-source.ts';
 
 export function describeCluster(source: ViewSource): ClusterView {
@@ -48,7 +49,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     ...readinessOf(source, electors),
     givenUp: lastGivingUp(decisions),
-    warnings: serviceWarnings(source),
+    warnings: [...serviceWarnings(source), ...listenerWarnings(source)],
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter),
     ...(charter.restart && { restart: charter.restart }),
@@ -80,7 +81,7 @@ function peerProblem(peer: ReturnType<Peers['find']>, source: ViewSource): strin
   if (peer.isUnreachable)
     return `${source.options.name} cannot reach it at ${peer.listed?.address}`;
   if (!peer.hasCharter && source.voter.charter !== undefined) return 'it has no charter yet';
-  return '';
+  return peer.condition?.diskProblem ?? '';
 }
 
 function viewRunner(name: string, source: ViewSource): RunnerView {
@@ -128,7 +129,7 @@ function problemOf({ voter, peers, now }: ViewSource): string {
     return "its elector list differs from the charter's by more than one elector";
   if (voter.charter === undefined && peers.hearsCharter(now))
     return 'its disk is empty: it waits for the charter';
-  return '';
+  return peers.condition?.diskProblem ?? '';
 }
 
 /** The services that replicate their data, and the hosts that have every confirmed commit. */

@@ -12,7 +12,10 @@ import { slownessOf, takeoverTime } from '../choice/takeover-time.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
+import { listenerFailureOf } from './load-balancers.ts';
 import type { ViewSource } from './view-source.ts';
+
+type ReadinessInput = ViewSource & RuleInput;
 
 type Readiness = Pick<ClusterView, 'blocked' | 'successor' | 'takeover'>;
 
@@ -37,7 +40,7 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
     ...masterFindings(charter, source),
     ...successors,
     ...checkFindings(input, successors.length > 0),
-    ...(successors.length > 0 ? [] : slowFindings(input)),
+    ...(successors.length > 0 ? [] : doubtFindings(input)),
     ...dataBlockingFailover(input),
     ...electorFindings(source, electors),
   ];
@@ -61,8 +64,8 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
   return found;
 }
 
-/** The reasons of all other runners, if each of them cannot be master, has a failed check, lacks a service or is slow. */
-function successorFindings(input: RuleInput): readonly string[] {
+/** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */
+function successorFindings(input: ReadinessInput): readonly string[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return ['there is no other runner'];
@@ -71,7 +74,7 @@ function successorFindings(input: RuleInput): readonly string[] {
       rejectionOf(name, input)?.reason ??
       checkFailureOf(name, input) ??
       lackOf(name, input) ??
-      slownessOf(name, input);
+      doubtAbout(name, input);
     return reason === undefined ? [] : `${name}: ${reason}`;
   });
   if (reasons.length < others.length) return [];
@@ -99,16 +102,23 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
   });
 }
 
-/** A slow host in sync may seal with the most data. Then it is chosen, or the next master has to wait for it (D4). */
-function slowFindings(input: RuleInput): readonly string[] {
+/** Why clients would wait too long for this host, or not find it. */
+function doubtAbout(name: string, input: ReadinessInput): string | undefined {
+  const slowness = slownessOf(name, input);
+  if (slowness !== undefined || rejectionOf(name, input) !== undefined) return slowness;
+  return listenerFailureOf(name, input);
+}
+
+/** Any host in sync may seal with the most data. Then it is chosen, or the next master has to wait for it (D4). */
+function doubtFindings(input: ReadinessInput): readonly string[] {
   const { runners, master, inSync } = input.charter;
   const successor = likelySuccessor(input);
   return runners.flatMap((name) => {
-    const slowness = name === master ? undefined : slownessOf(name, input);
-    if (slowness === undefined) return [];
-    if (name === successor) return `${name} would be the next master: ${slowness}`;
+    const doubt = name === master ? undefined : doubtAbout(name, input);
+    if (doubt === undefined) return [];
+    if (name === successor) return `${name} would be the next master: ${doubt}`;
     const isInSync = inSync.some(({ members }) => members.includes(name));
-    return isInSync ? `a takeover may need ${name}, which is in sync: ${slowness}` : [];
+    return isInSync ? `a takeover may need ${name}, which is in sync: ${doubt}` : [];
   });
 }
 

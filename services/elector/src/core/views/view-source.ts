@@ -41,7 +41,10 @@ export function takeSnapshot(source: ViewSource, charter: Charter): ClusterSnaps
   const runners = heard.map((entry) => {
     const { name, session, digest } = entry;
     // A simulation starts with these reports, so their uptimes must be those of now.
-    return { name, session, digest, report: { ...entry.report, uptime: uptimeNow(entry, now) } };
+    const uptime = uptimeNow(entry, now);
+    // Only some reports have the readings, by which a quick host is preferred.
+    const readings = entry.readings && { readings: entry.readings.all };
+    return { name, session, digest, report: { ...entry.report, uptime, ...readings } };
   });
   const electors = [options.name, ...others.map(({ name }) => name)].sort();
   return { options, term, charter, electors, runners };

@@ -146,6 +146,11 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
     term: count,
     round: count,
     standstill: maybeAbsence,
+    condition: fc.constantFrom(undefined, {
+      http: 'local',
+      httpProblem: 'it is taken',
+      diskProblem: 'it is full',
+    } as const),
   }),
   fc.record({ kind: kind('election'), probe: count }),
   fc.record({ kind: kind('coordinator'), term: count, round: count }),

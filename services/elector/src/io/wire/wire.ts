@@ -11,6 +11,7 @@ import {
   type Heartbeat,
   type RelayedAssignment,
   type RelayedReport,
+  HttpReach as WireHttpReach,
   type Introduction as WireIntroduction,
   type Prospect as WireProspect,
   RefusalReason as WireRefusalReason,
@@ -28,6 +29,7 @@ import {
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, present } from '@koi/lib/rpc/wire-value';
+import type { HttpReach } from '../../core/facts/host-condition.ts';
 import {
   type Body,
   DURABLE_POSITIONS_MAX,
@@ -101,7 +103,21 @@ const introducing = {
 
 const sender = w.message('relayed_report', { runner: w.name, session: w.name, digest: w.digest });
 
-const heartbeat = w.message('heartbeat', { leading: w.flag, term: w.count, round: w.count });
+const httpReach = enumCodec<HttpReach, WireHttpReach>(WireHttpReach);
+
+const condition = w.message('condition', {
+  // A value of a later release must not cost the heartbeat.
+  http: { ...httpReach, fromWire: (wire: WireHttpReach) => httpReach.find(wire) ?? 'unset' },
+  httpProblem: w.text,
+  diskProblem: w.text,
+});
+
+const heartbeat = w.message('heartbeat', {
+  leading: w.flag,
+  term: w.count,
+  round: w.count,
+  condition: w.maybe(condition),
+});
 
 const grant = w.message('grant', {
   term: w.count,

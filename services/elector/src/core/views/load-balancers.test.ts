@@ -1,0 +1,52 @@
+// Tests what the condition of the electors' hosts means for READY: their listeners for HTTP, and their disks.
+import type { Report } from '@koi/lib/protocol/report';
+import test from 'ava';
+import type { HostCondition } from '../facts/host-condition.ts';
+import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
+
+type Told = Partial<HostCondition> | undefined;
+
+/** The view with a as master and one standby. `told`: the condition of b, or none from an earlier release. */
+function viewWith(own: Told, told: Told, standby = 'b', report: Partial<Report> = {}) {
+  const charter = { master: 'a', masterSession: 'session-a' };
+  const cluster = new RunningCluster({ [standby]: report }, charter);
+  const { driver, now } = cluster;
+  const well = { http: 'unset', httpProblem: '', diskProblem: '' } as const;
+  driver.step({ kind: 'condition', condition: { ...well, ...own } }, now);
+  const condition = told && { ...well, ...told };
+  driver.hear('b', { kind: 'heartbeat', leading: false, term: 0, round: 1, condition }, now);
+  const { blocked, warnings = [] } = cluster.view;
+  return [blocked.join(), warnings.join()] as const;
+}
+
+const PUBLIC = { http: 'network' } as const;
+const UNBOUND = { ...PUBLIC, httpProblem: 'the address is not here' };
+const NO_ANSWER = 'b: load balancers get no answer there: the address is not here';
+
+test('listeners that are alike, not set, or not reported cause no finding', (t) => {
+  t.deepEqual(viewWith(PUBLIC, PUBLIC), ['', '']);
+  t.deepEqual(viewWith({}, {}), ['', '']);
+  t.deepEqual(viewWith({ http: 'local' }, {}), ['', '']);
+  t.deepEqual(viewWith(PUBLIC, undefined), ['', '']);
+});
+
+test("BLOCKED: the master answers load balancers, and the successor's port is not bound", (t) => {
+  t.deepEqual(viewWith(PUBLIC, UNBOUND), [
+    `no other runner is ready to be master: ${NO_ANSWER}`,
+    NO_ANSWER,
+  ]);
+  t.deepEqual(viewWith({}, UNBOUND), ['', NO_ANSWER]);
+});
+
+test('a host without a listener gets a warning, unless that is meant or it is passive', (t) => {
+  t.regex(viewWith(PUBLIC, {}).join('|'), /^\|a answers load balancers, and b does not: set http/);
+  t.regex(viewWith({}, PUBLIC).join('|'), /^\|b answers load balancers, and a does not/);
+  t.regex(viewWith(PUBLIC, PUBLIC, 's').join('|'), /^\|.* s does not: .*\/hosts\/s\/primary/);
+  t.deepEqual(viewWith(PUBLIC, {}, 'b', { differs: ['http'] }), ['', '']);
+  t.is(viewWith(PUBLIC, {}, 'b', { mode: 'passive' })[1], '');
+});
+
+test('BLOCKED: an elector that the next election needs could not store its vote', (t) => {
+  const [blocked] = viewWith({}, { diskProblem: 'its disk is full' });
+  t.regex(blocked, /^1 of 3 electors would be left and 2 are needed: .*b: its disk is full$/);
+});

@@ -1,0 +1,49 @@
+// Finds the hosts that would not answer load balancers as master, although other hosts do. Load balancers may ask
+// any elector about any host, so a host without a listener only gets a warning.
+import type { ViewSource } from './view-source.ts';
+
+/** The entry of `runner.differs` by which a host has no listener on purpose. */
+const MEANT = 'http';
+
+/** Why the listener that is set on this host does not answer, as the master's does. Undefined if nothing is wrong. */
+export function listenerFailureOf(name: string, source: ViewSource): string | undefined {
+  const { peers, charter, now } = source;
+  const master = peers.conditionOf(charter?.master ?? '');
+  const own = peers.conditionOf(name);
+  if (master === undefined || master.http === 'unset' || master.httpProblem !== '')
+    return undefined;
+  if (own === undefined || own.http === 'unset') return undefined;
+  const peer = peers.find(name);
+  const isSilent = peer !== undefined && !peers.heard(peer, now);
+  // Too few electors are a reason of their own. Only a listener for other hosts makes this one more.
+  const silence = isSilent && own.http === 'network' ? 'its koi-elector is not heard' : '';
+  const cause = silence || own.httpProblem;
+  return cause === '' ? undefined : describeFailure(cause);
+}
+
+function describeFailure(cause: string): string {
+  return `load balancers get no answer there: ${cause}`;
+}
+
+export function listenerWarnings({ roster, peers, options, now }: ViewSource): readonly string[] {
+  const hosts = roster
+    .all()
+    .filter((entry) => roster.heard(entry, now))
+    .filter(({ report }) => report.mode === 'active')
+    .map(({ name, report }) => ({ name, report, condition: peers.conditionOf(name) }));
+  const model = hosts.find(
+    ({ condition }) => condition?.http === 'network' && condition.httpProblem === '',
+  );
+  return hosts.flatMap(({ name, report, condition }) => {
+    if (condition?.httpProblem) return `${name}: ${describeFailure(condition.httpProblem)}`;
+    if (model === undefined || condition?.http === 'network') return [];
+    const votes = options.electors.some((elector) => elector.name === name);
+    // An elector of an earlier release does not report its listener.
+    if (votes && condition === undefined) return [];
+    if ([report, model.report].some(({ differs }) => differs?.includes(MEANT))) return [];
+    const remedy = votes
+      ? 'set http.listen in its koi.yaml and restart its koi-elector, or'
+      : `let them ask another host for /hosts/${name}/primary, and`;
+    return `${model.name} answers load balancers, and ${name} does not: ${remedy} add ${MEANT} to its runner.differs`;
+  });
+}

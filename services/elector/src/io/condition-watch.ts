@@ -1,0 +1,93 @@
+// Tells the core what a takeover would need of this host: room for the next vote, and the listener for HTTP. An idle
+// elector writes nothing, so without this a full disk would show only in the next election.
+import { access, constants, statfs } from 'node:fs/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Clock, Duration } from '@koi/lib/base/time';
+import { HTTP_DEFAULT } from '@koi/lib/config/config';
+import { isLoopback } from '@koi/lib/config/config-address';
+import type { HostCondition, HttpReach } from '../core/facts/host-condition.ts';
+import type { Input } from '../core/facts/input.ts';
+
+const DISK_EVERY: Duration = 5_000;
+
+/** A record with a full timeline fits into this. */
+const ROOM_BYTES = 512 * 1024;
+
+interface ConditionOptions {
+  readonly directory: string;
+  /** Undefined: HTTP is off. */
+  readonly http: string | undefined;
+  readonly clock: Clock;
+  readonly feed: (input: Input) => void;
+}
+
+export class ConditionWatch {
+  readonly #options: ConditionOptions;
+  #condition: HostCondition;
+  #isStarted = false;
+  #cancel = () => {};
+
+  constructor(options: ConditionOptions) {
+    this.#options = options;
+    this.#condition = { http: reachOf(options.http), httpProblem: '', diskProblem: '' };
+  }
+
+  /** Tries once to open the listener for HTTP, and notes the result. */
+  async listen<Listener>(open: () => Promise<Listener>): Promise<Listener> {
+    try {
+      const listener = await open();
+      this.#note({ httpProblem: '' });
+      return listener;
+    } catch (error) {
+      const remedy = 'free the port, or correct http.listen and restart koi-elector';
+      if (this.#condition.http !== 'unset')
+        this.#note({ httpProblem: `${messageOf(error)}: ${remedy}` });
+      throw error;
+    }
+  }
+
+  start(): void {
+    this.#isStarted = true;
+    this.#options.feed({ kind: 'condition', condition: this.#condition });
+    void this.#lookAtDisk();
+  }
+
+  stop(): void {
+    this.#isStarted = false;
+    this.#cancel();
+  }
+
+  async #lookAtDisk(): Promise<void> {
+    const { directory, clock } = this.#options;
+    const cause = await obstacleToWrites(directory);
+    this.#note({ diskProblem: cause && `it could not store its next vote: ${cause}` });
+    if (this.#isStarted)
+      this.#cancel = clock.at(clock.now() + DISK_EVERY, () => void this.#lookAtDisk(), 'idle');
+  }
+
+  #note(part: Partial<HostCondition>): void {
+    const condition = { ...this.#condition, ...part };
+    if (deepEqual(condition, this.#condition)) return;
+    this.#condition = condition;
+    if (this.#isStarted) this.#options.feed({ kind: 'condition', condition });
+  }
+}
+
+function reachOf(address: string | undefined): HttpReach {
+  if (address === undefined || address === HTTP_DEFAULT) return 'unset';
+  return isLoopback(address) ? 'local' : 'network';
+}
+
+/** Why no record could be written there. Empty if one could. This writes nothing, so it wakes no idle disk. */
+export async function obstacleToWrites(directory: string): Promise<string> {
+  try {
+    await access(directory, constants.W_OK);
+    const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
+    // Some file systems count no blocks or no files.
+    const isFull = (blocks > 0 && bavail * bsize < ROOM_BYTES) || (files > 0 && ffree === 0);
+    return isFull ? `the file system of ${directory} is full: make room` : '';
+  } catch (error) {
+    return messageOf(error);
+  }
+}
