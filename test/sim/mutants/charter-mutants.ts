@@ -204,8 +204,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: '2',
     edits: [
       verdicts(
-        'return change({ target: runner, manual: false, inSync }, runner',
-        'return change({ target: runner, manual: false, inSync, master: undefined }, runner',
+        'return change({ target: runner, forced, manual: false, inSync }, runner',
+        'return change({ target: runner, forced, manual: false, inSync, master: undefined }, runner',
       ),
     ],
     story: 'promote-frees-nobody',

@@ -50,11 +50,15 @@ export function missedServices(host: Report, model: Report | undefined): readonl
  */
 export function unreadyServices(host: Report, master: Report | undefined): readonly string[] {
   if (master === undefined) return [];
+  const isUnready = ({ name, promotable, replication }: ServiceReport) => {
+    const own = serviceIn(host, name);
+    if (own !== undefined) return !own.promotable;
+    // The host may get it in a moment. That is soon enough if its status on the master has shown no replicated data.
+    return !promotable || replication !== undefined;
+  };
   return master.services
     .filter(({ state, onProbation, removed }) => state === 'promoted' && onProbation && !removed)
-    .filter(
-      ({ name }) => serviceIn(host, name)?.promotable !== true && !isMeant(name, host, master),
-    )
+    .filter((service) => isUnready(service) && !isMeant(service.name, host, master))
     .map(({ name }) => name);
 }
 

@@ -42,7 +42,7 @@ function withNew(part: Partial<ServiceReport>): Partial<Report> {
   return { services: [serviceReportOf('database', { onProbation: true, ...part })] };
 }
 
-const FIRST_PRIMARY = { ...HOLDING, ...withNew({ state: 'promoted' }) };
+const FIRST_PRIMARY = { ...HOLDING, ...withNew({ state: 'promoted', promotable: false }) };
 const WITHOUT_DATA = withNew({ promotable: false });
 
 test('READY: a new service serves nobody yet, or a standby could promote it, or need not', (t) => {
@@ -79,6 +79,11 @@ const BLOCKED: readonly {
     title: 'a new database is promoted, and its standby has no data yet',
     runners: { r: FIRST_PRIMARY, s: WITHOUT_DATA },
     says: /^no other runner is ready .*: s: it cannot promote the new service database yet$/,
+  },
+  {
+    title: 'a new database is promoted before its standby has loaded the service',
+    runners: { r: FIRST_PRIMARY, s: {} },
+    says: /: s: it cannot promote the new service database yet$/,
   },
   {
     title: 'nobody else',
