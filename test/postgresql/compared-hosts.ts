@@ -1,4 +1,4 @@
-// What koi says if a standby differs from the primary in what clients depend on.
+// Tests the checks of a standby that differs from the primary in what clients depend on.
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
@@ -12,7 +12,7 @@ test('T5: a line of pg_hba.conf and a setting that a standby lacks are named, wi
   const rule =
     'host all billing all ldap ldapserver=x ldapbasedn=y ldapbinddn=z ldapbindpasswd=hush';
   const undoRule = trial.configure(a, 'pg_hba.conf', rule);
-  // The server goes on with the line, although its view no longer shows it.
+  // The server continues with the line, although its view no longer shows it.
   const file = trial.fileOf(a, 'configuration/pg_hba.conf');
   const published = () => readFileSync(trial.fileOf(a, 'data/pg_stat_tmp/koi.stat'), 'utf8');
   await trial.until('a describes its rules', () => published().includes('billing'), [a]);

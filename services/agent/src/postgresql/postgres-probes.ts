@@ -34,7 +34,7 @@ const primaryClientEvery: Duration = 5_000;
 /** While this host waits for something that the other one has to show. */
 const urgentEvery: Duration = 1_000;
 
-/** While this host differs from the master, where the remedy may be. */
+/** While this host differs from the master: the remedy may be a change there. */
 const differingEvery: Duration = 4_000;
 
 /** Backups and pg_rewind leave out files whose names begin like this. */

@@ -1,3 +1,4 @@
+// Tests the comparison of a pooler with the master's (T5).
 import test from 'ava';
 import { poolerDifferences, poolerValueOf, usersIn } from './pooler-differences.ts';
 import { PoolerIni } from './pooler-ini.ts';

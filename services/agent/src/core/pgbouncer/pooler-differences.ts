@@ -1,5 +1,6 @@
 // How a pooler differs from the master's (T5). That matters if clients come over the network, as through a virtual
-// address: after a takeover they reach another pooler. The master keeps its description in the cluster, without passwords.
+// address: after a takeover they reach another pooler. The master keeps its description in the cluster,
+// without passwords.
 import { bothValues, type Difference, shortened } from '../rules/differences.ts';
 import type { PoolerIni } from './pooler-ini.ts';
 

@@ -17,7 +17,7 @@ export interface Usage {
   readonly unusableLocales: readonly string[];
 }
 
-/** If this host has all that the primary has, nobody needs to connect to each database to learn what it uses. */
+/** If this host has all that the primary has, koi need not search the databases. */
 export function needsUsage({ here, primary }: Pair): boolean {
   const all = ({ extensions, libraries, locales, sorters }: Pair['here']) => [
     ...extensions.map(({ name, version }) => `extension ${name} ${version}`),
@@ -82,7 +82,7 @@ function otherSorting(what: string, { recorded, actual }: Sorting, host: string)
   return {
     name: 'collation-versions',
     turnsAway: true,
-    text: `${what} was sorted with version ${recorded} of its locale, but this host has ${actual}: indexes may miss rows`,
+    text: `${what} has the collation version ${recorded}, but this host has ${actual}: indexes may miss rows`,
     remedy: `Give this host the same C library and ICU as ${host}`,
   };
 }

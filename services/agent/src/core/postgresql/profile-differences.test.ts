@@ -1,3 +1,4 @@
+// Tests by tables which differences of a PostgreSQL standby fail a check, and which are a warning (T5).
 import test from 'ava';
 import { needsUsage, type Usage } from './installed-differences.ts';
 import { profileDifferences } from './profile-differences.ts';
@@ -277,7 +278,7 @@ test('T5: a database needs its locale, in the version that has sorted it', (t) =
   const lacking = { ...shop('2.31'), unusableLocales: ['de_DE.UTF-8'] };
   t.regex(found(shop('2.31'), lacking), /^fails de_DE.UTF-8: the database shop /);
   t.regex(found(lacking, lacking), NOTHING);
-  t.regex(found(shop('2.31'), shop('2.36')), /^fails collation-versions: .* 2.31 .* 2.36/);
+  t.regex(found(shop('2.31'), shop('2.36')), /^fails collation-versions: .* 2.31, .* 2.36/);
   t.regex(found(shop('2.36'), shop('2.36')), NOTHING);
   t.regex(found({}, { sorters: '2.36 154' }, [USAGE]), /^fails .* the collation german in shop/);
 });

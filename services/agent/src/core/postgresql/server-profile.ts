@@ -102,7 +102,7 @@ export interface RuleReading<Line> {
   readonly hasMistake: boolean;
 }
 
-/** Without an earlier look, the file is the best guess at what is loaded. */
+/** Without an earlier look, the file is the best guess at the loaded rules. */
 export function ruleFileAfter<Line>(
   before: RuleFile<Line> | undefined,
   { file, lines, hasMistake }: RuleReading<Line>,

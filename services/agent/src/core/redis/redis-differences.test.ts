@@ -1,3 +1,4 @@
+// Tests by a table which differences of a Redis replica fail a check, and which are a warning (T5).
 import test from 'ava';
 import { type RedisProfile, redisDifferences } from './redis-differences.ts';
 

@@ -11,7 +11,7 @@ export interface RedisProfile {
   readonly users: readonly string[] | undefined;
   /** With their versions. */
   readonly modules: ReadonlyMap<string, number> | undefined;
-  /** Those that it knows by their usual names. Their new names are secrets, and no server tells them. */
+  /** Those that it knows by their usual names. Their new names are secrets, and no server reports them. */
   readonly commands: ReadonlySet<string> | undefined;
 }
 

@@ -84,10 +84,8 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
       if (host === undefined) return undefined;
       const remedy =
         'End a CLIENT PAUSE or a long command there, or wait for fewer writes, and try again';
-      return end(
-        'declined',
-        `${host} needs more than ${quickMax / 1_000} s to get the newest writes, and clients would wait for that. ${remedy}`,
-      );
+      const fault = `${host} needs more than ${quickMax / 1_000} s to get the newest writes`;
+      return end('declined', `${fault}, and clients would wait for that. ${remedy}`);
     },
   },
   ...ofRedis('silent', [

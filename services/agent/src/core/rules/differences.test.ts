@@ -1,3 +1,4 @@
+// Tests the two checks that report how a standby differs from its primary (T5).
 import test from 'ava';
 import { bothValues, type Difference, differenceChecks, type Intentions } from './differences.ts';
 

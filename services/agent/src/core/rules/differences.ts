@@ -14,7 +14,7 @@ export interface Difference {
 
 export interface Comparison {
   readonly differences: readonly Difference[];
-  /** Why a part could not be compared. That is no reason to doubt a takeover. */
+  /** Why a part could not be compared. That does not endanger a takeover. */
   readonly failure?: string | undefined;
   readonly triedAt: Instant;
 }
@@ -37,7 +37,7 @@ export function shortened(text: string, max = VALUE_MAX): string {
   return text.length > max ? `${text.slice(0, max - 3)}...` : text;
 }
 
-/** As in "port is 1 here, and 2 on a". Only for values that are no secret. */
+/** As in "port is 1 here, and 2 on a". Only for public values. */
 export function bothValues(name: string, here: string, there: string, primary: string): string {
   const shown = (value: string) => (value === '' ? 'empty' : shortened(value));
   return `${name} is ${shown(here)} here, and ${shown(there)} on ${primary}`;

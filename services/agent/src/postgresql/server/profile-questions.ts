@@ -76,7 +76,8 @@ const MAPPINGS = `select ${placeIn('ident_file')}, map_name as map, sys_name as 
 
 /** The views fail without the file. */
 function ifFileExists(setting: string, answer: string, otherwise: string): string {
-  return `case when (pg_stat_file(current_setting('${setting}'), true)).size is null then ${otherwise} else ${answer} end`;
+  return `case when (pg_stat_file(current_setting('${setting}'), true)).size is null
+    then ${otherwise} else ${answer} end`;
 }
 
 function readingOf(setting: string, lines: string, mistakes: string): string {
