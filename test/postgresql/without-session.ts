@@ -57,3 +57,13 @@ test('a standby takes over although its replay holds a lock on a catalog', async
   trial.write(b, '2');
   t.is(trial.rows(b), '1 2');
 });
+
+test('a primary continues alone although the commit that waits has locked a catalog', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  for (const host of [b, c]) trial.kill(host);
+  const job = "lock pg_authid; insert into deed values ('1')";
+  const client = trial.startClient(t, a, 'psql', '-Xh', trial.fileOf(a, 'sockets'), '-c', job);
+  t.regex(await trial.untilCheck(a, 'answers', 'failed'), /no answer/);
+  await trial.until('the commit has ended', () => client.exitCode !== null, [a]);
+  t.is(trial.rows(a), '1');
+});

@@ -34,7 +34,20 @@ function following(changes: Partial<Sessionless>): Snapshot {
   return { ...closed({ ...OPEN, ...changes }), source: { host: 'a', epoch: 7 } };
 }
 
+const ALONE: Snapshot = {
+  ...primary(),
+  server: { ...SILENT, servesOthers: true, alone: { doCommitsWait: true } },
+};
+
 const ROWS: readonly Row[] = [
+  [
+    'reports that its standbys are gone',
+    ALONE,
+    ON_A,
+    ends('promoted', { replicas: { commits: 'available', hosts: [] } }),
+  ],
+  ['continues alone (D2)', ALONE, { ...ON_A, ...inSync('a') }, step({ kind: 'set-confirmers' })],
+  ['is not alone while a host joins', ALONE, { ...ON_A, ...inSync('a', 'ab') }, ends('promoted')],
   ['seals', closed(), SEALING, ends('standby', { position: '3.5000' })],
   ['waits for its seal', closed(OPEN), SEALING, { kind: 'wait' }],
   ['does not rise unsealed', closed(OPEN), SEALING, ends('live'), { elapsed: 1_000 }],

@@ -19,7 +19,7 @@ import type { Postmaster } from './server/postmaster.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
 import { FILES, LOOK, type Look, STATE } from './server/server-questions.ts';
 import { primaryOf, standbyOf } from './server-view.ts';
-import { SessionlessView } from './sessionless-view.ts';
+import { aloneOf, SessionlessView } from './sessionless-view.ts';
 import { dueChores, type Work } from './steps/chores.ts';
 import { sourceOf } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
@@ -124,7 +124,9 @@ export class PostgresObserver {
       const servesOthers = matters && (await this.#servesOthers(error, asked.byClock));
       this.#silentSince = matters && !servesOthers ? (this.#silentSince ?? asked.at) : undefined;
       const silentFor = now() - (this.#silentSince ?? now());
-      return { kind: 'silent', why: messageOf(error), servesOthers, silentFor };
+      const alone = servesOthers ? aloneOf(instance, postmaster.id) : undefined;
+      const why = messageOf(error);
+      return { kind: 'silent', why, servesOthers, silentFor, ...(alone && { alone }) };
     }
     instance.look = look;
     instance.crashes.noteAnswer();

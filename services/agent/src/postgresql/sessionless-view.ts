@@ -1,15 +1,15 @@
-// T3: what the files and processes of a standby show while it gives koi no session.
+// T3: what the files and processes of a server show while it gives koi no session.
 import { existsSync } from 'node:fs';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Position } from '../core/facts/position.ts';
-import type { Sessionless } from '../core/facts/snapshot.ts';
+import type { Sessionless, Silent } from '../core/facts/snapshot.ts';
 import { SEGMENT_NAME, segmentName } from '../core/postgresql/wal-names.ts';
 import { namesIn, writtenAt } from '../io/owned-files.ts';
 import { childrenOf, processText, sleepsAfterHangup } from '../io/server-processes.ts';
 import { now, within } from '../io/waiting.ts';
 import { type Control, readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
-import { awaitsQuery, openSegmentOf, partOf } from './server/server-parts.ts';
+import { awaitsQuery, connectionsOf, openSegmentOf, partOf } from './server/server-parts.ts';
 import { durableEndOf } from './server/wal-end.ts';
 import { archiveOf, outdatedStartOf } from './server-view.ts';
 import { sourceOf, valueAfterReload } from './steps/configure.ts';
@@ -19,7 +19,7 @@ import { provedConfirmers } from './steps/set-confirmers.ts';
 const readingMax: Duration = 2_000;
 
 interface Reading {
-  /** What was so when it began. */
+  /** The state of the files and the seal at its start. */
   readonly circumstances: string;
   readonly since: Instant;
   readonly end: Promise<Position>;
@@ -47,6 +47,16 @@ function awaitsReceiver(server: number, end: Position, { segmentBytes }: Control
   );
 }
 
+/** Of a primary: undefined while a standby is connected. One whose login still waits is not. */
+export function aloneOf(instance: Instance, server: number): Silent['alone'] {
+  const hasStandby = connectionsOf(server, 'walsender').some(
+    ({ title }) => title.includes(': walsender koi ') && !/ (authentication|startup)\b/.test(title),
+  );
+  return hasStandby
+    ? undefined
+    : { doCommitsWait: provedConfirmers(instance, server)?.needed !== 0 };
+}
+
 export class SessionlessView {
   readonly #instance: Instance;
   /** The server and the state of its files for which the seal is proved. */
@@ -57,7 +67,7 @@ export class SessionlessView {
     this.#instance = instance;
   }
 
-  /** Undefined if it is no standby with consistent data, or follows the master. Rejects if its WAL cannot be read. */
+  /** Undefined if it is not a standby with consistent data, or follows the master. Rejects if its WAL cannot be read. */
   async standbyOf(server: number): Promise<Sessionless | undefined> {
     const instance = this.#instance;
     const { master, isSealing } = instance.assignment;
@@ -91,7 +101,7 @@ export class SessionlessView {
     };
   }
 
-  /** A copy or a rewind is no database before the replay has reached its end. */
+  /** A copy or a rewind is not a database before the replay has reached its end. */
   #replaysOwnData(server: number, control: Control): boolean {
     const instance = this.#instance;
     return (
@@ -122,7 +132,7 @@ export class SessionlessView {
     return true;
   }
 
-  /** The WAL is read again only if it has changed, and once more after the seal. */
+  /** The WAL is read again only if it has changed, and again after the seal. */
   #read(control: Control, seal: string): Reading {
     const instance = this.#instance;
     const written = namesIn(instance.inData('pg_wal'))

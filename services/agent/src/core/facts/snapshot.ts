@@ -149,6 +149,8 @@ export interface Silent {
   readonly servesOthers: boolean;
   /** How long it has been known to serve nobody, also before this call. */
   readonly silentFor?: Duration;
+  /** Only if it is a primary whose processes show that no standby is connected. */
+  readonly alone?: { readonly doCommitsWait: boolean };
   /** Only if it is a standby with consistent data, and a rule may need it. */
   readonly standby?: Sessionless;
 }

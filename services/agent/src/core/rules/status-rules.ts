@@ -10,6 +10,7 @@ import {
 import type { End, Move } from '../facts/move.ts';
 import type { Silent } from '../facts/snapshot.ts';
 import { end, MARK_BY_HAND, ofServer, once, type Rule, waitUpTo } from './agent-rule.ts';
+import { confirmersOfSet } from './confirmers.ts';
 import {
   compareStep,
   condemn,
@@ -56,12 +57,27 @@ const SILENT_RULES: readonly Rule<Silent>[] = [
     },
   },
   {
+    // T3: koi's question may wait for a lock whose owner's commit waits for a standby that has died.
+    name: 'continue-alone-without-a-session',
+    move: (situation) => {
+      const { server, assignment, inSync } = situation;
+      if (!isMaster(situation) || !server.alone?.doCommitsWait) return undefined;
+      const confirmers = confirmersOfSet(assignment, inSync);
+      return confirmers.needed === 0
+        ? once(situation, { kind: 'set-confirmers', confirmers, patience: 1_000 })
+        : undefined;
+    },
+  },
+  {
     name: 'primary-that-serves-others',
-    move: ({ server, data }) => {
+    move: (situation) => {
+      const { server, data, assignment } = situation;
       if (!server.servesOthers || !data.wereWritable) return undefined;
+      const isAlone = isMaster(situation) && server.alone !== undefined;
       return end(
         'promoted',
         `the server works, but does not answer koi, which cannot check its standbys: ${server.why}`,
+        isAlone ? { replicas: { commits: assignment.commits, hosts: [] } } : undefined,
       );
     },
   },

@@ -1,5 +1,5 @@
-// Lets the commits of a primary without standbys go on while its checkpointer is busy. Only that process can end the
-// waiting, and it reads no configuration during a fast or a late checkpoint. But each WAL sender reads by itself whom
+// Lets the commits of a primary without standbys continue while its checkpointer is busy. Only that process can end the
+// waiting, and it reads no configuration during a fast or a late checkpoint. But each WAL sender itself reads whom
 // commits wait for. So for that time the agent connects as a standby, and confirms what the primary has on disk.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';

@@ -2,6 +2,7 @@
 // ALTER SYSTEM RESET ALL. postgresql.auto.conf overrides that, and also holds for a server that is started by hand.
 // The checkpointer decides whether commits wait at all, and the WAL senders decide for whom. A checkpointer may be busy
 // for minutes, so only the change from nobody to somebody waits for it (T1).
+import { existsSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
 import type { Confirmers } from '../../core/facts/snapshot.ts';
 import {
@@ -198,6 +199,8 @@ async function setWithoutSession(
     throw new Error(`the server does not load its configuration: ${instance.log} says why`);
   if (names === '' || isWaitingOn(instance, server)) {
     signalServer(instance.data, 'SIGHUP');
+  } else if (!existsSync(instance.inData('standby.signal'))) {
+    throw new Error('the server does not answer');
   } else {
     task.say('restarts the server, so that commits will wait for standbys');
     await stopServer(instance, stopMax, false, task);
