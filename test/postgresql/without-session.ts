@@ -29,14 +29,18 @@ test('after a power cut within many savepoints, a server that opens no session t
   const hasAll = `select pg_last_wal_receive_lsn() - '0/0' >= ${end}`;
   await trial.untilAnswers(b, hasAll, 't');
   for (const host of [a, b, c]) trial.cutPower(host);
-  // So b starts with commits that wait for nobody.
-  writeFileSync(trial.fileOf(b, 'data/postgresql.auto.conf'), '');
+  // So b starts with commits that wait for nobody, and with a command that would end its promotion.
+  writeFileSync(
+    trial.fileOf(b, 'data/postgresql.auto.conf'),
+    "recovery_end_command = '/gone %r'\n",
+  );
   trial.master = '';
   for (const host of [a, b, c]) trial.run(host, 'start');
   for (const host of [a, b, c]) await trial.untilStatus(host, 91);
   t.throws(() => trial.sql(b, 'select 1'), { message: /not yet accepting connections/ });
   t.true(BigInt(trial.dataOf(b).trim().split('.')[1] ?? '') >= BigInt(end));
   trial.mustPromote(b);
+  trial.sql(b, 'alter system reset recovery_end_command');
   t.regex(trial.sql(b, 'show synchronous_standby_names'), /^ANY 1 /);
   await trial.untilFollows(a, c);
   trial.write(b, '2');

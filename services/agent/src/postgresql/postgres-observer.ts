@@ -13,6 +13,7 @@ import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
 import { dataOf } from './data-view.ts';
 import { PostgresProbes } from './postgres-probes.ts';
+import { ReplayWatch } from './replay-watch.ts';
 import type { Instance } from './server/instance.ts';
 import { readRolePassword } from './server/passfile.ts';
 import type { Postmaster } from './server/postmaster.ts';
@@ -43,6 +44,7 @@ export class PostgresObserver {
   readonly #probes: PostgresProbes;
   #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
   readonly #sessionless: SessionlessView;
+  readonly #replay = new ReplayWatch();
   /** Since when the server has not answered koi, and since when it has served nobody. */
   #unansweredSince: Instant | undefined;
   #silentSince: Instant | undefined;
@@ -130,8 +132,9 @@ export class PostgresObserver {
     }
     instance.look = look;
     instance.crashes.noteAnswer();
+    const work = this.#replay.workAfter(look);
     return look.isStandby
-      ? await standbyOf(instance, look, postmaster.id)
+      ? { ...(await standbyOf(instance, look, postmaster.id)), work }
       : primaryOf(instance, look, postmaster.id, this.#probes);
   }
 

@@ -4,7 +4,6 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Check, Probe, Probes } from '../core/facts/snapshot.ts';
 import type { Unlogged } from '../core/postgresql/postgres-checks.ts';
 import { probeDisks } from '../io/disk-probe.ts';
-import { rehearseMark } from '../io/mark-file.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
@@ -14,6 +13,7 @@ import { openLocal } from './server/local-session.ts';
 import { PEER, type Peer, textsFrom } from './server/server-questions.ts';
 import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { databasesWithUnlogged } from './server/unlogged-files.ts';
+import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 const diskEvery: Duration = 5_000;
 
@@ -54,7 +54,7 @@ export class PostgresProbes {
     this.#instance = instance;
     this.#disk = new RepeatedProbe(async () => {
       await probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE);
-      if (instance.look?.isStandby) await rehearseMark(instance.data);
+      if (instance.look?.isStandby) await rehearsePromotion(instance);
     }, wake);
     this.#client = new RepeatedProbe(async () => (await openLocal(instance.address)).close(), wake);
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);

@@ -85,6 +85,7 @@ test("the host's settings are replaced only where they would break a promise", (
       hostCount: 3,
       archiveSwitch: '/s',
       commandFile: '/c',
+      endCommandFile: '/e',
     };
     return Object.fromEntries(
       fitSettings({ own: new Map(Object.entries({ listen_addresses: '*', ...own })), ...given })

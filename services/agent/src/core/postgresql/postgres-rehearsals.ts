@@ -110,7 +110,16 @@ export const POSTGRES_REHEARSALS: Rehearsals = {
       cover: { unrehearsed: 'it is a signal' },
     },
     {
-      what: 'the server replays the rest, empties unlogged tables, and runs recovery_end_command',
+      what: 'the server copies its last segment to a new file',
+      cover: { rehearsedBy: 'disk-takes-writes' },
+      refusesFor: 'the server has no room for its WAL',
+    },
+    {
+      what: "the server runs the host's recovery_end_command",
+      cover: { later: 'a failure is only logged' },
+    },
+    {
+      what: 'the server replays the rest, and empties unlogged tables',
       cover: { unrehearsed: 'a server ends its recovery only once. It waits for no checkpoint' },
     },
     {

@@ -20,6 +20,7 @@ export const FITTED = [
   ...MIRRORED,
   'synchronous_commit',
   'restore_command',
+  'recovery_end_command',
   'wal_level',
   'listen_addresses',
   'sync_replication_slots',
@@ -138,6 +139,8 @@ export interface Fitting {
   readonly archiveSwitch: string;
   /** The file that has that command, as `storedCommand` gives it. Every user can read the server's command line. */
   readonly commandFile: string;
+  /** The same for its recovery_end_command. */
+  readonly endCommandFile: string;
 }
 
 export interface Fitted {
@@ -156,6 +159,7 @@ export function fitSettings({
   isReadReplica,
   archiveSwitch,
   commandFile,
+  endCommandFile,
 }: Fitting): Fitted {
   const settings = new Map<string, string>();
   const notes: string[] = [];
@@ -174,6 +178,11 @@ export function fitSettings({
   if (value('restore_command') !== '') {
     const command = `sed 's,@koi-f@,%f,g; s,@koi-p@,%p,g; s,@koi-r@,%r,g' ${commandFile}`;
     settings.set('restore_command', `test -e ${archiveSwitch} || exit 1; eval "$(${command})"`);
+  }
+  // T2: PostgreSQL would give the promotion up if the command is missing, or is killed.
+  if (value('recovery_end_command') !== '') {
+    const command = `sed 's,@koi-r@,%r,g' ${endCommandFile}`;
+    settings.set('recovery_end_command', `(eval "$(${command})") || exit 1`);
   }
   if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys need that');
   const listened = value('listen_addresses')

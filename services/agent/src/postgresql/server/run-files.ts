@@ -14,6 +14,8 @@ type RunFile =
   | 'restoring.conf'
   /** The host's restore_command. Only postgres may read it. */
   | 'restore-command'
+  /** The same for its recovery_end_command. */
+  | 'end-command'
   /** The segments that this server must not take from the archive, one in each line. */
   | 'forks'
   /** The server's command line, and the host's own values of the mirrored settings at that time. */

@@ -40,6 +40,8 @@ const Look = v.object({
   checkpoint: Offset,
   isPaused: v.boolean(),
   isDelaying: v.boolean(),
+  /** The replay has WAL left, and waits neither for a query nor for the rest of a record. */
+  isReplaying: v.boolean(),
   receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
   /** A standby has replayed all WAL that it could find. */
   looksForMore: v.boolean(),
@@ -75,6 +77,9 @@ export const LOOK: Question<Look> = {
       'isPaused', case when standby then pg_is_wal_replay_paused() else false end,
       'isDelaying', case when standby and current_setting('recovery_min_apply_delay') <> '0' then
         exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay') else false end,
+      'isReplaying', case when standby and pg_last_wal_replay_lsn() < pg_last_wal_receive_lsn() then
+        exists (select from pg_stat_activity where backend_type = 'startup'
+          and coalesce(wait_event_type, 'IO') in ('IO', 'LWLock')) else false end,
       'loadedAt', extract(epoch from pg_conf_load_time())::text,
       'file', current_setting('config_file'),
       'names', current_setting('synchronous_standby_names'),

@@ -66,8 +66,10 @@ export async function commandLineOf(
     isReadReplica: isReadReplica(assignment),
     archiveSwitch: run.pathOf('missing'),
     commandFile: run.pathOf('restore-command'),
+    endCommandFile: run.pathOf('end-command'),
   });
   run.write('restore-command', storedCommand(own.get('restore_command') ?? ''), 0o600);
+  run.write('end-command', storedCommand(own.get('recovery_end_command') ?? ''), 0o600);
   for (const note of fitted.notes) task.say(note);
   const mirrored = MIRRORED.map(
     (name) => `#${name}=${fitted.settings.get(name) ?? own.get(name)}\n`,

@@ -1,0 +1,24 @@
+// Notices a replay that works on one record for long, such as the copy of a database. No promotion can end that.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Work } from '../core/facts/snapshot.ts';
+import { now } from '../io/waiting.ts';
+import type { Look } from './server/server-questions.ts';
+
+const longFrom: Duration = 500;
+
+export class ReplayWatch {
+  #busy: { readonly replayed: bigint | null; readonly since: Instant } | undefined;
+
+  /** Nothing shows how much is left, so the guess is as long again as it has taken. */
+  workAfter(
+    { isReplaying, replayed }: Pick<Look, 'isReplaying' | 'replayed'>,
+    at = now(),
+  ): readonly Work[] {
+    const since = this.#busy?.replayed === replayed ? this.#busy.since : at;
+    this.#busy = isReplaying ? { replayed, since } : undefined;
+    const duration = at - since;
+    if (!isReplaying || duration < longFrom) return [];
+    const fact = `its replay has worked on one record for ${Math.round(duration / 1_000)} s`;
+    return [{ duration, text: `${fact}. Wait, or check this host's disk` }];
+  }
+}
