@@ -119,7 +119,8 @@ export class PostgresObserver {
     } catch (error) {
       instance.look = undefined;
       if (instance.postmaster?.id !== postmaster.id) return { kind: 'stopped', hasRemains: false };
-      this.#unansweredSince ??= asked.at;
+      // A look that finds an earlier question unanswered waits only for the rest of its time.
+      this.#unansweredSince ??= error instanceof NoAnswer ? now() - patience : asked.at;
       if (existsSync(instance.inData('standby.signal')))
         return await this.#silentStandby(postmaster, messageOf(error));
       const matters = isThorough || instance.assignment.action === 'promote';
