@@ -17,7 +17,7 @@ import './kept-promises.ts';
 import './other-clients.ts';
 import './agent-process.ts';
 import './compared-hosts.ts';
-import './takeover-time.ts';
+import './estimated-takeover.ts';
 import './busy-checkpointer.ts';
 import './without-session.ts';
 

@@ -17,12 +17,13 @@ import { findPlaces, placesIn } from './server/server-places.ts';
 import { archiveAtStop } from './steps/archive.ts';
 import { askMaster, compare, fetchFrom } from './steps/compare.ts';
 import { follow } from './steps/configure.ts';
+import { flushInTurn } from './steps/flush.ts';
 import { createData, makeFirst } from './steps/make-first.ts';
 import { promoteServer } from './steps/promote-server.ts';
 import { repairData } from './steps/repair-data.ts';
 import { setConfirmers } from './steps/set-confirmers.ts';
 import { startStandby, tellErrors } from './steps/start-server.ts';
-import { flush, stopServer } from './steps/stop-server.ts';
+import { stopServer } from './steps/stop-server.ts';
 import { checkHost, checkTakeover, otherManager, takeFromDebian } from './steps/take-over.ts';
 import { endBlockingQueries } from './steps/unblock-replay.ts';
 
@@ -73,12 +74,13 @@ export class Postgres implements Database {
     const { instance } = this.#assigned;
     if (step.kind === 'compare') return await compare(instance, step, task);
     if (step.kind === 'ask-master') return await askMaster(instance, 0, task);
+    if (step.kind === 'flush') return await flushInTurn(instance, step.patience, task);
     await this.#change(step, task);
     return undefined;
   }
 
   async #change(
-    step: Exclude<Step, { kind: 'compare' | 'ask-master' }>,
+    step: Exclude<Step, { kind: 'compare' | 'ask-master' | 'flush' }>,
     task: Task,
   ): Promise<void> {
     const { instance, observer } = this.#assigned;
@@ -110,8 +112,6 @@ export class Postgres implements Database {
       case 'demote':
       case 'catch-up':
         throw new Error(`PostgreSQL has no step ${step.kind}`);
-      case 'flush':
-        return await flush(instance, step.patience, task);
       case 'follow':
         return await follow(instance, step.source, task);
       case 'fetch':

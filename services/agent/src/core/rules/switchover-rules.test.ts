@@ -27,6 +27,20 @@ const ROWS: readonly Row[] = [
     primary(),
     PLANNED,
     step({ kind: 'flush', patience: 5_000 }),
+    { outcomes: Array(5).fill(SLOW), elapsed: 60_000 },
+  ],
+  [
+    'waits for one long flush',
+    primary(),
+    PLANNED,
+    step({ kind: 'flush', patience: 2_000 }),
+    { outcomes: [SLOW, ...Array(30).fill({ finding: 'early' })], elapsed: 60_000 },
+  ],
+  [
+    'declines after six that were slow',
+    primary(),
+    PLANNED,
+    ends('declined'),
     { outcomes: Array(6).fill(SLOW), elapsed: 60_000 },
   ],
   [

@@ -1,24 +1,27 @@
 // `before-demote`: does the work of the demotion while clients still write. If the rest cannot be quick, it gives the
 // switchover up.
 import type { Duration } from '@koi/lib/base/time';
+import type { Memory } from '../facts/agent-memory.ts';
 import { lastOutcome, type Situation } from '../facts/agent-situation.ts';
-import type { Taken } from '../facts/move.ts';
 import type { Primary } from '../facts/snapshot.ts';
-import type { Step } from '../facts/step.ts';
 import { end, ofServer, type Rule } from './agent-rule.ts';
 import { diskHangsSince } from './readiness.ts';
 import { workingStandbys } from './replication-progress.ts';
 
-/** A shutdown takes about as long as the last flush. Each attempt gets a second more, up to this time. */
+/** A shutdown takes about as long as the last flush. Each gets a second more than the one before, up to this. */
 const quickMax: Duration = 5_000;
+
+/** Further ones would only add to the load of a disk that cannot keep up. */
+const FLUSHES_MAX = 6;
 
 const preparationMax: Duration = 300_000;
 
 /** For the last look, and the answer. */
 const reserve: Duration = 1_000;
 
-/** The server continues with such a flush, so the next one has less to write. */
-function hasRunOut({ step, failure, duration = 0 }: Taken<Step>): boolean {
+/** The server continues with such a flush, so the next one has less to write. `early`: the last one has not ended. */
+function hasRunOut({ step, failure, finding, duration = 0 }: Memory['outcomes'][number]): boolean {
+  if (finding === 'early') return true;
   return step.kind === 'flush' && failure !== undefined && duration >= step.patience * 0.9;
 }
 
@@ -55,14 +58,16 @@ const PRIMARY_RULES: readonly Rule<Primary>[] = [
   {
     name: 'flush-until-it-is-quick',
     move: (situation) => {
-      const attempts = situation.memory.outcomes.length;
+      const { outcomes } = situation.memory;
+      const flushes = outcomes.filter(({ finding }) => finding !== 'early').length;
       const left = timeLeft(situation);
-      if (attempts > 0 && left < reserve) return undefined;
-      const patience = Math.min(1_000 * (attempts + 1), quickMax, Math.max(left, reserve / 2));
+      if (flushes >= FLUSHES_MAX || (outcomes.length > 0 && left < reserve)) return undefined;
+      // The step may wait as long for the last flush as for its own.
+      const patience = Math.min(1_000 * (flushes + 1), quickMax, Math.max(left, reserve) / 2);
       return {
         kind: 'step',
         step: { kind: 'flush', patience },
-        ...(attempts === 1 && {
+        ...(outcomes.length === 1 && {
           say: 'writes its changed pages to disk first, while clients still work',
           ...(mayAskForTime(situation) && { needsTime: left + reserve }),
         }),

@@ -73,6 +73,11 @@ test('a replay behind a query starts only with the promotion, at the usual speed
   t.regex(takeover?.text ?? '', /A query on this standby/);
 });
 
+test('a slow replay that stops for a moment still counts as slow', (t) => {
+  const looks = [0n, 1n, 2n, 2n].map((done) => replaying(done * MB, 100n * MB));
+  t.is(statusAfter(...looks).ending, 'live');
+});
+
 test('other work adds to the promotion, and the largest part is named', (t) => {
   const work = [
     { duration: 1_500, text: 'small' },

@@ -30,8 +30,8 @@ export function replayOf({ server, memory, now, traits }: Situation<Standby>): R
   if (server.replayed >= before.received) return unmeasured;
   const [done, time] = [Number(server.replayed - before.replayed), now - before.at];
   if (time < sampleMin) return before;
-  // Only a statement takes so long by itself. A record waits for a query, which a takeover ends.
-  if (done === 0 && traits.offsetUnit === 'bytes') return { ...unmeasured, isHeldUp: true };
+  // Statements often take so long. A record mostly waits for a query, and otherwise it is in the standby's `work`.
+  if (done === 0 && traits.offsetUnit === 'bytes') return { ...before, ...start, isHeldUp: true };
   return {
     ...start,
     done: FADING * before.done + done,

@@ -13,9 +13,10 @@ import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
+import { flush } from './flush.ts';
 import { makeRole } from './koi-role.ts';
 import { launch, prepareStart } from './start-server.ts';
-import { flush, stopServer } from './stop-server.ts';
+import { stopServer } from './stop-server.ts';
 import { objectionToTakeover, takeFromDebian, whySilent } from './take-over.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 

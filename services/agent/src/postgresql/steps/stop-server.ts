@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/facts/read-replica.ts';
 import type { Task } from '../../io/database.ts';
 import { isDoomed, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
-import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
+import { becomesTrue } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
@@ -18,18 +18,6 @@ function isOfReadReplica(
   { name, role }: Look['senders'][number],
 ): boolean {
   return role === 'koi' && isReadReplica({ ...assignment, host: name, isPromoted: false });
-}
-
-/** Writes what it can while clients still work. */
-export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
-  // Servers before PostgreSQL 19 write unlogged tables only when they stop.
-  const statement = instance.places.version >= 19 ? 'checkpoint (flush_unlogged)' : 'checkpoint';
-  const flushing = instance.withServer(limit, async (session) => {
-    // The checkpoint continues. Its backend would not notice that koi has left, and each repetition would add one.
-    await session.run(`set statement_timeout = ${Math.ceil(limit)}`);
-    await session.run(statement);
-  });
-  await unlessAborted(flushing, signal);
 }
 
 /** Whether a primary has shut down in order, and only its archiver continues. */

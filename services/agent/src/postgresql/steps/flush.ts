@@ -1,0 +1,34 @@
+// Makes a checkpoint before a shutdown, so that the shutdown has little left to write.
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
+import type { Instance } from '../server/instance.ts';
+import { whether } from '../server/server-questions.ts';
+
+/** It rests between two checkpoints, and within one that is spread over time. */
+const CHECKPOINTER_RESTS = whether(`exists (select from pg_stat_activity
+  where backend_type = 'checkpointer' and wait_event ~* '^(CheckpointerMain|CheckpointWriteDelay)')`);
+
+/** Writes what it can while clients still work. */
+export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
+  // Servers before PostgreSQL 19 write unlogged tables only when they stop.
+  const statement = instance.places.version >= 19 ? 'checkpoint (flush_unlogged)' : 'checkpoint';
+  const flushing = instance.withServer(limit, async (session) => {
+    // The checkpoint continues. Its backend would not notice that koi has left, and each repetition would add one.
+    await session.run(`set statement_timeout = ${Math.ceil(limit)}`);
+    await session.run(statement);
+  });
+  await unlessAborted(flushing, signal);
+}
+
+/** The same, or `early` while a fast checkpoint still runs: the next one would queue up, and seem twice as slow. */
+export async function flushInTurn(
+  instance: Instance,
+  limit: Duration,
+  task: Task,
+): Promise<{ readonly finding: 'early' } | undefined> {
+  const rests = () => instance.local.ask(CHECKPOINTER_RESTS);
+  if (!(await becomesTrue(rests, { limit, signal: task.signal, every: 50 })))
+    return { finding: 'early' };
+  return void (await flush(instance, limit, task));
+}
