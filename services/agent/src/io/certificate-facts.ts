@@ -33,7 +33,10 @@ export async function readTlsFiles(
   if (own === undefined || file === undefined)
     return { certificate: null, clientAuthorities: [], endsAt: Number.POSITIVE_INFINITY };
   const endsAt = own.validToDate.getTime();
-  const names = (own.subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g);
+  // Clients use the common name only if there is no other one.
+  const names =
+    own.subjectAltName?.matchAll(/(?:DNS|IP Address):([^,]+)/g) ??
+    (own.subject ?? '').matchAll(/^CN=(.+)$/gm);
   return {
     endsAt,
     certificate: {

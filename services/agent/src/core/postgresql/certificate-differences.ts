@@ -16,7 +16,7 @@ function certificateDifference({ here, primary }: Pair): Difference | undefined 
   });
   // If the primary's has expired or has signed itself, its clients hardly verify it.
   const isVerified = wanted.authority !== null && !wanted.isExpired;
-  if (own.isExpired) return difference(!wanted.isExpired, 'has expired');
+  if (own.isExpired) return difference(isVerified, 'has expired');
   if (!isVerified) return undefined;
   if (own.authority !== wanted.authority) {
     const from = (authority: string | null) => shortened(authority ?? 'no CA', NAME_MAX);
@@ -26,14 +26,15 @@ function certificateDifference({ here, primary }: Pair): Difference | undefined 
     );
   }
   const firstLabel = (name: string) => name.split('.')[0];
+  const isCovered = (name: string) =>
+    own.names.includes(name) || own.names.includes(name.replace(/^[^.]+/, '*'));
   const lacking = wanted.names.find(
-    (name) =>
-      name !== address && firstLabel(name) !== firstLabel(host) && !own.names.includes(name),
+    (name) => name !== address && firstLabel(name) !== firstLabel(host) && !isCovered(name),
   );
-  // It may be another name of that host alone.
-  return lacking === undefined
-    ? undefined
-    : difference(false, `lacks the name ${shortened(lacking)}, which that of ${host} has`);
+  if (lacking === undefined) return undefined;
+  // With as many names here, it may be a name of that host alone. Otherwise it is that of the service.
+  const isShared = own.names.length < wanted.names.length;
+  return difference(isShared, `lacks the name ${shortened(lacking)}, which that of ${host} has`);
 }
 
 function authorityDifference({ here, primary }: Pair): Difference | undefined {

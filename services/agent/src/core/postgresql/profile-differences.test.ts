@@ -221,6 +221,8 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
   ['ssl', 'on', 'on>off', FAILS],
   ['ssl', 'off', 'on', WARNS],
   ['listen_addresses', '*', 'localhost,192.0.2.2', FAILS],
+  ['listen_addresses', '192.0.2.1,198.51.100.1', 'localhost,192.0.2.2', FAILS],
+  ['listen_addresses', '*', '::', FAILS],
   ['listen_addresses', '192.0.2.1', '192.0.2.2', NOTHING],
   ['archive_command', 'send secret', 'send other', /^warns (?!.*secret).* has another value/],
   ['app.key', 'secret', undefined, /^warns app.key(?!.*secret)/],
@@ -294,7 +296,10 @@ test("T5: a standby's certificate must suit the primary's clients", (t) => {
     found(tls({}), tls({ authority: null })),
     /^fails .* from no CA, and that of a from CN=ours/,
   );
-  t.regex(found(tls({ names: ['db.test'] }), tls({})), /^warns .* lacks the name db.test/);
+  t.regex(found(tls({ names: ['db.test'] }), tls({})), /^fails .* lacks the name db.test/);
+  t.regex(found(tls({ names: ['one.test'] }), tls({ names: ['two.test'] })), WARNS);
+  t.regex(found(tls({ names: ['db.test'] }), tls({ names: ['*.test'] })), NOTHING);
+  t.regex(found(tls({ authority: null }), tls({ authority: null, isExpired: true })), WARNS);
   const byCertificate = { ...tls({}), ...access('hostssl all all all cert') };
   const clientAuthorities = [{ name: 'CN=clients', key: 'x' }];
   t.regex(

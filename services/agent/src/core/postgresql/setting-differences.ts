@@ -1,5 +1,5 @@
 // How a standby's settings differ from those of the primary (T5).
-import { bothValues, type Difference } from '../rules/differences.ts';
+import { bothValues, type Difference, reachOf } from '../rules/differences.ts';
 import { isOn } from './configuration-facts.ts';
 import { libraryName, type Pair, type ProfileSetting } from './server-profile.ts';
 import { MIRRORED } from './server-settings.ts';
@@ -40,15 +40,11 @@ function listIn(value: string): readonly string[] {
   return value.split(',').map(libraryName).filter(Boolean);
 }
 
-function listensEverywhere(value: string): boolean {
-  return listIn(value).some((address) => ['*', '0.0.0.0', '::'].includes(address));
-}
-
 /** Whether clients that work with the value `there` would fail with the value `here`. */
 function turnsAway(name: string, here: string, there: string): boolean {
   if (LIMITS.includes(name)) return Number(here) < Number(there);
   if (PRELOADING.test(name)) return listIn(there).some((one) => !listIn(here).includes(one));
-  if (name === 'listen_addresses') return listensEverywhere(there) && !listensEverywhere(here);
+  if (name === 'listen_addresses') return reachOf(listIn(here)) < reachOf(listIn(there));
   if (name === 'wal_level') return there === 'logical';
   if (name === 'ssl' || name === 'track_commit_timestamp') return isOn(there) && !isOn(here);
   if (name === 'default_transaction_read_only') return isOn(here) && !isOn(there);
@@ -58,8 +54,7 @@ function turnsAway(name: string, here: string, there: string): boolean {
 function areAlike(name: string, here: string, there: string): boolean {
   if (here === there) return true;
   if (PRELOADING.test(name)) return listIn(here).join() === listIn(there).join();
-  // Single addresses are those of one host.
-  return name === 'listen_addresses' && listensEverywhere(here) === listensEverywhere(there);
+  return name === 'listen_addresses' && reachOf(listIn(here)) === reachOf(listIn(there));
 }
 
 /** koi starts a standby with as much as its primary has, which hides a lower value in the host's files. */

@@ -1,5 +1,5 @@
 // How a replica differs from its master in what clients depend on (T5).
-import { bothValues, type Difference, shortened } from '../rules/differences.ts';
+import { bothValues, type Difference, reachOf, shortened } from '../rules/differences.ts';
 import { userDifferences } from './user-differences.ts';
 
 /** What a running server reports. A part is undefined if the server refuses its command, or lacks it. */
@@ -39,8 +39,9 @@ const PUBLIC_NAMES = /^[^.]*$/;
 /** With less of these, clients are refused or get errors. */
 const LIMITS = ['maxclients', 'databases', 'proto-max-bulk-len', 'client-query-buffer-limit'];
 
-function listensEverywhere(bind: string): boolean {
-  return bind === '' || /(^| )-?(\*|0\.0\.0\.0)( |$)/.test(bind);
+/** Without a value, Redis 6.2 listens everywhere. A hyphen makes an address optional. */
+function reachOfBind(bind: string): number {
+  return reachOf((bind || '*').split(' ').map((address) => address.replace(/^-/, '')));
 }
 
 function turnsAway(name: string, own: string, wanted: string, { here }: RedisPair): boolean {
@@ -57,7 +58,7 @@ function turnsAway(name: string, own: string, wanted: string, { here }: RedisPai
     case 'tls-auth-clients':
       return isOn('tls-port') && own === 'yes';
     case 'bind':
-      return listensEverywhere(wanted);
+      return reachOfBind(own) < reachOfBind(wanted);
     case 'protected-mode':
       return (
         own === 'yes' &&
@@ -74,8 +75,7 @@ function settingDifferences(pair: RedisPair): readonly Difference[] {
   const { here, master } = pair;
   return [...(master.config ?? [])].flatMap(([name, wanted]) => {
     const own = here.config?.get(name) ?? wanted;
-    // Single addresses are those of one host.
-    const isAlike = name === 'bind' && listensEverywhere(own) === listensEverywhere(wanted);
+    const isAlike = name === 'bind' && reachOfBind(own) === reachOfBind(wanted);
     if (own === wanted || isAlike || OWN_SETTING.test(name)) return [];
     return {
       name,

@@ -43,6 +43,15 @@ export function bothValues(name: string, here: string, there: string, primary: s
   return `${name} is ${shown(here)} here, and ${shown(there)} on ${primary}`;
 }
 
+/**
+ * On how many addresses of the network a server listens. Each host has its own ones, so only their number can be
+ * compared. A wildcard of IPv6 alone admits no client of IPv4.
+ */
+export function reachOf(addresses: readonly string[]): number {
+  if (addresses.includes('*') || addresses.includes('0.0.0.0')) return Number.POSITIVE_INFINITY;
+  return addresses.filter((one) => !/^(localhost|127\..*|::1|)$/.test(one)).length;
+}
+
 /** The first difference in full, and the names of the others. */
 function describe([first, ...others]: readonly Difference[]): string | undefined {
   if (first === undefined) return undefined;

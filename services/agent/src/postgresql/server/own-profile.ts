@@ -97,7 +97,7 @@ export class OwnProfile {
         (file) => file !== undefined,
       ),
       join(places.configuration, 'postgresql.conf'),
-      ...['base', 'pg_tblspc'].map((name) => instance.inData(name)),
+      ...['postgresql.auto.conf', 'base', 'pg_tblspc'].map((name) => instance.inData(name)),
       extensionDirectory,
       answered.libraryDirectory,
       ...LOCALES,
