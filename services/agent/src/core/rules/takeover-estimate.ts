@@ -1,4 +1,4 @@
-// How long a standby would need for a takeover: for the replay of what it has received, and for its promotion.
+// How long a standby would need for a takeover: for the replay of its backlog, and for its promotion.
 import type { Duration } from '@koi/lib/base/time';
 import type { ReplayMemory } from '../facts/agent-memory.ts';
 import type { Situation } from '../facts/agent-situation.ts';
@@ -43,7 +43,7 @@ export function replayOf({ server, memory, now, traits }: Situation<Standby>): R
 
 function replayTime({ unit, count }: Amount, { memory, traits }: Situation): Duration {
   const { done = 0, time = 0, samples = 0 } = memory.replay ?? {};
-  // The first sample may end where a query has begun to hold the replay up.
+  // During the first sample, a query may have started to hold the replay up.
   const isMeasured = unit === traits.offsetUnit && samples >= 2 && done > 0;
   const perSecond = isMeasured ? (1_000 * done) / time : traits.usualReplay[unit];
   return perSecond === undefined ? 0 : (1_000 * Number(count)) / perSecond;
