@@ -1,4 +1,4 @@
-// What administrators and audits do to koi's accounts. These tests use the shared cluster.
+// Changes that administrators make to koi's accounts. These tests use the shared cluster.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import type { Host } from '../agents/replicated-trial.ts';

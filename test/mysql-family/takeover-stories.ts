@@ -1,4 +1,4 @@
-// What may stand in the way of a takeover. These tests use the shared cluster.
+// Obstacles to a takeover. These tests use the shared cluster.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

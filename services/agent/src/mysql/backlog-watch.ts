@@ -1,4 +1,4 @@
-// What a standby would have to finish before it could take over. The servers count transactions, which may be of any size.
+// Measures the work that a standby would have to finish before a takeover. A transaction may be of any size.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Standby } from '../core/facts/snapshot.ts';

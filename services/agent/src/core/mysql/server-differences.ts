@@ -1,4 +1,4 @@
-// T5: in what a MariaDB or MySQL standby would serve the primary's clients differently.
+// T5: how a MariaDB or MySQL standby would serve the primary's clients differently.
 import { bothValues, type Difference, shortened } from '../rules/differences.ts';
 
 /** What a running server reports. Every host can read this of every other. */

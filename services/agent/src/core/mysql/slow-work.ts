@@ -1,4 +1,4 @@
-// What would make a takeover or a switchover of MariaDB or MySQL slow (T4).
+// The work that slows down a takeover or a switchover of MariaDB or MySQL (T4).
 import type { Duration } from '@koi/lib/base/time';
 import type { Work } from '../facts/snapshot.ts';
 

@@ -11,7 +11,7 @@ export function mayChooseFormat({ dialect, places }: SqlInstance): boolean {
   return dialect.name === 'MariaDB' && places.leavesLogFormat;
 }
 
-/** Sessions keep the format with which they have begun, so this is done before the first one. */
+/** Sessions keep the format with which they have started, so this is done before the first one. */
 export async function logRows(instance: SqlInstance, isFirst: boolean): Promise<void> {
   if (!mayChooseFormat(instance)) return;
   const { tables, run } = instance;
