@@ -2,7 +2,7 @@
 import { editorOf, type Mutant } from './mutant.ts';
 
 const preparation = editorOf('services/runner/src/core/service/preparation.ts');
-const planned = editorOf('services/elector/src/core/mastership/planned-switchover.ts');
+const planned = editorOf('services/elector/src/core/mastership/leader-switchover.ts');
 
 export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
   {

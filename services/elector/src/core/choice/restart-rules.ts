@@ -12,7 +12,7 @@ import { describeState, rejectionOf } from './eligibility.ts';
 import { hasFailedCheck } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
 import { electable, prefer, withoutDrawbacks } from './rules.ts';
-import { slownessOf } from './takeover-time.ts';
+import { slownessOf } from './successor-time.ts';
 
 /** The check by which a service says that it would not start again. */
 const STARTS_AGAIN = 'configuration-starts';

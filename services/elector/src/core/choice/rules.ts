@@ -8,7 +8,7 @@ import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
-import { slownessOf } from './takeover-time.ts';
+import { slownessOf } from './successor-time.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {

@@ -19,7 +19,7 @@ export interface ChangeableOptions {
   readonly forgetAfter: Duration;
   /** A runner that failed this recently becomes master only if no other one can. */
   readonly promotionHold: Duration;
-  /** If a takeover would take longer, koi is not READY. Absent: the default of `takeover-time.ts`. */
+  /** If a takeover would take longer, koi is not READY. Absent: the default of `successor-time.ts`. */
   readonly takeoverLimit?: Duration | undefined;
 }
 

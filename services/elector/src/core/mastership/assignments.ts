@@ -12,7 +12,7 @@ import { LED_HEARTBEATS } from '../leadership/peers.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { Announcement } from './announcement.ts';
 import type { BulletinPublisher } from './bulletin-publisher.ts';
-import { PlannedSwitchover } from './planned-switchover.ts';
+import { LeaderSwitchover } from './leader-switchover.ts';
 
 /** A master in one of these states must step down. */
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
@@ -33,7 +33,7 @@ type StandingOrders = Omit<
 > & { readonly maintenanceChange: number };
 
 export class Assignments {
-  readonly switchover: PlannedSwitchover;
+  readonly switchover: LeaderSwitchover;
   readonly #dependencies: MastershipDependencies;
   readonly #publisher: BulletinPublisher;
   readonly #question: DataQuestion;
@@ -53,7 +53,7 @@ export class Assignments {
     this.#question = question;
     this.#seal = seal;
     this.#announcement = new Announcement(dependencies.replication.term, dependencies.roster);
-    this.switchover = new PlannedSwitchover(dependencies.replication.term);
+    this.switchover = new LeaderSwitchover(dependencies.replication.term);
   }
 
   /** M14, M15: brings the orders about a switchover up to date. This comes before assignments are sent. */

@@ -9,7 +9,7 @@ import { isCatchingUp } from '../choice/read-replicas.ts';
 import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
-import { slownessOf } from '../choice/takeover-time.ts';
+import { slownessOf } from '../choice/successor-time.ts';
 import { type Charter, commandFor, countOf, type Restart } from '../facts/charter.ts';
 import type { CommandRefusal, OrderChoice } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';

@@ -8,7 +8,7 @@ import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { lastMasterOf, missedServices, unreadyServices } from '../choice/service-differences.ts';
-import { slownessOf, takeoverTime } from '../choice/takeover-time.ts';
+import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';

@@ -199,6 +199,7 @@ test('scripts get a clean environment', async (t) => {
     'KOI_SEAL=0',
     'KOI_SERVICE=tells-environment',
     'KOI_STATE=master',
+    'KOI_SUCCESSOR=',
     `KOI_TELL=${join(stage.stateDirectory, 'tell', 'tells-environment')}`,
     'KOI_TIME=700',
     'KOI_VALUE=in step: a',

@@ -1,12 +1,12 @@
-// M15: tells a master who is to take over, and finds out when that switchover should be given up. Giving up only
+// M15: tells a master who will take over, and finds out when that switchover should be given up. Giving up only
 // removes the target, as M5 does. The master keeps its epoch and its lease throughout, so nobody else is elected.
 import type { SwitchoverOrders } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
-import { slownessOf } from '../choice/takeover-time.ts';
+import { slownessOf } from '../choice/successor-time.ts';
 import type { GivingUpRule } from '../facts/rule-names.ts';
 
-export class PlannedSwitchover {
+export class LeaderSwitchover {
   /** For the master. Undefined if there is no switchover, or the master has to step down anyway. */
   orders: SwitchoverOrders | undefined;
   /** The number of the last switchover. No two leaders use the same one. */
@@ -39,7 +39,7 @@ export class PlannedSwitchover {
     const givenUp = `the switchover to ${target} is given up, and ${master} stays master`;
     if (declined?.number === this.orders.number)
       return { rule: 'switchover-declined', text: `${givenUp}: ${declined.text}` };
-    // Once the master has begun to step down, clients wait already, and the way back may be no quicker.
+    // Once the master has started to step down, clients wait already, and the way back may be no quicker.
     const slowness = state === 'master' ? slownessOf(target, input) : undefined;
     return slowness === undefined
       ? undefined
