@@ -100,7 +100,8 @@ cutStory<readonly (string | undefined)[]>('a mark that root writes survives, and
 
 /** Leaves no room for a further file with any text. */
 function fillDiskOf(data: string): void {
-  const script = 'cd "$1"; cat /dev/zero >log; sync -f .; for n in {1..9999}; do echo >$n || break; done; sync -f .';
+  const script =
+    'cd "$1"; cat /dev/zero >log; sync -f .; for n in {1..9999}; do echo >$n || break; done; sync -f .';
   execFileSync('bash', ['-c', script, 'fill', data], { stdio: 'ignore' });
 }
 
