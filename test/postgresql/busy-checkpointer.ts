@@ -27,6 +27,8 @@ test('a primary with a busy checkpointer continues after the death of each stand
   );
   await trial.untilInStep(a);
   await trial.untilAnswers(a, 'select count(*) from deed', '1');
+  // In maintenance no status would mend that.
+  trial.sql(a, 'select pg_terminate_backend(pid, 5000) from pg_stat_replication');
   trial.write(a, '2');
   // D1: when a standby has joined, commits wait for it again.
   await trial.untilFollows(b);

@@ -67,7 +67,7 @@ export class SessionlessView {
     this.#instance = instance;
   }
 
-  /** Undefined if it is not a standby with consistent data, or follows the master. Rejects if its WAL cannot be read. */
+  /** Undefined if it is not a standby with consistent data, or follows the master. Rejects for unreadable WAL. */
   async standbyOf(server: number): Promise<Sessionless | undefined> {
     const instance = this.#instance;
     const { master, isSealing } = instance.assignment;

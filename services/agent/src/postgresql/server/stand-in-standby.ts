@@ -12,6 +12,7 @@ import { Offset, type Session } from './session.ts';
 export const STAND_IN = 'koi alone';
 
 const connectMax: Duration = 2_000;
+const retryEvery: Duration = 500;
 
 /** The server ignores a report that comes before it has read the stand-in's name, or has sent all WAL. */
 const reportEvery: Duration = 20;
@@ -36,13 +37,31 @@ function reportOf(offset: bigint): Buffer {
 export class StandIn {
   readonly #log: (text: string) => void;
   #session: Session | undefined;
+  #watch: NodeJS.Timeout | undefined;
 
   constructor(log: (text: string) => void) {
     this.#log = log;
   }
 
-  async begin(address: LocalAddress): Promise<void> {
+  /** No status runs in maintenance, so it connects again after a break, as long as `isNamed` holds. */
+  async begin(address: LocalAddress, isNamed: () => boolean): Promise<void> {
     this.end();
+    await this.#connect(address);
+    const mend = async () => {
+      if (this.#session !== undefined) return;
+      if (isNamed()) await this.#connect(address);
+      else this.end();
+    };
+    const watch = setTimeout(async () => {
+      // The break has been logged, and the check commits-wait reports one that lasts.
+      await mend().catch(() => {});
+      if (this.#watch === watch) watch.refresh();
+      else if (this.#watch === undefined) this.end();
+    }, retryEvery).unref();
+    this.#watch = watch;
+  }
+
+  async #connect(address: LocalAddress): Promise<void> {
     // With a database, the line of pg_hba.conf for koi's own session admits it.
     const opening = openLocal(address, undefined, {
       application_name: STAND_IN,
@@ -53,9 +72,13 @@ export class StandIn {
       opening.then((late) => late.close()).catch(() => {});
       throw error;
     });
-    this.#session = session;
     // The server would never again wait for a position that was once confirmed. So this is never more than it has.
-    let received = await within(connectMax, session.ask(FLUSHED));
+    let received = await within(connectMax, session.ask(FLUSHED)).catch((error) => {
+      session.close();
+      throw error;
+    });
+    this.#session?.close();
+    this.#session = session;
     const report = () => session.send(reportOf(received));
     const timer = setInterval(report, reportEvery);
     session
@@ -68,10 +91,16 @@ export class StandIn {
         if (this.#session === session)
           this.#log(`has stopped confirming commits in a standby's place: ${messageOf(error)}`);
       })
-      .finally(() => clearInterval(timer));
+      .finally(() => {
+        clearInterval(timer);
+        session.close();
+        if (this.#session === session) this.#session = undefined;
+      });
   }
 
   end(): void {
+    clearTimeout(this.#watch);
+    this.#watch = undefined;
     this.#session?.close();
     this.#session = undefined;
   }

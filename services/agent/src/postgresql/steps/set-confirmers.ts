@@ -168,10 +168,15 @@ async function waitForNobody(
       return;
     }
   }
-  await load(instance, server, STAND_IN_NAMES, limit, task);
   // On a standby it would confirm nothing. The first status after the promotion begins it.
-  if (instance.look?.isStandby === false) {
-    await instance.standIn.begin(instance.address);
+  const isPrimary = instance.look?.isStandby === false;
+  const isNamed = () =>
+    autoSetting(instance, CONFIRMERS) === STAND_IN_NAMES &&
+    !existsSync(instance.inData('standby.signal'));
+  // It connects first, so that commits never wait for a stand-in that cannot.
+  if (isPrimary) await instance.standIn.begin(instance.address, isNamed);
+  await load(instance, server, STAND_IN_NAMES, limit, task);
+  if (isPrimary) {
     const streams = () => instance.local.ask(STAND_IN_STREAMS);
     if (!(await becomesTrue(streams, { limit, signal, every: 4 })))
       throw new Error('commits wait until a checkpoint has ended');
