@@ -141,20 +141,20 @@ export const PARTS: readonly Part[] = [
     needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
   },
   {
+    name: 'takeovers',
+    gate: 'change',
+    lane: TIMED,
+    paths: ['test/takeovers/*.test.ts'],
+    tests: 'a few combinations of conditions and failures, drawn by the seed',
+    needs: 'root, nftables, strace, PostgreSQL, MariaDB, Redis and HAProxy',
+  },
+  {
     name: 'booted',
     gate: 'change',
     lane: BOOTING,
     paths: ['test/booted'],
     tests: 'installation, upgrades, faults and changes of booted hosts, under a writing client',
     needs: `${FOR_GUESTS}, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
-  },
-  {
-    name: 'takeovers',
-    gate: 'release',
-    lane: TIMED,
-    paths: ['test/takeovers/*.test.ts'],
-    tests: 'a few combinations of conditions and failures, drawn by the seed',
-    needs: 'root, nftables, strace, PostgreSQL, MariaDB, Redis and HAProxy',
   },
   {
     name: 'clients',

@@ -70,11 +70,8 @@ test('a gate plays five combinations in both layouts, without the conditions tha
     t.is(all.length, 5);
     t.is(new Set(all.map(({ layout }) => layout)).size, 2);
     t.is(new Set(all.map(({ database, layout }) => `${database} ${layout}`)).size, 3);
-    for (const { database, conditions } of all) {
-      t.false(conditions.some(({ name }) => KNOWN_TO_FAIL[database].includes(name)));
+    for (const { conditions } of all) {
+      t.false(conditions.some(({ name }) => KNOWN_TO_FAIL.includes(name)));
     }
-  }
-  for (const database of DATABASES) {
-    for (const name of KNOWN_TO_FAIL[database]) t.true(name in CONDITIONS[database], name);
   }
 });

@@ -10,13 +10,11 @@ const COUNTS: Readonly<Record<DatabaseName, number>> = {
   redis: 1,
 };
 
-/** The conditions that koi is known to fail with. Only the gate leaves them out. */
-export const KNOWN_TO_FAIL: Readonly<Record<DatabaseName, readonly string[]>> = {
-  postgresql: ['catalog-lock', 'roles-lock', 'koi-disk-full'],
-  mariadb: ['koi-disk-full'],
-  mysql: ['koi-disk-full'],
-  redis: ['koi-disk-full'],
-};
+/**
+ * The conditions that koi is known to fail with. Only the gate leaves them out. With a slow replay, the leader may give
+ * a switchover up just after the master has started to stop its clients.
+ */
+export const KNOWN_TO_FAIL: readonly string[] = ['slow-replay'];
 
 /** Far more than are left out. */
 const DRAWS = 100;
@@ -26,9 +24,7 @@ export function drawForGate(seed: number): readonly Combination[] {
   return DATABASES.flatMap((database, place) =>
     Array.from({ length: DRAWS }, (_, index) => 1 + (place % 2) + 2 * index)
       .map((number) => drawCombination({ database, seed, number }))
-      .filter(
-        ({ conditions }) => !conditions.some(({ name }) => KNOWN_TO_FAIL[database].includes(name)),
-      )
+      .filter(({ conditions }) => !conditions.some(({ name }) => KNOWN_TO_FAIL.includes(name)))
       .slice(0, COUNTS[database]),
   );
 }
