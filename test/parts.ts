@@ -42,7 +42,7 @@ const WAITING_ON_NEWEST: Lane = {
   command: ['env', `KOI_TEST_POSTGRESQL=${NEWEST_POSTGRESQL}`, ...WAITING.command],
 };
 
-/** These tests judge times, so nothing runs beside them. */
+/** These tests judge times, so no other test runs meanwhile. */
 const TIMED: Lane = { name: 'timed', command: ['ava', '--concurrency=1', '--timeout=10m'] };
 
 const BOOTING: Lane = { name: 'booting', command: ['ava', '--concurrency=2', '--timeout=15m'] };
