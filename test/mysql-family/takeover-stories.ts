@@ -72,25 +72,8 @@ export function testTakeovers(kind: ServerKind): void {
 
   if (kind.agent !== 'mariadb') return;
 
-  test('a standby restarts during a session with a temporary table, and a time limit ends no copy', async (t) => {
-    const { trial, a, b, c } = await settledTrial(t, kind);
-    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
-      do get_lock('job', 29); insert into shop.deed select text from shop.work`;
-    trial.begin(t, a, "do get_lock('job', 1); do sleep(29)");
-    await trial.untilAnswer(a, SLEEPERS, '1');
-    trial.begin(t, a, job);
-    await trial.untilAnswer(a, SLEEPERS.replace('do sl', 'do get'), '1');
-    await trial.untilHas(b, a);
-    const before = trial.filesOf(b);
-    t.is(trial.run(b, 'stop').code, 0);
-    t.is(trial.run(b, 'start').code, 0);
-    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
-    await trial.until(
-      'b has the row',
-      () => trial.run(b, 'status').code === 91 && trial.rows(b) === 'sum',
-    );
-    t.is(trial.filesOf(b), before);
-
+  test('a time limit for statements ends no copy', async (t) => {
+    const { trial, a, c } = await settledTrial(t, kind);
     trial.sql(a, 'set global max_statement_time = 0.3');
     trial.kill(c);
     writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);

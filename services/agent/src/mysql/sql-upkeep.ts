@@ -36,7 +36,6 @@ import {
   sourceOf,
   wantedUser,
 } from './steps/follow-source.ts';
-import { mayChooseFormat } from './steps/log-format.ts';
 import { LoggedWrites } from './steps/logged-writes.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import type { SqlServer, Work } from './steps/sql-server.ts';
@@ -217,10 +216,7 @@ export class SqlUpkeep {
       this.#details.events = primary ? await eventPlanOf(session) : planEvents([], []);
       await this.#forgetReadmitted();
       this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
-      void instance.tables.refresh(
-        mayChooseFormat(instance) && !instance.isReplica,
-        primary !== undefined,
-      );
+      if (primary) void instance.tables.refresh();
       const chores = await this.#server.dueChores(connections, true);
       this.#trouble = undefined;
       return chores;

@@ -101,10 +101,6 @@ export const SQL_REHEARSALS: Rehearsals = {
       cover: { rehearsedBy: 'prepares-accounts' },
       refusesFor: 'such a host could confirm commits',
     },
-    {
-      what: 'MariaDB: sets binlog_format',
-      cover: { beforehand: 'a standby surveys its tables. The statement needs no lock or file' },
-    },
     { what: 'creates the accounts of its standbys', cover: { rehearsedBy: 'prepares-accounts' } },
     {
       what: 'checks the lease, and clears read_only',

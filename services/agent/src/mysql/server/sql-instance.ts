@@ -35,8 +35,6 @@ type RunFile =
   | 'writable'
   /** The statements that the server executes when it starts. */
   | 'init.sql'
-  /** koi has set `binlog_format` to ROW for a primary. */
-  | 'logs-rows'
   /** The host that the standby shall follow, its address, and the master's epoch. */
   | 'source'
   /** The standby has every commit that it has confirmed. A power cut may take some, and takes this file. */

@@ -28,9 +28,6 @@ const OPTIONS = [
 /** These follow. With --help, the server would show defaults for them that koi's own options change. */
 const CONFIGURED = ['log-bin-index', 'relay-log-index', 'master-info-file', 'relay-log-info-file'];
 
-/** Earlier releases have noted nothing in this place. */
-const NOT_CONFIGURED = 'unset';
-
 /** The server follows included files to this depth. */
 const DEPTH_MAX = 10;
 
@@ -49,8 +46,6 @@ export interface SqlPlaces {
   /** The files in which MariaDB keeps its source, and its place in the relay log. */
   readonly sourceFile: string;
   readonly relayPlaceFile: string;
-  /** The configuration is known not to name a `binlog_format`. */
-  readonly leavesLogFormat: boolean;
 }
 
 export function sqlPlacesIn(text: string): SqlPlaces {
@@ -69,7 +64,6 @@ export function sqlPlacesIn(text: string): SqlPlaces {
     relayIndex = '',
     sourceFile = '',
     relayPlaceFile = '',
-    logFormat = '',
   ] = values;
   const data = directory.replace(/\/+$/, '');
   const log = resolve('/', data, name || 'error.log');
@@ -85,7 +79,6 @@ export function sqlPlacesIn(text: string): SqlPlaces {
     relayIndex: relayIndex && indexNamed(relayIndex),
     sourceFile: sourceFile || 'master.info',
     relayPlaceFile: relayPlaceFile || 'relay-log.info',
-    leavesLogFormat: logFormat === NOT_CONFIGURED,
   };
 }
 
@@ -137,7 +130,7 @@ export async function askPlaces(settings: SqlSettings, dialect: Dialect): Promis
   // With --help, MySQL ignores the configured log.
   if (values[2] === 'stderr') values[2] = configured('log-error');
   if (turnsLogOff(options)) values[OPTIONS.indexOf('log-bin')] = '';
-  return `${[...values, ...CONFIGURED.map(configured), configured('binlog-format') || NOT_CONFIGURED].join('\n')}\n`;
+  return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
 }
 
 function unreadableIn(path: string, depth: number): readonly string[] {

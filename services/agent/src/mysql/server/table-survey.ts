@@ -10,15 +10,9 @@ const surveyEvery: Duration = 600_000;
 /** While there is a warning, or no result. */
 const retryEvery: Duration = 30_000;
 
-const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
-
 const UNSAFE = `select concat(table_schema, '.', table_name) name from information_schema.tables
-  where engine in ('MEMORY', 'MyISAM', 'Aria') and ${OF_USERS} limit 4`;
-
-/** A standby reads all of a table without an index for each changed row, and fails at a row that MEMORY has lost. */
-const BAD_FOR_ROWS = `select table_name name from information_schema.tables
-  where ${OF_USERS} and (engine = 'MEMORY' or table_rows > 1000 and (table_schema, table_name) not in
-    (select table_schema, table_name from information_schema.statistics)) limit 1`;
+  where engine in ('MEMORY', 'MyISAM', 'Aria')
+    and table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema') limit 4`;
 
 export class TableSurvey {
   readonly #open: () => Promise<SqlSession>;
@@ -26,8 +20,6 @@ export class TableSurvey {
   #dueAt = Number.NEGATIVE_INFINITY;
   /** Some tables that are not InnoDB. */
   unsafe: readonly string[] = [];
-  /** Whether `binlog_format = ROW` is known to harm no table. */
-  suitsRows = false;
 
   constructor(open: () => Promise<SqlSession>, log: (text: string) => void) {
     this.#open = open;
@@ -35,28 +27,17 @@ export class TableSurvey {
   }
 
   /** Resolves when the survey has ended, or at once if none is due. It never rejects. */
-  async refresh(asksAboutRows: boolean, isPrimary: boolean): Promise<void> {
-    const start = now();
-    if (start < this.#dueAt || !(asksAboutRows || isPrimary)) return;
-    this.#dueAt = start + surveyEvery;
+  async refresh(): Promise<void> {
+    if (now() < this.#dueAt) return;
+    this.#dueAt = now() + surveyEvery;
     try {
-      await (await this.#open()).use((session) => this.#survey(session, asksAboutRows));
-      if (isPrimary && this.unsafe.length > 0) this.#dueAt = now() + retryEvery;
+      const session = await this.#open();
+      const rows = await session.use(() => session.rows(UNSAFE, v.object({ name: Text }), surveyEvery));
+      this.unsafe = rows.map(({ name }) => name);
+      if (this.unsafe.length > 0) this.#dueAt = now() + retryEvery;
     } catch (error) {
       this.#dueAt = now() + retryEvery;
-      this.#log(`cannot list the tables that replicate badly: ${messageOf(error)}`);
+      this.#log(`cannot list the tables that are not InnoDB: ${messageOf(error)}`);
     }
-  }
-
-  /** The next refresh asks again. */
-  forget(): void {
-    this.#dueAt = Number.NEGATIVE_INFINITY;
-  }
-
-  async #survey(session: SqlSession, asksAboutRows: boolean): Promise<void> {
-    const namesOf = async (query: string) =>
-      (await session.rows(query, v.object({ name: Text }), surveyEvery)).map(({ name }) => name);
-    this.unsafe = await namesOf(UNSAFE);
-    if (asksAboutRows) this.suitsRows = (await namesOf(BAD_FOR_ROWS)).length === 0;
   }
 }

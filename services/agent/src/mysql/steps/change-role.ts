@@ -74,7 +74,6 @@ async function becomePrimary(
     await correctAccounts(server, hosts, task);
   });
   await allowWrites(instance, task);
-  instance.tables.forget();
 }
 
 export async function promoteServer(server: SqlServer, task: Task): Promise<void> {

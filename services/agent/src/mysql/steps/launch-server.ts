@@ -120,7 +120,7 @@ export async function launchServer(
   await server.beforeStart(options, task);
   await writeInitFile(instance);
   task.signal.throwIfAborted();
-  run.remove('received', 'writable', 'logs-rows');
+  run.remove('received', 'writable');
   run.write('unprepared');
   run.write('up');
   const output = openSync(places.log, 'a', 0o660);

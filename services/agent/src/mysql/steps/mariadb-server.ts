@@ -32,7 +32,6 @@ import type { SqlInstance } from '../server/sql-instance.ts';
 import { findProgram } from '../server/sql-places.ts';
 import { literal, type SqlSession, Text } from '../server/sql-session.ts';
 import { setWaiting } from './confirming-accounts.ts';
-import { logAsReceived, logRows } from './log-format.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
@@ -209,7 +208,6 @@ export class MariadbServer implements SqlServer {
       master_heartbeat_period = 1, master_delay = ${delay}`;
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
-    await logAsReceived(this.instance);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,
@@ -238,7 +236,6 @@ export class MariadbServer implements SqlServer {
     if (!MARIADB_GTIDS.hasAnchor(executed))
       await writeLogged(instance, this.anchorStatements(look, undefined));
     await instance.execute([KEEP_POSITION, 'set global gtid_strict_mode = 1']);
-    await logRows(instance, isFirst);
   }
 
   anchorStatements(look: Look, offset: bigint | undefined): readonly string[] {
