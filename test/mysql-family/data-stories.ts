@@ -203,7 +203,9 @@ export function testData(kind: ServerKind): void {
   test('a replica is not taken over if only its relay log has a transaction', async (t) => {
     const trial = await SqlTrial.openFor(t, kind);
     const isMariadb = kind.agent === 'mariadb';
-    const gtids = isMariadb ? 'log_bin\nlog_slave_updates' : 'gtid_mode = ON\nenforce_gtid_consistency = ON';
+    const gtids = isMariadb
+      ? 'log_bin\nlog_slave_updates'
+      : 'gtid_mode = ON\nenforce_gtid_consistency = ON';
     for (const [index, host] of HOSTS.entries())
       trial.configure(host, `${gtids}\nserver_id = ${index + 1}\nbind-address = *`);
     const ends = await Promise.all(HOSTS.map((host) => trial.startByHand(host)));

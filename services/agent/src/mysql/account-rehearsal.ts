@@ -38,7 +38,9 @@ export class AccountRehearsal {
       return undefined;
     }
     return async () => {
-      await server.withAccounts(() => admitConfirmers(instance, hosts)).catch(unlessLocked);
+      await server.withAccounts(async () => {
+        await admitConfirmers(instance, hosts).catch(unlessLocked);
+      });
       this.#settled = settled;
     };
   }

@@ -16,8 +16,9 @@ const ROOM_MIN = 2 ** 20;
 
 async function checkRoom(directories: readonly string[]): Promise<void> {
   for (const directory of directories) {
-    const { bavail, bsize, files, ffree } = await statfs(directory);
-    if (bavail * bsize < ROOM_MIN || (files > 0 && ffree === 0))
+    const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
+    // A file system without a limit reports no blocks or files.
+    if ((blocks > 0 && bavail * bsize < ROOM_MIN) || (files > 0 && ffree === 0))
       throw new Error(`${directory} is full`);
   }
 }

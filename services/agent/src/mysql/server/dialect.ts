@@ -34,8 +34,7 @@ export interface Dialect {
   account(name: string, password: string, rights: string): readonly Statement[];
 }
 
-const UNLIMITED =
-  'sql_big_selects = 1, big_tables = 0, tmp_table_size = 16777216, max_heap_table_size = 16777216';
+const UNLIMITED = 'sql_big_selects = 1, tmp_table_size = 16777216, max_heap_table_size = 16777216';
 
 function settingPassword(name: string, secret: string): Statement {
   return { purpose: `set the password of ${name}`, secret };
@@ -95,7 +94,7 @@ export const MYSQL: Dialect = {
   columns: `@@global.gtid_executed logged, '' applied, @@global.gtid_purged purged, @@server_uuid writer,
     1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,
   innodbTables: 'information_schema.innodb_tables',
-  unlimited: `set max_execution_time = 0, ${UNLIMITED}`,
+  unlimited: `set max_execution_time = 0, big_tables = 0, ${UNLIMITED}`,
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.
   unlogged: ['set sql_log_bin = 0'],

@@ -32,7 +32,9 @@ export class TableSurvey {
     this.#dueAt = now() + surveyEvery;
     try {
       const session = await this.#open();
-      const rows = await session.use(() => session.rows(UNSAFE, v.object({ name: Text }), surveyEvery));
+      const rows = await session.use(() =>
+        session.rows(UNSAFE, v.object({ name: Text }), surveyEvery),
+      );
       this.unsafe = rows.map(({ name }) => name);
       if (this.unsafe.length > 0) this.#dueAt = now() + retryEvery;
     } catch (error) {
