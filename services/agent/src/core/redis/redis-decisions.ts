@@ -68,7 +68,7 @@ export function decideRedis(
     savedAt: before.outcomes.at(-1)?.step.kind === 'save' ? now : before.savedAt,
     keyDifference: keyDifferenceOf(snapshot, before.keyDifference),
     failedBeforeLink: failedBeforeLinkOf(snapshot, before.failedBeforeLink),
-    changes: answer && lasting(before.changes, answer.changes, now),
+    uses: answer && lasting(before.uses, answer.uses, now),
     stuck:
       answer?.isLinked && answer.unapplied > 0n
         ? lasting(before.stuck, answer.offset, now)
@@ -127,7 +127,7 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     savedAt: undefined,
     keyDifference: undefined,
     failedBeforeLink: 0n,
-    changes: undefined,
+    uses: undefined,
     stuck: undefined,
     laggards: undefined,
   },

@@ -1,6 +1,8 @@
 // Reads a server's answer to INFO. What is not as expected counts as absent (A2).
 import type { Bytes, Info, Replica } from './redis-snapshot.ts';
 
+const USES = ['rdb_changes_since_last_save', 'keyspace_hits', 'keyspace_misses'];
+
 type Fields = ReadonlyMap<string, string>;
 
 /** Undefined if the text is no answer of Redis. */
@@ -39,7 +41,7 @@ export function infoIn(text: string): Info | undefined {
     ),
     isWritableReplica: fields.get('slave_read_only') === '0',
     failedWrites: wholeIn(fields, 'unexpected_error_replies') ?? 0n,
-    changes: wholeIn(fields, 'rdb_changes_since_last_save') ?? 0n,
+    uses: USES.reduce((sum, name) => sum + (wholeIn(fields, name) ?? 0n), 0n),
     freeConnections:
       Number(wholeIn(fields, 'maxclients') ?? Number.POSITIVE_INFINITY) - Number(connections),
     loading: isOn('loading')

@@ -60,7 +60,7 @@ export const REPLICA: Answering = {
   keys: new Map([['db0', 5n]]),
   isWritableReplica: false,
   failedWrites: 0n,
-  changes: 0n,
+  uses: 0n,
   freeConnections: 100,
   loading: undefined,
   copying: undefined,

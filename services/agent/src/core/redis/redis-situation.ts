@@ -26,8 +26,8 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly keyDifference: string | undefined;
   /** Its count of failed writes when it last had no link. */
   readonly failedBeforeLink: bigint;
-  /** Its count of changes. */
-  readonly changes: Lasting | undefined;
+  /** Its count of writes and reads. */
+  readonly uses: Lasting | undefined;
   /** Its offset, while it has received more than that. */
   readonly stuck: Lasting | undefined;
   /** The replicas that were too slow in the last `before-demote`. */

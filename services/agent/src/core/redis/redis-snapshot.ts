@@ -48,8 +48,8 @@ export interface Info {
   readonly isWritableReplica: boolean;
   /** How many commands of its master or its log have ended with an error. */
   readonly failedWrites: bigint;
-  /** Changes with each write. A dump resets it. */
-  readonly changes: bigint;
+  /** Changes when a client writes or reads a key. A dump lowers it. */
+  readonly uses: bigint;
   /** How many more connections `maxclients` allows. */
   readonly freeConnections: number;
   /** How far it has got, while it loads data or receives a copy. */

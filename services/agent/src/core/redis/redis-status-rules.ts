@@ -104,7 +104,7 @@ function giveWay(
   return undefined;
 }
 
-/** T6: a server that still gets writes, or that refuses only koi's login, serves its clients. */
+/** T6: a server that still gets writes or reads, or that refuses only koi's login, serves its clients. */
 function whyNobodyIsServed({
   server,
   probes,
@@ -115,8 +115,8 @@ function whyNobodyIsServed({
   const isFull = server.freeConnections <= 0;
   if (failure === undefined || (failure.kind === 'refused' && !isFull)) return undefined;
   const limit = isFull ? fullMax : unreachableMax;
-  if (now - Math.max(failure.since, memory.changes?.since ?? now) < limit) return undefined;
-  return `the server has admitted no new client and has written nothing for ${limit / 1_000} s (${failure.why})`;
+  if (now - Math.max(failure.since, memory.uses?.since ?? now) < limit) return undefined;
+  return `the server has admitted no new client and has served nobody for ${limit / 1_000} s (${failure.why})`;
 }
 
 const WRITABLE_RULES: readonly RedisRule<Answering>[] = [

@@ -32,7 +32,7 @@ function behind(...hosts: readonly string[]): NonNullable<Row['effects']> {
   return { [WAIT]: { awaited: { offset: 500n, behind: hosts } } };
 }
 
-/** A master to which no new client has connected for so many seconds, and which has written nothing for `idle`. */
+/** A master to which no new client has connected for so many seconds, and which has served nobody for `idle`. */
 function closedFor(seconds: number, kind: 'silent' | 'refused', isFull = false, idle = seconds) {
   const client = { triedAt: 0, failure: { kind, why: 'why', since: -seconds * 1_000 } };
   return {
@@ -41,7 +41,7 @@ function closedFor(seconds: number, kind: 'silent' | 'refused', isFull = false, 
       server: { ...WRITABLE, freeConnections: isFull ? 0 : 100 },
       probes: { ...SNAPSHOT.probes, client },
     },
-    known: { changes: { value: 0n, since: -idle * 1_000 } },
+    known: { uses: { value: 0n, since: -idle * 1_000 } },
     effects: { 'ask-peer': { peer: REPLICA } },
   };
 }
