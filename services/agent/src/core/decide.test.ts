@@ -251,6 +251,13 @@ const STANDBY: readonly Row[] = [
     { outcomes: [{ finding: 'diverged' }] },
   ],
   [
+    'gives the cause that the comparison has found',
+    sealed(),
+    NEXT_MASTER,
+    { say: 'cannot execute a transaction' },
+    { outcomes: [{ finding: 'diverged', detail: 'cannot execute a transaction' }] },
+  ],
+  [
     'is copied if a rewind has not helped',
     sealed({}, { mark: { state: 'rewound' } }),
     NEXT_MASTER,

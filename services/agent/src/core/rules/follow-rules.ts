@@ -131,15 +131,12 @@ export const FOLLOW_RULES: readonly Rule<Standby>[] = [
         return server.isPaused ? undefined : waitForReplay(situation, 1_000);
       const last = { history: server.position.history, offset: server.replayed };
       const step = compareStep(situation, last, server.position.offset);
-      const finding = outcomeOf(situation, step)?.finding;
+      const { finding, detail } = outcomeOf(situation, step) ?? {};
       if (finding === 'follows' || finding === 'removed')
         return once(situation, followStep(master));
       if (finding !== 'diverged') return once(situation, step);
-      return condemn(
-        situation,
-        'astray',
-        `this server has changes that ${master.name} does not have`,
-      );
+      const why = detail ?? `this server has changes that ${master.name} does not have`;
+      return condemn(situation, 'astray', why);
     }),
   },
 ];
