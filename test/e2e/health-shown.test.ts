@@ -53,10 +53,12 @@ test.serial('READY has the time that the standbys report, up to the limit', asyn
   };
   reporting.setReports(master);
   tell(9_000);
-  const { runners, successor } = await cluster.until(
+  const { runners, successor, takeover } = await cluster.until(
     'the time is known',
-    ({ takeover }) => takeover !== undefined && durationMs(takeover) === 9_500,
+    (seen) => seen.takeover !== undefined && durationMs(seen.takeover) >= 9_500,
   );
+  // The promotion of the other service adds its measured time.
+  t.true(takeover !== undefined && durationMs(takeover) < 12_000);
   const { services = [] } = runners.find(({ name }) => name === successor) ?? {};
   t.like(services.find(({ name }) => name === 'base')?.rules, [{ rule: 'lags' }]);
   t.regex(await reporting.metricsOf(master), /^koi_takeover_seconds\{.*\} [\d.]+$/m);
@@ -65,7 +67,7 @@ test.serial('READY has the time that the standbys report, up to the limit', asyn
   t.regex(blocked.join(), /a takeover would take about 10 min, .*: base: replays/);
   for (const host of cluster.others(master)) reporting.setReports(host);
   await cluster.until('all have taken it back', (seen) =>
-    seen.runners.every(({ services }) => services.every(({ takeover }) => takeover === undefined)),
+    seen.runners.every(({ services }) => services.every((one) => one.takeover === undefined)),
   );
 });
 
