@@ -205,19 +205,24 @@ test.serial(
 while [ -e '${folder}/wait' ]; do sleep 0.05; done\n`;
     writeFileSync(script, text);
     chmodSync(script, 0o755);
+    // koi-runner keeps a copy of the scripts of a service that has its own stop.
+    writeFileSync(join(folder, 'etc/services/web/stop'), '#!/bin/sh\n');
+    chmodSync(join(folder, 'etc/services/web/stop'), 0o755);
     writeFileSync(join(folder, 'wait'), '');
     const elector = start(t, 'elector', file, { mask: '000' });
     await elector.says(/listening on/);
     const runner = start(t, 'runner', file, { mask: '000' });
     await runner.says(/web: start: it should run/);
-    while (!existsSync(join(folder, 'mask')))
+    while (!['mask', 'run/copies/web'].every((name) => existsSync(join(folder, name))))
       await new Promise((resolve) => setTimeout(resolve, 20));
     const seen = [join(folder, 'elector'), join(folder, 'run'), join(folder, 'e')].flatMap(
       modesBelow,
     );
     t.true(seen.length > 30, `${seen.length} entries`);
     t.deepEqual(
-      seen.filter((line) => !/^(?:d0700|-0600) /.test(line)),
+      seen.filter(
+        (line) => !/^(?:d0700|-0600) |^-0700 .*\/copies\/web\/(?:start|stop)$/.test(line),
+      ),
       [],
     );
     for (const name of [
@@ -227,6 +232,7 @@ while [ -e '${folder}/wait' ]; do sleep 0.05; done\n`;
       '/output/',
       '/pid',
       '/deadman/',
+      '/stop.koi-starter',
     ]) {
       t.true(
         seen.some((line) => new RegExp(name).test(line)),
@@ -255,7 +261,9 @@ test.serial('a daemon reads settings from the credentials of its unit', async (t
 
 /** Lists permissions as `d0700 path` for directories and `-0600 path` for others. */
 function modesBelow(path: string): readonly string[] {
-  const found = lstatSync(path);
+  // The daemons run meanwhile, and rename their temporary files.
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (found === undefined) return [];
   const mode = (found.mode & 0o7777).toString(8).padStart(4, '0');
   const line = `${found.isDirectory() ? 'd' : '-'}${mode} ${path}`;
   if (!found.isDirectory()) return [line];

@@ -1,10 +1,10 @@
 // Keeps a copy of the scripts that services have of their own, so that a service can still be demoted and stopped when
 // somebody has removed it from the services directory.
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { copyFile, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
-import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
+import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { firstLineOf, HEAD_BYTES } from '@koi/lib/services/first-line';
 import { type FolderEntry, scriptFile } from '@koi/lib/services/service-place';
@@ -14,6 +14,8 @@ import { quoteForShell } from './script-wrapper.ts';
 /** The state directory is in memory. Larger files are no scripts. */
 const FILE_BYTES_MAX = 256 * 1024;
 const FILES_MAX = 64;
+
+const OWNER_EXECUTES = 0o100;
 
 /** An empty file in each copy. Those of earlier releases have only their starters. */
 const MARK = '.koi-copy';
@@ -80,12 +82,14 @@ export class ScriptCopies {
     if (foreign !== undefined) throw new Error(`${foreign} is not as koi leaves it: move it away`);
     await rm(next, { recursive: true, force: true });
     await mkdir(next, { recursive: true, mode: STATE_DIRECTORY_MODE });
-    await writeFile(join(next, MARK), '');
-    for (const { path } of files) {
+    await writeFile(join(next, MARK), '', { mode: STATE_FILE_MODE });
+    for (const { path, mode } of files) {
       const copy = join(next, basename(path));
-      await copyFile(path, copy);
+      // A script may run a program that lies next to it.
+      const copyMode = STATE_FILE_MODE | (mode & OWNER_EXECUTES);
+      await writeFile(copy, await readFile(path), { mode: copyMode });
       const text = await starterText(copy, join(target, basename(path)), entry);
-      if (text !== undefined) await writeFile(starterOf(copy), text);
+      if (text !== undefined) await writeFile(starterOf(copy), text, { mode: STATE_FILE_MODE });
     }
     await rm(target, { recursive: true, force: true });
     await rename(next, target);
@@ -122,7 +126,7 @@ async function ownFiles({ place, missing = [] }: FolderEntry) {
     .slice(0, FILES_MAX)) {
     const found = await stat(path).catch(() => undefined);
     if (found?.isFile() && found.size <= FILE_BYTES_MAX)
-      files.push({ path, print: `${found.ctimeMs} ${found.size}` });
+      files.push({ path, mode: found.mode, print: `${found.ctimeMs} ${found.size}` });
   }
   // This throws if the service was removed meanwhile, so that its last copy stays.
   await stat(place.kind === 'directory' ? place.directory : place.file);
