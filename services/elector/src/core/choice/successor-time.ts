@@ -76,7 +76,10 @@ function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly 
   const { all = [], at = now } = entry.readings ?? {};
   return awaitedServices(entry.report.services).map((reported) => {
     const service = viewService(reported, all, { elapsed: now - at, isHeard: true });
-    if (service.takeover !== undefined) return { ...service.takeover, service };
+    // Like a check that has failed, a backlog stays until a newer status says otherwise.
+    const { takeover } = all.find((one) => one.service === service.name) ?? {};
+    if (takeover !== undefined && service.state === 'started')
+      return { ...takeover, service: { ...service, takeover } };
     const promotion =
       usualPromotion(service.name, entry) ??
       usualPromotion(service.name, roster.get(charter.master));

@@ -74,6 +74,12 @@ test('BLOCKED above the limit, with the cause that the service names, and withou
   });
 });
 
+test('a backlog counts however old its status is', (t) => {
+  const readings = SLOW.readings?.map((one) => ({ ...one, statusAge: 600_000 })) ?? [];
+  const { blocked } = new RunningCluster({ s: { ...SLOW, readings } }).view;
+  t.deepEqual(blocked, [`no other runner is ready to be master: s: ${TOO_LONG}`]);
+});
+
 test('a limit that the user has set applies to everything', (t) => {
   const blocked = (s: Partial<Report>, takeoverLimit: number) =>
     new RunningCluster({ s }, {}, { takeoverLimit }).view.blocked.join();
