@@ -16,6 +16,7 @@ export class ConditionScene {
   readonly site: TakeoverSite;
   readonly primary: string;
   readonly #lifts: (() => unknown)[] = [];
+  readonly #slowedDown = new Set<number>();
 
   constructor(site: TakeoverSite, primary: string) {
     this.site = site;
@@ -50,10 +51,17 @@ export class ConditionScene {
 
   /** Delays each of these system calls of a process, as a slow disk would. */
   async slowDown(id: number, call: 'pread64' | 'pwrite64', delay: Duration): Promise<void> {
+    // Two conditions may slow the same process down, and it can have only one tracer.
+    if (this.#slowedDown.has(id)) return;
+    this.#slowedDown.add(id);
     const injection = `inject=${call}:delay_enter=${delay * 1_000}`;
     const words = ['-o', '/dev/null', '-e', `trace=${call}`, '-e', injection, '-p', `${id}`];
     const tracer = spawn('strace', words, { stdio: ['ignore', 'ignore', 'pipe'] });
-    this.atLift(() => tracer.kill());
+    const ended = once(tracer, 'exit');
+    this.atLift(() => {
+      tracer.kill();
+      return within(liftMax, 'the end of strace', ended);
+    });
     const [said] = await once(tracer.stderr, 'data');
     if (!`${said}`.includes('attached')) throw new Error(`${said}`);
   }
