@@ -14,7 +14,7 @@ test('a switchover gives up if no checkpoint ends, and leaves no session waiting
   trial.write(a, '1');
   signalProcess(checkpointer, 'SIGCONT');
   t.is(code, 94);
-  t.regex(said, /has not taken the changed pages/);
+  t.regex(said, /is still behind with the server's writes/);
   t.is(trial.run(a, 'before-demote', planned).code, 0);
 });
 

@@ -68,7 +68,7 @@ const PRIMARY_RULES: readonly Rule<Primary>[] = [
         kind: 'step',
         step: { kind: 'flush', patience },
         ...(outcomes.length === 1 && {
-          say: 'writes its changed pages to disk first, while clients still work',
+          say: 'writes pending data to disk first, while clients still work',
           ...(mayAskForTime(situation) && { needsTime: left + reserve }),
         }),
       };
@@ -77,7 +77,7 @@ const PRIMARY_RULES: readonly Rule<Primary>[] = [
   {
     name: 'flush-stays-slow',
     move: ({ elapsed }) => {
-      const fact = `its disk has not taken the changed pages in ${Math.round(elapsed / 1_000)} s`;
+      const fact = `its disk is still behind with the server's writes after ${Math.round(elapsed / 1_000)} s`;
       const remedy = 'Try again when there are fewer writes, or add --force';
       return end('declined', `${fact}, and clients would wait for the rest. ${remedy}`);
     },
