@@ -2,6 +2,7 @@
 // log, the timeline and `koi-admin` show these reasons.
 import { describeDuration } from '@koi/lib/base/time';
 import { isEstablished, type Report, type RunnerState } from '@koi/lib/protocol/report';
+import type { Readings } from '@koi/lib/protocol/service-health';
 import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
@@ -76,8 +77,8 @@ const ELECTABLE: readonly ElectableRule[] = [
   },
   {
     name: 'not-standby',
-    against: (_entry, report) =>
-      STATES_ABOVE_LIVE.includes(report.state) ? undefined : describeState(report),
+    against: ({ readings }, report) =>
+      STATES_ABOVE_LIVE.includes(report.state) ? undefined : describeState(report, readings?.all),
   },
 ];
 
@@ -87,7 +88,7 @@ function describeLateness({ delay }: RosterEntry, { unanswered }: Report): strin
 }
 
 /** A state with its cause, as in "live: web is not promotable". */
-export function describeState(report: Report): string {
+export function describeState(report: Report, readings: readonly Readings[] = []): string {
   const services = report.services.filter(isEstablished);
   const failed = services.find((service) => service.failure !== '');
   if (report.state === 'failed') {
@@ -100,7 +101,10 @@ export function describeState(report: Report): string {
   if (report.state === 'live') {
     if (waiting === undefined) return 'live, not standby';
     if (waiting.failure !== '') return `live: ${waiting.name}: ${waiting.failure}`;
-    return `live: ${describeReplica(report) ?? `${waiting.name} is not promotable`}`;
+    // A service may stay unpromotable for a backlog that fails no check.
+    const backlog = readings.find(({ service }) => service === waiting.name)?.takeover?.text;
+    const state = `${waiting.name} is not promotable${backlog ? `: ${backlog}` : ''}`;
+    return `live: ${describeReplica(report) ?? state}`;
   }
   return `${report.state}, not standby`;
 }

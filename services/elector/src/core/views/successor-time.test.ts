@@ -74,6 +74,14 @@ test('BLOCKED above the limit, with the cause that the service names, and withou
   });
 });
 
+test('BLOCKED names the backlog that keeps a service from being promotable', (t) => {
+  const services = SLOW.services?.map((one) => ({ ...one, promotable: false })) ?? [];
+  const { blocked } = new RunningCluster({ s: { ...SLOW, services, state: 'live' } }).view;
+  t.deepEqual(blocked, [
+    'no other runner can be master: s: live: s1 is not promotable: a report holds up the replay: end it',
+  ]);
+});
+
 test('a backlog counts however old its status is', (t) => {
   const readings = SLOW.readings?.map((one) => ({ ...one, statusAge: 600_000 })) ?? [];
   const { blocked } = new RunningCluster({ s: { ...SLOW, readings } }).view;
