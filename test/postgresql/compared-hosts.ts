@@ -1,11 +1,32 @@
 // Tests the checks of a standby that differs from the primary in what clients depend on.
-import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { HOSTS } from '../agents/replicated-trial.ts';
+import {
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
 
 const SERVES = 'serves-same-clients';
 const SAME = 'same-settings';
+
+/** Puts a directory in the place of a file, unless that file exists just now. */
+function blocks(path: string): boolean {
+  try {
+    mkdirSync(path);
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'EEXIST')) return false;
+    throw error;
+  }
+}
 
 test('T5: a line of pg_hba.conf and a setting that a standby lacks are named, without secrets', async (t) => {
   const { trial, a, b } = await settledTrial(t);
@@ -58,4 +79,27 @@ test('T5: an extension and a locale that a standby lacks are named once a databa
   trial.sql(a, 'drop database unicode');
   trial.sql(a, 'drop extension citext');
   await restart([]);
+});
+
+test('T5: a server that koi cannot describe does not pass, and its last description is withdrawn', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  await trial.untilCheck(b, SERVES, 'passed', [a, b]);
+  const fileOf = (host: Host, ending: string) =>
+    trial.fileOf(host, `data/pg_stat_tmp/koi.${ending}`);
+  for (const host of [b, a]) {
+    const file = fileOf(host, 'stat');
+    const checks = () => trial.health(host).checks;
+    const warns = () => {
+      // The agent writes a file again that somebody else has touched.
+      utimesSync(file, new Date(), new Date());
+      return checks().some(({ text }) => /cannot describe this server: .*koi\.tmp/.test(text));
+    };
+    await trial.until('no draft is being written', () => blocks(fileOf(host, 'tmp')), [host]);
+    await trial.until(`${host} warns`, warns, [host]);
+    t.false(checks().some(({ name }) => name === SERVES));
+  }
+  const isWithdrawn = () => statSync(fileOf(a, 'stat')).mtimeMs === 0;
+  await trial.until('a withdraws its description', isWithdrawn, [a]);
+  for (const host of [a, b]) rmSync(fileOf(host, 'tmp'), { recursive: true });
+  await trial.untilCheck(b, SERVES, 'passed', [a, b]);
 });

@@ -74,7 +74,7 @@ export class PrimaryComparison {
   get checks(): readonly Check[] {
     const { settings, isReplica } = this.#instance;
     return this.#last
-      ? differenceChecks(this.#last, { differs: settings.differs, isReadReplica: isReplica })
+      ? differenceChecks(this.#last, { differs: settings.differs, isReadReplica: isReplica }, now())
       : [];
   }
 
@@ -114,12 +114,22 @@ export class PrimaryComparison {
           own: await traitsOf(local, dialect),
           needs: await needsOf(local),
         };
-        return { differences: serverDifferences({ ...servers, primaryName: primary }), triedAt };
+        return {
+          differences: serverDifferences({ ...servers, primaryName: primary }),
+          madeAt: triedAt,
+          uncomparedFor: 0,
+        };
       });
     } catch (error) {
       // A lost connection is the matter of other checks.
       if (isAnswer(error))
-        found = { differences: this.#last?.differences ?? [], failure: messageOf(error), triedAt };
+        found = {
+          differences: [],
+          madeAt: undefined,
+          uncomparedFor: 0,
+          ...this.#last,
+          failure: messageOf(error),
+        };
     }
     this.#isComparing = false;
     if (found !== undefined && this.#tried.primary === primary) this.#last = found;

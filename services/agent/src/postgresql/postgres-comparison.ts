@@ -6,7 +6,13 @@ import type { Check } from '../core/facts/snapshot.ts';
 import { needsUsage } from '../core/postgresql/installed-differences.ts';
 import { profileDifferences } from '../core/postgresql/profile-differences.ts';
 import type { Profile } from '../core/postgresql/server-profile.ts';
-import { type Difference, differenceChecks, SAME_SETTINGS } from '../core/rules/differences.ts';
+import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
+import {
+  type Comparison,
+  type Difference,
+  differenceChecks,
+  isOverdue,
+} from '../core/rules/differences.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import { readUsages, type Usages } from './server/database-usage.ts';
@@ -21,13 +27,19 @@ const updateEvery: Duration = 5_000;
 const searchEvery: Duration = 20_000;
 const SEARCH_PAUSE_FACTOR = 20;
 
+/** After a search that has failed in a database, since READY ends without a complete one. */
+const RETRY_PAUSE_FACTOR = 2;
+
+/** The primary's last profile, and what has become of the last attempt to read it. */
 interface Heard {
-  readonly host: string;
-  readonly at: Instant;
-  readonly text: string;
-  readonly profile: Profile | undefined;
+  readonly at?: Instant;
+  readonly text?: string;
+  readonly profile?: Profile;
+  readonly isMissing: boolean;
   readonly failure: string | undefined;
 }
+
+const NOTHING_HEARD: Heard = { isMissing: false, failure: undefined };
 
 export class PostgresComparison {
   readonly #instance: Instance;
@@ -35,12 +47,16 @@ export class PostgresComparison {
   readonly #update: RepeatedProbe;
   readonly #search: RepeatedProbe<Usages>;
   #searchTime: Duration = 0;
+  /** The host of the last primary, which may be this one. */
+  #primary = '';
   /** It outlasts the primary's death, since the leader then prefers a standby without a failed check. */
   #heard: Heard | undefined;
   /** What the differences were computed from. */
   #compared: readonly unknown[] | undefined;
   #differences: readonly Difference[] = [];
   #needsUsage = false;
+  #madeAt: Instant | undefined;
+  #wait = NO_WAIT;
 
   constructor(instance: Instance) {
     this.#instance = instance;
@@ -56,49 +72,120 @@ export class PostgresComparison {
   }
 
   get checks(): readonly Check[] {
-    const { assignment, settings, look } = this.#instance;
-    const heard = this.#heard;
-    const { triedAt = now(), failure } = this.#update.result ?? {};
-    if (failure !== undefined && !look?.isStandby) {
-      const text = `koi cannot describe this server for the comparison with its standbys: ${failure.why}`;
-      return [{ name: SAME_SETTINGS, result: 'warning', triedAt, text }];
-    }
-    const why = failure?.why ?? heard?.failure ?? this.#search.value?.failure;
-    if (heard === undefined || (this.#compared === undefined && why === undefined)) return [];
-    return differenceChecks(
-      { differences: this.#differences, failure: why, triedAt: heard.at },
-      { differs: settings.differs, isReadReplica: isReadReplica(assignment) },
-    );
+    const { assignment, settings } = this.#instance;
+    const intentions = { differs: settings.differs, isReadReplica: isReadReplica(assignment) };
+    const checks = differenceChecks(this.#comparison, intentions, now());
+    // A primary is compared with nobody. It only reports that its standbys lack its profile.
+    const isPrimary = this.#primary === assignment.host;
+    return isPrimary ? checks.filter(({ result }) => result !== 'passed') : checks;
   }
 
-  /** No status waits for what this begins. */
-  refresh(): void {
+  /** Whether the next answer of the master may soon end a fault, or prevent one. */
+  get awaitsMaster(): boolean {
+    const isUnheard = this.#heard?.isMissing || this.#heard?.failure !== undefined;
+    if (isUnheard && !isOverdue(this.#comparison)) return true;
+    return this.checks.some(({ result }) => result === 'failed');
+  }
+
+  /** No status waits for what this begins. `isMasterUp`: it has answered the last login as a primary. */
+  refresh(isMasterUp: boolean): void {
     const { look, assignment } = this.#instance;
-    const master = assignment.master?.name ?? this.#heard?.host;
-    if (look?.isStandby === false || master !== this.#heard?.host) this.#heard = undefined;
+    const isPrimary = look?.isStandby === false;
+    const primary = isPrimary ? assignment.host : assignment.master?.name;
+    if (primary !== undefined && primary !== this.#primary) this.#startWith(primary);
     if (look === undefined) this.#update.forget();
-    if (look === undefined || assignment.isSealing) return;
-    void this.#update.refresh(updateEvery, look.loadedAt);
-    this.#compare();
-    const pause = Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime);
-    if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
-    else this.#search.forget();
+    const isActive = look !== undefined && !assignment.isSealing;
+    if (isActive) {
+      void this.#update.refresh(updateEvery, look.loadedAt);
+      this.#compare();
+      this.#searchUsages();
+      if (isPrimary) this.#madeAt = this.#describedAt ?? this.#madeAt;
+      else if (this.#isComplete) this.#madeAt = this.#heard?.at;
+    }
+    const hasPrimary = isActive && (isPrimary || isMasterUp);
+    this.#wait = waitAfter(this.#wait, { madeAt: this.#madeAt, hasPrimary }, now());
   }
 
   /** Reads the master's profile. An error of that says nothing about the login (T6). */
   async hear(host: string, session: Session): Promise<void> {
-    const before = this.#heard?.host === host ? this.#heard : undefined;
-    try {
-      const text = await session.ask(PUBLISHED);
-      const profile =
-        text === before?.text
-          ? before.profile
-          : publishedIn(Buffer.from(text, 'hex').toString())?.profile;
-      this.#heard = { host, at: now(), text, profile, failure: undefined };
-    } catch (error) {
-      const failure = messageOf(error);
-      this.#heard = { text: '', profile: undefined, at: now(), ...before, host, failure };
+    const answer = await session.ask(PUBLISHED).then(
+      (text) => ({ text }),
+      (error: unknown) => ({
+        failure: `it cannot read the description of ${host}: ${messageOf(error)}`,
+      }),
+    );
+    if (host !== this.#primary) return;
+    const before = this.#heard ?? NOTHING_HEARD;
+    if ('failure' in answer) {
+      this.#heard = { ...before, isMissing: false, failure: answer.failure };
+      return;
     }
+    const { text } = answer;
+    const profile =
+      text === before.text
+        ? before.profile
+        : publishedIn(Buffer.from(text, 'hex').toString())?.profile;
+    this.#heard =
+      profile === undefined
+        ? { ...before, isMissing: true, failure: undefined }
+        : { at: now(), text, profile, isMissing: false, failure: undefined };
+  }
+
+  get #comparison(): Comparison {
+    const own = this.#update.result?.failure;
+    const { value, result } = this.#search;
+    const search = value ?? {
+      failure: result?.failure && `the search of the databases: ${result.failure.why}`,
+    };
+    return {
+      differences: this.#differences,
+      madeAt: this.#madeAt,
+      failure:
+        (own && `it cannot describe this server: ${own.why}`) ??
+        this.#heard?.failure ??
+        search.failure,
+      excuse: this.#excuse,
+      uncomparedFor: this.#wait.time,
+    };
+  }
+
+  /** A primary of this release that cannot describe itself ends READY by its own check. */
+  get #excuse(): string | undefined {
+    const [own, heard, host] = [this.#own.profile, this.#heard, this.#primary];
+    if (heard?.isMissing)
+      return `${host} does not describe its server. Upgrade koi there, or see the checks of that host`;
+    const version = heard?.profile?.version;
+    return own === undefined || version === undefined || version === own.version
+      ? undefined
+      : `${host} runs PostgreSQL ${version}. Finish the major upgrade`;
+  }
+
+  get #describedAt(): Instant | undefined {
+    const { result } = this.#update;
+    return result?.failure === undefined ? result?.triedAt : undefined;
+  }
+
+  get #isComplete(): boolean {
+    const { failure, excuse } = this.#comparison;
+    const isSearched = !this.#needsUsage || this.#search.value !== undefined;
+    const hasBoth = this.#compared !== undefined && this.#describedAt !== undefined;
+    return hasBoth && isSearched && (failure ?? excuse) === undefined;
+  }
+
+  #startWith(primary: string): void {
+    this.#primary = primary;
+    this.#heard = undefined;
+    this.#differences = [];
+    this.#madeAt = undefined;
+    this.#wait = NO_WAIT;
+  }
+
+  #searchUsages(): void {
+    const factor =
+      this.#search.value?.failure === undefined ? SEARCH_PAUSE_FACTOR : RETRY_PAUSE_FACTOR;
+    const pause = Math.max(searchEvery, factor * this.#searchTime);
+    if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
+    else this.#search.forget();
   }
 
   #compare(): void {
@@ -108,7 +195,7 @@ export class PostgresComparison {
       [this.#compared, this.#differences, this.#needsUsage] = [undefined, [], false];
       return;
     }
-    const [here, primary] = [instance.assignment.host, heard.host];
+    const [here, primary] = [instance.assignment.host, this.#primary];
     const pair = {
       here: { ...own, host: instance.memberOf(here) },
       primary: { ...heard.profile, host: instance.memberOf(primary) },
@@ -123,7 +210,8 @@ export class PostgresComparison {
   async #findUsages(): Promise<Usages> {
     const start = now();
     const own = this.#own.profile;
-    const found = own && (await readUsages(this.#instance.address, own));
+    const found =
+      own && (await readUsages(this.#instance.address, own, this.#search.value?.usages ?? []));
     this.#searchTime = now() - start;
     return found ?? { usages: [], failure: undefined };
   }

@@ -34,7 +34,7 @@ const primaryClientEvery: Duration = 5_000;
 /** While this host waits for something that the other one has to show. */
 const urgentEvery: Duration = 1_000;
 
-/** While this host differs from the master: the remedy may be a change there. */
+/** While this host differs from the master, or lacks its profile: the remedy may be a change there. */
 const differingEvery: Duration = 4_000;
 
 /** Backups and pg_rewind leave out files whose names begin like this. */
@@ -95,7 +95,7 @@ export class PostgresProbes {
     if (look?.isStandby === false)
       void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
-    this.#comparison.refresh();
+    this.#comparison.refresh(this.peer(assignment.master?.name)?.isStandby === false);
     if (look === undefined) {
       this.#client.forget();
     } else {
@@ -118,9 +118,10 @@ export class PostgresProbes {
         assignment.value,
         this.#comparison.revision,
       ].join(' ');
-      const differs = this.checks.some(({ result }) => result === 'failed');
+      const { awaitsMaster } = this.#comparison;
       for (const host of peers) {
-        const every = differs && host === assignment.master?.name ? differingEvery : loginEvery;
+        const every =
+          awaitsMaster && host === assignment.master?.name ? differingEvery : loginEvery;
         attempts.push(
           this.#loginTo(host).refresh(urgent.includes(host) ? urgentEvery : every, circumstances),
         );

@@ -1,10 +1,11 @@
 // Asks this host's server and the master what clients depend on, and compares the answers (T5).
 import { resolve } from 'node:path';
-import type { Duration } from '@koi/lib/base/time';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import * as v from 'valibot';
-import type { Master } from '../core/facts/agent-assignment.ts';
 import { type RedisProfile, redisDifferences } from '../core/redis/redis-differences.ts';
-import type { Comparison } from '../core/rules/differences.ts';
+import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
+import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
@@ -81,54 +82,65 @@ async function expiredFileOf({ config }: RedisProfile): Promise<string | undefin
   return certificate?.isExpired ? certificate.file : undefined;
 }
 
-export class RedisComparison {
-  readonly #instance: RedisInstance;
-  /** Other checks report a server that does not answer, or refuses the login. */
-  readonly #probe: RepeatedProbe;
-  /** It outlasts the master's death, since the leader then prefers a replica without a failed check. */
-  #last:
-    | { readonly here: Described; readonly master: Described; readonly result: Comparison }
-    | undefined;
+interface Compared {
+  readonly here: Described;
+  readonly master: Described;
+  readonly differences: readonly Difference[];
+  readonly madeAt: Instant;
+}
 
-  constructor(instance: RedisInstance) {
+/** With one master. It outlasts that one's death, since the leader then prefers a replica without a failed check. */
+export class RedisComparison {
+  readonly master: string;
+  readonly #instance: RedisInstance;
+  readonly #probe: RepeatedProbe;
+  #last: Compared | undefined;
+  #wait = NO_WAIT;
+
+  constructor(instance: RedisInstance, master: string) {
+    this.master = master;
     this.#instance = instance;
     this.#probe = new RepeatedProbe(
-      () => this.#compare(instance.assignment.master),
+      () => this.#compare(),
       () => instance.agent.wake(),
     );
   }
 
-  get result(): Comparison | undefined {
-    const { master, isPromoted } = this.#instance.assignment;
-    const compared = this.#last?.master.host;
-    return isPromoted || (master?.name ?? compared) !== compared ? undefined : this.#last?.result;
+  get result(): Comparison {
+    return {
+      differences: this.#last?.differences ?? [],
+      madeAt: this.#last?.madeAt,
+      failure: this.#probe.result?.failure?.why,
+      uncomparedFor: this.#wait.time,
+    };
   }
 
   /** No status waits for it, and it does not start before the replica follows: a takeover comes first. */
   refresh(isLinked: boolean): void {
     const { assignment, settings } = this.#instance;
-    if (!isLinked || assignment.master === undefined || assignment.isSealing) return;
-    const differs = this.result?.differences.some(
+    const { master, isSealing } = assignment;
+    const hasPrimary = isLinked && master !== undefined && !isSealing;
+    this.#wait = waitAfter(this.#wait, { madeAt: this.#last?.madeAt, hasPrimary }, now());
+    if (!hasPrimary) return;
+    const differs = this.#last?.differences.some(
       ({ name, turnsAway }) => turnsAway && !settings.differs.includes(name),
     );
-    void this.#probe.refresh(differs ? differingEvery : compareEvery, `${assignment.master.epoch}`);
+    void this.#probe.refresh(differs ? differingEvery : compareEvery, `${master.epoch}`);
   }
 
-  forget(): void {
-    this.#probe.forget();
-    this.#last = undefined;
-  }
-
-  async #compare(member: Master | undefined): Promise<void> {
-    if (member === undefined) return;
+  async #compare(): Promise<void> {
     const { assignment, settings, connection, login } = this.#instance;
-    const triedAt = now();
+    const { address } = assignment.master ?? {};
+    if (address === undefined) return;
+    const madeAt = now();
     const master = await visit(
-      { address: member.address, port: settings.port },
+      { address, port: settings.port },
       login,
-      (peer) => describe(peer, member.name, this.#last?.master),
+      (peer) => describe(peer, this.master, this.#last?.master),
       answerMax,
-    );
+    ).catch((error: unknown) => {
+      throw new Error(`${this.master}: ${messageOf(error)}`);
+    });
     const here = await connection.use(answerMax, (own) =>
       describe(own, assignment.host, this.#last?.here),
     );
@@ -139,6 +151,6 @@ export class RedisComparison {
       user,
       expiredFile: await expiredFileOf(here),
     });
-    this.#last = { here, master, result: { differences, triedAt } };
+    this.#last = { here, master, differences, madeAt };
   }
 }

@@ -29,7 +29,7 @@ export class RedisProbes {
   readonly #client: RepeatedProbe<Answer>;
   readonly #rights: RepeatedProbe<boolean>;
   readonly #logins = new Map<string, RepeatedProbe<Answer>>();
-  readonly #comparison: RedisComparison;
+  #comparison: RedisComparison | undefined;
   #passwords = '';
 
   constructor(instance: RedisInstance) {
@@ -38,7 +38,6 @@ export class RedisProbes {
       `Let koi's user in with the password of ${instance.settings.passwordFile}, or write the new one there`;
     this.#client = this.#probe(() => this.#logIn(instance.endpoint, remedy()));
     this.#rights = this.#probe(() => this.#tryRights());
-    this.#comparison = new RedisComparison(instance);
   }
 
   get results(): RedisSnapshot['probes'] {
@@ -47,14 +46,14 @@ export class RedisProbes {
     );
     const rights = this.#rights.value === false ? undefined : this.#rights.result;
     const master = this.#logins.get(this.#instance.assignment.master?.name ?? '')?.value;
-    const comparison = this.#comparison.result;
+    const comparison = this.#comparison?.result;
     return { client: this.#client.result, rights, logins: new Map(logins), master, comparison };
   }
 
   /** If somebody has changed the server's passwords, the last results say nothing. */
   async refresh({ config, isLinked }: Answering): Promise<void> {
     const { assignment, login } = this.#instance;
-    this.#comparison.refresh(isLinked);
+    this.#compare(isLinked);
     const peers = peersOf({
       assignment,
       inSync: assignment.inSync ?? { commits: 'off', members: [], next: [] },
@@ -80,7 +79,15 @@ export class RedisProbes {
   forget(): void {
     this.#client.forget();
     this.#rights.forget();
-    this.#comparison.forget();
+    this.#comparison = undefined;
+  }
+
+  #compare(isLinked: boolean): void {
+    const { master, isPromoted } = this.#instance.assignment;
+    if (isPromoted) this.#comparison = undefined;
+    else if (master !== undefined && master.name !== this.#comparison?.master)
+      this.#comparison = new RedisComparison(this.#instance, master.name);
+    this.#comparison?.refresh(isLinked);
   }
 
   #probe<Value>(attempt: () => Promise<Value>): RepeatedProbe<Value> {

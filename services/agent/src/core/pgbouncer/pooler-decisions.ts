@@ -75,9 +75,13 @@ function report(situation: PoolerSituation): PoolerMove {
     const keep = poolerValueOf(ini, users);
     return end('ok', undefined, { checks, pending, rest, ...(keep !== value && { keep }) });
   }
-  const comparison = { differences: poolerDifferences(ini, users, value), triedAt: now };
+  const comparison = {
+    differences: poolerDifferences(ini, users, value),
+    madeAt: now,
+    uncomparedFor: 0,
+  };
   const compared =
-    value === '' ? [] : differenceChecks(comparison, { differs, isReadReplica: false });
+    value === '' ? [] : differenceChecks(comparison, { differs, isReadReplica: false }, now);
   return end('ok', undefined, { checks: [...checks, ...compared], pending, rest });
 }
 

@@ -1,5 +1,5 @@
 // What the databases use, and a standby's host lacks: extensions, libraries and locales (T5).
-import { bothValues, type Difference, shortened } from '../rules/differences.ts';
+import { bothValues, type Difference, isOlder, shortened } from '../rules/differences.ts';
 import { libraryName, type Pair, type Sorting } from './server-profile.ts';
 
 export interface UsedCollation extends Sorting {
@@ -27,11 +27,6 @@ export function needsUsage({ here, primary }: Pair): boolean {
   ];
   const own = new Set(all(here));
   return all(primary).some((one) => !own.has(one));
-}
-
-function isOlder(version: string, than: string): boolean {
-  const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, '0'));
-  return padded(version) < padded(than);
 }
 
 function extensionDifferences({ here, primary }: Pair, usage: Usage): readonly Difference[] {

@@ -168,5 +168,7 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
     return [{ name, result: isWarning ? 'warning' : 'failed', triedAt, text: failure }];
   });
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(assignment) };
-  return probes.comparison ? [...own, ...differenceChecks(probes.comparison, intentions)] : own;
+  return probes.comparison
+    ? [...own, ...differenceChecks(probes.comparison, intentions, now)]
+    : own;
 }

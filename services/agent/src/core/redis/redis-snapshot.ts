@@ -149,7 +149,7 @@ export interface RedisSnapshot {
     readonly rights: Probe | undefined;
     /** The master's answer at the last login. */
     readonly master: Info | undefined;
-    /** How this replica differs from its master; absent until both have answered. */
+    /** How this replica differs from its master; absent until it has had one. */
     readonly comparison?: Comparison | undefined;
   };
 }

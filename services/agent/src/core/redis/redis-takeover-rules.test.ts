@@ -191,7 +191,10 @@ test('Redis, T4: a paused replica fails a check, and its backlog has a time', (t
 });
 
 test('Redis, T1: each rehearsal is a check that a healthy replica reports', (t) => {
-  const probes = { ...SNAPSHOT.probes, comparison: { differences: [], triedAt: 0 } };
+  const probes = {
+    ...SNAPSHOT.probes,
+    comparison: { differences: [], madeAt: 0, uncomparedFor: 0 },
+  };
   const { checks = [] } = play({ seen: { probes }, ending: 'standby' }).reports ?? {};
   const named = Object.values(REDIS_REHEARSALS)
     .flat()

@@ -1,6 +1,12 @@
 // Tests the two checks that report how a standby differs from its primary (T5).
 import test from 'ava';
-import { bothValues, type Difference, differenceChecks, type Intentions } from './differences.ts';
+import {
+  bothValues,
+  type Comparison,
+  type Difference,
+  differenceChecks,
+  type Intentions,
+} from './differences.ts';
 
 function difference(name: string, turnsAway: boolean): Difference {
   return { name, turnsAway, text: bothValues(name, '', '2', 'a'), remedy: 'Set it' };
@@ -9,11 +15,12 @@ function difference(name: string, turnsAway: boolean): Difference {
 function shown(
   differences: readonly Difference[],
   intentions: Partial<Intentions> = {},
-  failure?: string,
+  comparison: Partial<Comparison> = {},
 ): readonly string[] {
   return differenceChecks(
-    { differences, failure, triedAt: 0 },
+    { differences, madeAt: 0, uncomparedFor: 0, ...comparison },
     { differs: [], isReadReplica: false, ...intentions },
+    0,
   ).map(({ name, result, text }) => `${name} ${result} ${text}`.trim());
 }
 
@@ -43,9 +50,44 @@ test('T5: many differences fit into one check', (t) => {
   t.regex(shown(many)[1] ?? '', /Further differences: b, c, d, e and 2 more$/);
 });
 
-test('T6: an error of the comparison is only a warning', (t) => {
-  t.deepEqual(shown([], {}, 'no answer'), [
-    'serves-same-clients passed',
-    'same-settings warning koi cannot compare this server with the primary: no answer',
-  ]);
+const CANNOT = 'koi cannot compare standby and primary';
+const OVERDUE = { madeAt: undefined, uncomparedFor: 60_000 };
+const WARNS = `same-settings warning ${CANNOT}: why`;
+
+const GAPS: readonly (readonly [string, Partial<Comparison>, readonly string[]])[] = [
+  ['of half a minute ago passes', { madeAt: -30_000, uncomparedFor: 30_000 }, PASSED],
+  ['that is older does not pass', { madeAt: -31_000, uncomparedFor: 31_000 }, []],
+  ['that is still to come does not delay READY', { madeAt: undefined }, []],
+  ['with a primary that is long dead does not fail', { madeAt: -900_000 }, []],
+  ['that has just failed warns', { failure: 'why', uncomparedFor: 59_000 }, [WARNS]],
+  [
+    'that has failed for a minute ends READY',
+    { ...OVERDUE, failure: 'why' },
+    [
+      `serves-same-clients failed ${CANNOT}: why. Remove the cause, or add comparison to the setting differs`,
+      WARNS,
+    ],
+  ],
+  ['with an earlier release does not pass', { excuse: 'why' }, []],
+  ['with an earlier release warns after a minute', { ...OVERDUE, excuse: 'why' }, [WARNS]],
+];
+
+for (const [title, comparison, expected] of GAPS) {
+  test(`T5: a comparison ${title}`, (t) => {
+    t.deepEqual(shown([], {}, comparison), expected);
+  });
+}
+
+test('T5: a comparison that never ends fails, too', (t) => {
+  t.regex(shown([], {}, OVERDUE)[0] ?? '', /^serves-same-clients failed .*: no attempt has had/);
+});
+
+test('T5: a missing comparison only warns on a read replica, and if it is intended', (t) => {
+  for (const intentions of [{ isReadReplica: true }, { differs: ['comparison'] }])
+    t.deepEqual(shown([], intentions, { ...OVERDUE, failure: 'why' }), [WARNS]);
+});
+
+test('T5: a known difference stays known without a new comparison', (t) => {
+  for (const gap of [{ failure: 'why' }, { madeAt: -900_000 }, { ...OVERDUE, excuse: 'why' }])
+    t.regex(shown(BOTH, {}, gap)[0] ?? '', /^serves-same-clients failed Port is/);
 });

@@ -1,5 +1,5 @@
 // T5: how a standby differs from its primary, as two checks. Each database finds its own differences.
-import type { Instant } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Check } from '../facts/snapshot.ts';
 
 export interface Difference {
@@ -13,10 +13,16 @@ export interface Difference {
 }
 
 export interface Comparison {
+  /** The last known ones. They stay if a later attempt fails. */
   readonly differences: readonly Difference[];
-  /** Why a part could not be compared. That does not endanger a takeover. */
+  /** Of the last complete comparison with this primary; undefined before the first. */
+  readonly madeAt: Instant | undefined;
+  /** Why the last attempt has failed, in whole or in part. */
   readonly failure?: string | undefined;
-  readonly triedAt: Instant;
+  /** Why the primary offers nothing to compare with, as under an earlier release. That is no fault of this host. */
+  readonly excuse?: string | undefined;
+  /** For how long the primary has been up since `madeAt`: see comparison-wait.ts. */
+  readonly uncomparedFor: Duration;
 }
 
 export interface Intentions {
@@ -28,6 +34,17 @@ export interface Intentions {
 
 export const SERVES_CLIENTS = 'serves-same-clients';
 export const SAME_SETTINGS = 'same-settings';
+
+/** With this word in the setting `differs`, a missing comparison is only a warning. */
+const COMPARISON = 'comparison';
+
+const NO_RESULT = 'no attempt has had a result for a minute, as the other checks may explain';
+
+/** Comparisons are at most 20 s apart. */
+const currentMax: Duration = 30_000;
+
+/** Long enough for a new standby, and for a primary that is busy for half a minute. */
+const uncomparedMax: Duration = 60_000;
 
 /** A check has little room, and its remedy must not be cut off. */
 const VALUE_MAX = 60;
@@ -52,6 +69,16 @@ export function reachOf(addresses: readonly string[]): number {
   return addresses.filter((one) => !/^(localhost|127\..*|::1|)$/.test(one)).length;
 }
 
+/** Digits are compared as numbers, so 1.9 is older than 1.10. */
+export function isOlder(version: string, than: string): boolean {
+  const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, '0'));
+  return padded(version) < padded(than);
+}
+
+export function isOverdue({ uncomparedFor }: Pick<Comparison, 'uncomparedFor'>): boolean {
+  return uncomparedFor >= uncomparedMax;
+}
+
 /** The first difference in full, and the names of the others. */
 function describe([first, ...others]: readonly Difference[]): string | undefined {
   if (first === undefined) return undefined;
@@ -62,24 +89,38 @@ function describe([first, ...others]: readonly Difference[]): string | undefined
   return `${text}. Further differences: ${names.slice(0, NAMES_MAX).join(', ')}${more}`;
 }
 
+/** A known difference fails at once. A missing comparison never passes, and fails when it is overdue. */
 export function differenceChecks(
-  { differences, failure, triedAt }: Comparison,
+  comparison: Comparison,
   { differs, isReadReplica }: Intentions,
+  now: Instant,
 ): readonly Check[] {
+  const { differences, madeAt, failure, excuse } = comparison;
   const intended = new Set(differs.map((name) => name.toLowerCase()));
   const open = differences.filter(({ name }) => !intended.has(name.toLowerCase()));
   const grave = open.filter(({ turnsAway }) => turnsAway);
   const slight = open.filter(({ turnsAway }) => !turnsAway);
-  const check = (name: string, result: Check['result'], text: string | undefined): Check =>
-    text === undefined
-      ? { name, result: 'passed', triedAt, text: '' }
-      : { name, result, triedAt, text };
+  const isCurrent =
+    (failure ?? excuse) === undefined && madeAt !== undefined && now - madeAt <= currentMax;
+  const isMissing = !isCurrent && isOverdue(comparison);
+  const isExcused = isReadReplica || intended.has(COMPARISON) || excuse !== undefined;
+  const gap = `koi cannot compare standby and primary: ${failure ?? excuse ?? NO_RESULT}`;
+  const fault =
+    describe(grave) ??
+    (isMissing && !isExcused
+      ? `${gap}. Remove the cause, or add ${COMPARISON} to the setting differs`
+      : undefined);
   const warnings = [
-    failure && `koi cannot compare this server with the primary: ${failure}`,
+    (failure !== undefined || isMissing) && gap,
     describe(isReadReplica ? [...grave, ...slight] : slight),
   ];
+  const check = (name: string, result: Check['result'], text = ''): readonly Check[] => {
+    const triedAt = madeAt ?? now;
+    if (text !== '') return [{ name, result, triedAt, text }];
+    return isCurrent ? [{ name, result: 'passed', triedAt, text }] : [];
+  };
   return [
-    ...(isReadReplica ? [] : [check(SERVES_CLIENTS, 'failed', describe(grave))]),
-    check(SAME_SETTINGS, 'warning', warnings.filter(Boolean).join('. ') || undefined),
+    ...(isReadReplica ? [] : check(SERVES_CLIENTS, 'failed', fault)),
+    ...check(SAME_SETTINGS, 'warning', warnings.filter(Boolean).join('. ')),
   ];
 }

@@ -46,7 +46,12 @@ export interface Usages {
   readonly failure: string | undefined;
 }
 
-export async function readUsages(address: LocalAddress, own: Profile): Promise<Usages> {
+/** A database that cannot be read keeps its usage from `before`, so that a known difference stays known. */
+export async function readUsages(
+  address: LocalAddress,
+  own: Profile,
+  before: readonly Usage[],
+): Promise<Usages> {
   const usages: Usage[] = [];
   let failure: string | undefined;
   for (const { name: database, locales } of own.databases) {
@@ -56,8 +61,9 @@ export async function readUsages(address: LocalAddress, own: Profile): Promise<U
       const wanted = used.collations.flatMap(({ locale }) => locale ?? []);
       usages.push({ ...used, database, unusableLocales: await unusableAmong(session, wanted) });
     }).catch((error) => {
-      if (codeOf(error) !== NO_DATABASE)
-        failure ??= `the database ${database}: ${messageOf(error)}`;
+      if (codeOf(error) === NO_DATABASE) return;
+      failure ??= `the database ${database}: ${messageOf(error)}`;
+      usages.push(...before.filter((usage) => usage.database === database));
     });
   }
   return { usages, failure };

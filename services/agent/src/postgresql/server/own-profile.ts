@@ -1,16 +1,17 @@
 // Describes this host's server, and keeps that in a file which its standbys read (T5). The server is asked only after
 // a reload, or if one of the files behind the description has changed.
-import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { isOn } from '../../core/postgresql/configuration-facts.ts';
 import { libraryName, type Profile, ruleFileAfter } from '../../core/postgresql/server-profile.ts';
 import { isComparedSetting } from '../../core/postgresql/setting-differences.ts';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
-import { runProgram } from '../../io/programs.ts';
 import { now } from '../../io/waiting.ts';
 import { unusableAmong, withShortSession } from './database-usage.ts';
+import { listLocales } from './host-locales.ts';
 import type { Instance } from './instance.ts';
 import { DESCRIPTION, PROFILE_FILE, publishedIn } from './profile-questions.ts';
 
@@ -20,8 +21,6 @@ const profileAgeMax: Duration = 120_000;
 /** A takeover reloads too, and needs the processors first. */
 const afterReload: Duration = 500;
 
-const localesMax: Duration = 5_000;
-
 const LOCALES = ['/usr/lib/locale', '/usr/lib/locale/locale-archive'];
 
 interface Described {
@@ -29,12 +28,19 @@ interface Described {
   readonly profile: Profile;
 }
 
+function stampOf(path: string): Promise<string> {
+  return stat(path).then(
+    ({ ino, ctimeMs }) => `${ino} ${ctimeMs}`,
+    () => '',
+  );
+}
+
 export class OwnProfile {
   readonly #instance: Instance;
   #described: Described | undefined;
   #watched: readonly string[] = [];
   #certificateEndsAt = Number.POSITIVE_INFINITY;
-  #last: { readonly stamp: string; readonly at: Instant } | undefined;
+  #last: { readonly stamp: string; readonly written: string; readonly at: Instant } | undefined;
   /** Counts the changes of the profile. */
   revision = 0;
 
@@ -47,8 +53,24 @@ export class OwnProfile {
   }
 
   async update(): Promise<void> {
+    try {
+      await this.#renew();
+    } catch (error) {
+      await this.#withdraw();
+      throw error;
+    }
+  }
+
+  get #file(): string {
+    return this.#instance.inData(PROFILE_FILE);
+  }
+
+  async #renew(): Promise<void> {
     const last = this.#last;
-    const isCurrent = last !== undefined && now() - last.at < profileAgeMax;
+    const isCurrent =
+      last !== undefined &&
+      now() - last.at < profileAgeMax &&
+      (await stampOf(this.#file)) === last.written;
     if (isCurrent && (await this.#stamp()) === last.stamp) return;
     if (isCurrent) await sleep(afterReload);
     const stamp = await this.#stamp();
@@ -57,16 +79,11 @@ export class OwnProfile {
     if (hasChanged) this.revision += 1;
     this.#described = described;
     await this.#publish(described);
-    this.#last = { stamp, at: now() };
+    this.#last = { stamp, written: await stampOf(this.#file), at: now() };
   }
 
   async #stamp(): Promise<string> {
-    const times = this.#watched.map((path) =>
-      stat(path).then(
-        ({ ino, ctimeMs }) => `${ino} ${ctimeMs}`,
-        () => '',
-      ),
-    );
+    const times = this.#watched.map(stampOf);
     const hasExpired = Date.now() > this.#certificateEndsAt;
     return [this.#instance.look?.loadedAt, hasExpired, ...(await Promise.all(times))].join();
   }
@@ -89,8 +106,7 @@ export class OwnProfile {
     const libraries = (await readdir(answered.libraryDirectory)).filter((one) =>
       one.endsWith('.so'),
     );
-    // A host without that program has no locales to compare.
-    const { out: locales } = await runProgram('locale', ['-a'], { limit: localesMax });
+    const locales = await listLocales();
     this.#certificateEndsAt = endsAt;
     this.#watched = [
       ...[access.file, mappings.file, certificate, authorities].filter(
@@ -112,26 +128,33 @@ export class OwnProfile {
       access: ruleFileAfter(before?.profile.access, access, hasReloaded),
       mappings: ruleFileAfter(before?.profile.mappings, mappings, hasReloaded),
       libraries: libraries.map(libraryName),
-      locales: locales.split('\n').filter(Boolean),
+      locales,
     };
     return { loadedAt, profile };
   }
 
   /** What an earlier agent has seen, if there was one. */
   async #published(): Promise<Described | undefined> {
-    return publishedIn(await readFile(this.#instance.inData(PROFILE_FILE), 'utf8').catch(() => ''));
+    return publishedIn(await readFile(this.#file, 'utf8').catch(() => ''));
   }
 
-  /** If the disk is full, standbys must not compare with the last profile. */
   async #publish(described: Described): Promise<void> {
-    const file = this.#instance.inData(PROFILE_FILE);
+    const file = this.#file;
     const draft = file.replace(/stat$/, 'tmp');
     try {
       await writeFile(draft, JSON.stringify(described), { mode: 0o600 });
       await rename(draft, file);
     } catch (error) {
-      await Promise.all([draft, file].map((one) => rm(one, { force: true })));
+      await rm(draft, { force: true });
       throw error;
     }
+  }
+
+  /** Standbys ignore an old file. It is not removed, since only it tells the next agent which rules are loaded. */
+  async #withdraw(): Promise<void> {
+    this.#last = undefined;
+    await utimes(this.#file, 0, 0).catch((error: unknown) => {
+      if (!hasCode(error, 'ENOENT')) throw error;
+    });
   }
 }

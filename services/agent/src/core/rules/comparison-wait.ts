@@ -1,0 +1,29 @@
+// Counts for how long a standby has gone without a comparison (T5). Only the time with a working primary counts, so
+// that the primary's failure does not make a standby less eligible.
+import type { Duration, Instant } from '@koi/lib/base/time';
+
+export interface ComparisonWait {
+  readonly time: Duration;
+  /** The comparison after which it counts. */
+  readonly madeAt: Instant | undefined;
+  /** The last look, if that has found a primary. */
+  readonly countedAt: Instant | undefined;
+}
+
+export const NO_WAIT: ComparisonWait = { time: 0, madeAt: undefined, countedAt: undefined };
+
+/** Looks are a second apart. In a longer gap this host's server was silent or stopped, which other checks report. */
+const stepMax: Duration = 5_000;
+
+export function waitAfter(
+  before: ComparisonWait,
+  { madeAt, hasPrimary }: { readonly madeAt: Instant | undefined; readonly hasPrimary: boolean },
+  now: Instant,
+): ComparisonWait {
+  const step = hasPrimary ? Math.min(now - (before.countedAt ?? now), stepMax) : 0;
+  return {
+    time: madeAt === before.madeAt ? before.time + step : 0,
+    madeAt,
+    countedAt: hasPrimary ? now : undefined,
+  };
+}

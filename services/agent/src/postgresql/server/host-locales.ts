@@ -1,0 +1,13 @@
+// Lists the locales of this host's C library.
+import type { Duration } from '@koi/lib/base/time';
+import { runProgram } from '../../io/programs.ts';
+
+const listMax: Duration = 5_000;
+
+/** A host without the program has none to compare. After any other failure the list may be incomplete. */
+export async function listLocales(program = 'locale'): Promise<readonly string[]> {
+  const { succeeded, out, errors } = await runProgram(program, ['-a'], { limit: listMax });
+  if (succeeded) return out.split('\n').filter(Boolean);
+  if (errors === `spawn ${program} ENOENT`) return [];
+  throw new Error(`${program} -a has failed${errors && `: ${errors}`}`);
+}
