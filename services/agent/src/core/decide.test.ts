@@ -106,6 +106,12 @@ const PRIMARY: readonly Row[] = [
     ends('promoted', { replicas: { hosts: ['c'] } }),
   ],
   [
+    'drops one at once whose host answers no packet',
+    primary({ followers: [follower('b', { isCutOff: true }), follower('c')] }),
+    ON_A,
+    ends('promoted', { replicas: { hosts: ['c'] } }),
+  ],
+  [
     'drops a paused one',
     primary({ followers: [follower('b', { isPaused: true })] }),
     ON_A,

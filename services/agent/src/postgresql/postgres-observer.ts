@@ -12,6 +12,7 @@ import { runProgram } from '../io/programs.ts';
 import { Refusal } from '../io/repeated-probe.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
 import { dataOf } from './data-view.ts';
+import { LinkWatch } from './link-watch.ts';
 import { PostgresProbes } from './postgres-probes.ts';
 import { ReplayWatch } from './replay-watch.ts';
 import type { Instance } from './server/instance.ts';
@@ -45,6 +46,7 @@ export class PostgresObserver {
   #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
   readonly #sessionless: SessionlessView;
   readonly #replay = new ReplayWatch();
+  readonly #links = new LinkWatch();
   /** Since when the server has not answered koi, and since when it has served nobody. */
   #unansweredSince: Instant | undefined;
   #silentSince: Instant | undefined;
@@ -134,9 +136,9 @@ export class PostgresObserver {
     instance.look = look;
     instance.crashes.noteAnswer();
     const work = this.#replay.workAfter(look);
-    return look.isStandby
-      ? { ...(await standbyOf(instance, look, postmaster.id)), work }
-      : primaryOf(instance, look, postmaster.id, this.#probes);
+    if (look.isStandby) return { ...(await standbyOf(instance, look, postmaster.id)), work };
+    const cutOff = this.#links.cutOffSenders(look, instance.settings.port);
+    return primaryOf(instance, look, postmaster.id, this.#probes, cutOff);
   }
 
   async #silentStandby({ id }: Postmaster, why: string): Promise<Silent> {

@@ -30,6 +30,7 @@ function standbysOf(
   { assignment }: Instance,
   look: Look,
   probes: PostgresProbes,
+  cutOff: readonly number[],
 ): Pick<Primary, 'followers' | 'impostors'> {
   const followers: Follower[] = [];
   const impostors: string[] = [];
@@ -53,18 +54,21 @@ function standbysOf(
       replayed,
       isStreaming: own.state === 'streaming',
       isPaused,
+      isCutOff: cutOff.includes(own.id),
     });
   }
   return { followers, impostors };
 }
 
+/** `cutOff`: the WAL senders whose standbys acknowledge no packet. */
 export function primaryOf(
   instance: Instance,
   look: Look,
   server: number,
   probes: PostgresProbes,
+  cutOff: readonly number[],
 ): Primary {
-  const standbys = standbysOf(instance, look, probes);
+  const standbys = standbysOf(instance, look, probes, cutOff);
   // What the server has flushed may end within a record. What a standby has replayed does not.
   const ends = [look.checkpoint, ...standbys.followers.map(({ replayed }) => replayed)];
   return {

@@ -75,6 +75,8 @@ export interface Follower {
   /** False while it catches up: then it confirms no commit. */
   readonly isStreaming: boolean;
   readonly isPaused: boolean;
+  /** Its connection is still open, but its host answers no packet. */
+  readonly isCutOff?: boolean;
   /** Only if offsets count transactions: how many bytes of the log it has received, and how many it lacks. */
   readonly bytes?: {
     readonly received: bigint;

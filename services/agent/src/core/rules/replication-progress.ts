@@ -36,8 +36,8 @@ function mayJoin(situation: Situation<Primary>, follower: Follower): boolean {
 export function workingStandbys(situation: Situation<Primary>): readonly string[] {
   const { assignment, server, memory, inSync, now, traits } = situation;
   const working = server.followers.filter((follower) => {
-    const { host, isPaused } = follower;
-    if (assignment.readReplicas.includes(host)) return false;
+    const { host, isPaused, isCutOff } = follower;
+    if (isCutOff || assignment.readReplicas.includes(host)) return false;
     const owesSince = memory.followers.get(host)?.owesSince;
     // One whose replay is paused has everything on disk, but could not become the primary.
     if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;

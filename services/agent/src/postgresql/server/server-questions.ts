@@ -20,6 +20,7 @@ const Sender = v.object({
   name: v.string(),
   role: Text,
   address: Text,
+  port: v.nullable(v.number()),
   state: Text,
   sent: v.nullable(Offset),
   flushed: v.nullable(Offset),
@@ -69,7 +70,7 @@ export const LOOK: Question<Look> = {
       'looksForMore', case when standby and not exists (select from receiver) then
         exists (select from pg_stat_activity where wait_event = 'RecoveryRetrieveRetryInterval') else false end,
       'senders', (select json_agg(json_build_object('id', pid, 'name', application_name, 'role', usename,
-        'address', host(client_addr), 'state', state, 'sent', (sent_lsn - '0/0')::text,
+        'address', host(client_addr), 'port', client_port, 'state', state, 'sent', (sent_lsn - '0/0')::text,
         'flushed', (flush_lsn - '0/0')::text, 'replayed', (replay_lsn - '0/0')::text) order by backend_start)
         from pg_stat_replication),
       'checkpoint', (select (checkpoint_lsn - '0/0')::text from pg_control_checkpoint()),

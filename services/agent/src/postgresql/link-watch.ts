@@ -1,0 +1,32 @@
+// Finds the standbys whose hosts have died or are cut off. The primary keeps their connections for seconds, and commits
+// wait meanwhile. Its kernel knows sooner: a host that is only slow still acknowledges packets.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { unansweredPorts } from '../core/postgresql/tcp-table.ts';
+import { textOf } from '../io/owned-files.ts';
+import { now } from '../io/waiting.ts';
+import type { Look } from './server/server-questions.ts';
+
+/** The kernel's tables are long on a busy host, so they are read only for a standby that has stood still. */
+const stillMin: Duration = 500;
+
+export class LinkWatch {
+  /** By WAL sender: since when its standby has owed an answer, and has got no further. */
+  #owed = new Map<number, { readonly flushed: bigint; readonly since: Instant }>();
+
+  /** The ids of the WAL senders whose packets get no answer. */
+  cutOffSenders({ senders }: Look, serverPort: number): readonly number[] {
+    const at = now();
+    this.#owed = new Map(
+      senders.flatMap(({ id, sent, flushed }) => {
+        if (sent === null || flushed === null || flushed >= sent) return [];
+        const before = this.#owed.get(id);
+        return [[id, before?.flushed === flushed ? before : { flushed, since: at }]];
+      }),
+    );
+    const still = senders.filter(({ id }) => at - (this.#owed.get(id)?.since ?? at) >= stillMin);
+    if (still.length === 0) return [];
+    const table = ['tcp', 'tcp6'].map((name) => textOf(`/proc/net/${name}`) ?? '').join('');
+    const ports = unansweredPorts(table, serverPort);
+    return still.filter(({ port }) => port !== null && ports.has(port)).map(({ id }) => id);
+  }
+}
