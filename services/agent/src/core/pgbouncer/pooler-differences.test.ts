@@ -23,6 +23,7 @@ const ROWS: readonly (readonly [string, PoolerIni, readonly string[], string])[]
   ['users from the server', ini('shop =', `${OPEN}; auth_user = x`), [], ''],
   ['another port', ini('shop =', `${OPEN}; listen_port = 7432`), ['app'], 'fails listen_port'],
   ['only loopback', ini('shop =', 'listen_addr = localhost'), ['app'], 'fails listen_addr'],
+  ['only IPv6', ini('shop =', 'listen_addr = ::'), ['app'], 'fails listen_addr'],
   [
     'more clients',
     ini('shop =', `${OPEN}; max_client_conn = 500`),

@@ -1,7 +1,7 @@
 // How a pooler differs from the master's (T5). That matters if clients come over the network, as through a virtual
 // address: after a takeover they reach another pooler. The master keeps its description in the cluster,
 // without passwords.
-import { bothValues, type Difference, shortened } from '../rules/differences.ts';
+import { bothValues, type Difference, reachOf, shortened } from '../rules/differences.ts';
 import type { PoolerIni } from './pooler-ini.ts';
 
 /** The value in the cluster is one line, as in `listen_port 6432;database shop;user app`. */
@@ -21,16 +21,15 @@ export function usersIn(text: string): readonly string[] {
   );
 }
 
-function reachOf(ini: PoolerIni): 'all addresses' | 'single addresses' | 'loopback' {
-  const addresses = (ini.settings.get('listen_addr') ?? '').split(/[\s,]+/).filter(Boolean);
-  if (addresses.some((one) => ['*', '0.0.0.0', '::'].includes(one))) return 'all addresses';
-  const isLocal = addresses.every((one) => /^(localhost|127\..*|::1)$/.test(one));
-  return isLocal ? 'loopback' : 'single addresses';
+function listensOn(ini: PoolerIni): 'all addresses' | 'single addresses' | 'loopback' {
+  const reach = reachOf((ini.settings.get('listen_addr') ?? '').split(/[\s,]+/));
+  if (reach === 0) return 'loopback';
+  return Number.isFinite(reach) ? 'single addresses' : 'all addresses';
 }
 
 function settingsOf(ini: PoolerIni): readonly Fact[] {
   return [
-    ['listen_addr', reachOf(ini)],
+    ['listen_addr', listensOn(ini)],
     ['listen_port', `${ini.port}`],
     ...Object.entries(DEFAULTS).map(
       ([name, usual]): Fact => [name, (ini.settings.get(name) ?? usual).toLowerCase()],
@@ -40,7 +39,7 @@ function settingsOf(ini: PoolerIni): readonly Fact[] {
 
 /** Empty if the pooler serves only its own host. */
 export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string {
-  if (reachOf(ini) === 'loopback') return '';
+  if (listensOn(ini) === 'loopback') return '';
   const named = (kind: string, names: readonly string[]) =>
     // A name that is not plain ASCII might be cut or changed on its way.
     [...new Set(names)]
