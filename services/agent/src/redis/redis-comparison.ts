@@ -9,7 +9,7 @@ import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
-import { type RedisConnection, unlessRefused } from './redis-connection.ts';
+import { type RedisConnection, ServerError, unlessRefused } from './redis-connection.ts';
 import type { RedisInstance } from './redis-instance.ts';
 import { visit } from './redis-peers.ts';
 
@@ -25,6 +25,12 @@ const Texts = v.array(v.string());
 /** Each starts with: name, NAME, ver, NUMBER. */
 const Modules = v.array(v.looseTuple([v.string(), v.string(), v.string(), v.number()]));
 
+/** A server that is busy refuses only for the moment, and leaving its answer out would hide a known difference. */
+function unlessLacking(error: unknown): undefined {
+  if (error instanceof ServerError && ['BUSY', 'LOADING'].includes(error.code)) throw error;
+  return unlessRefused(error);
+}
+
 async function answerTo<Answer>(
   connection: RedisConnection,
   form: v.GenericSchema<unknown, Answer>,
@@ -32,7 +38,7 @@ async function answerTo<Answer>(
 ): Promise<Answer | undefined> {
   const { success, output } = v.safeParse(
     form,
-    await connection.send(...words).catch(unlessRefused),
+    await connection.send(...words).catch(unlessLacking),
   );
   return success ? output : undefined;
 }

@@ -99,7 +99,7 @@ function moduleDifferences({ here: { modules }, master }: RedisPair): readonly D
       turnsAway: own === undefined || own < wanted,
       text: bothValues(
         `the module ${shortened(name)}`,
-        `${own ?? 'missing'}`,
+        own === undefined ? 'missing' : `version ${own}`,
         `version ${wanted}`,
         master.host,
       ),
