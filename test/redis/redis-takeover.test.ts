@@ -65,3 +65,17 @@ test('T2: a script and the readers of a full replica give way to a takeover', as
   t.is(trial.promote('b').code, 0);
   t.is(ask(network, 'b', 'set', 'deed', '1'), 'OK');
 });
+
+test('a demotion disconnects subscribers, also without the agent', async (t) => {
+  const trial = new RedisTrial(t);
+  const subscribers = () => ask(network, 'a', 'client', 'list', 'type', 'pubsub');
+  trial.begin();
+  for (const reason of ['planned', 'lost-lease']) {
+    const subscriber = network.start('a', 'redis-cli', 'subscribe', 'news');
+    t.teardown(() => void subscriber.kill('SIGKILL'));
+    await trial.until('it has subscribed', () => subscribers() !== '');
+    t.is(trial.run('a', 'demote', {}, { KOI_REASON: reason }).code, 0);
+    t.is(infoOf(network, 'a', 'role'), 'slave');
+    t.is(subscribers(), '', reason);
+  }
+});

@@ -26,6 +26,11 @@ export async function promote({ connection, run }: RedisInstance, task: Task): P
   run.remove('loaded', 'foreign', 'writable');
 }
 
+/** Subscribers, too: a replica sends them nothing while it has no master, and they would not notice that. */
+export async function dropClients(own: Pick<RedisConnection, 'send'>): Promise<void> {
+  await Promise.all(['normal', 'pubsub'].map((type) => own.send('CLIENT', 'KILL', 'TYPE', type)));
+}
+
 export async function demote(
   { connection }: RedisInstance,
   patience: Duration,
@@ -36,10 +41,7 @@ export async function demote(
     await own.send('CONFIG', 'SET', 'replica-read-only', 'yes').catch(unlessRefused);
     await own.send('REPLICAOF', NOBODY.address, `${NOBODY.port}`);
     // Its clients connect to the next master.
-    await Promise.all([
-      own.send('CLIENT', 'KILL', 'TYPE', 'normal'),
-      own.send('CLIENT', 'UNPAUSE'),
-    ]);
+    await Promise.all([dropClients(own), own.send('CLIENT', 'UNPAUSE')]);
   };
   await unlessAborted(connection.use(patience, work), signal);
 }

@@ -8,6 +8,7 @@ import type { Environment } from '../io/stub-link.ts';
 import { inspectDisk, inspectHost } from './inspect-redis-host.ts';
 import {
   demote,
+  dropClients,
   dropHistory,
   dropReplicas,
   endScript,
@@ -100,7 +101,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'unpause':
         return await connection.send('CLIENT', 'UNPAUSE');
       case 'drop-clients':
-        return await connection.send('CLIENT', 'KILL', 'TYPE', 'normal');
+        return await dropClients(connection);
       case 'follow':
         run.write('source', step.source.address);
         return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);
