@@ -1,5 +1,7 @@
 // Tests when a master of the agent `redis` counts as failed: that depends on what its clients notice.
-import { readFileSync } from 'node:fs';
+
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
@@ -25,6 +27,14 @@ test('a master that cannot save its data is replaced only by a replica that can'
   await fill('b');
   t.is(trial.run('b', 'status').code, 93);
   t.is(trial.run('a', 'status').code, 90);
+});
+
+test('a server whose directory is gone is found out before its next save', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  rmSync(join(trial.files.folder, 'a'), { recursive: true });
+  t.regex(await trial.untilCheck('a', 'saves', 'failed'), /MISCONF/);
 });
 
 test('a healthy server needs few statuses, but one as soon as its state changes', async (t) => {

@@ -2,10 +2,12 @@
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import { type DiskPoint, pointIn } from '../core/redis/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from '../core/redis/redis-snapshot.ts';
+import { patienceInStall } from '../core/redis/stalled-server.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { now } from '../io/waiting.ts';
 import { fileSettingsIn, pointOf } from './data-files.ts';
 import { configurationIn, wantsLog } from './redis-configuration.ts';
 import { unansweredBy } from './redis-connection.ts';
@@ -31,6 +33,8 @@ export class RedisObserver {
     () => {},
   );
   #config: ReadonlyMap<string, string> | undefined;
+  /** The first of the looks in a row that have found the process stalled. */
+  #stall: { readonly since: Instant; readonly why: string } | undefined;
 
   constructor(instance: RedisInstance) {
     this.#instance = instance;
@@ -39,7 +43,7 @@ export class RedisObserver {
 
   async observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
     const { settings, demand, successor, run, login, assignment } = this.#instance;
-    const server = await this.#look(Math.min(patience, answerMax));
+    const server = await this.#lookInTime(Math.min(patience, answerMax));
     if (server.kind === 'stopped') this.#probes.forget();
     if (server.kind === 'answering' && isThorough) {
       void this.#room.refresh(answerMax);
@@ -80,6 +84,21 @@ export class RedisObserver {
     return pointOf(names ?? configurationIn(settings.configuration), writesLog);
   }
 
+  async #lookInTime(usual: Duration): Promise<RedisServer> {
+    const { assignment } = this.#instance;
+    const before = this.#stall;
+    const server = await this.#look(
+      before ? patienceInStall(assignment, now() - before.since, usual) : usual,
+    );
+    if (server.kind !== 'silent' || !server.isStalled) {
+      this.#stall = undefined;
+      return server;
+    }
+    this.#stall ??= { since: now(), why: server.why };
+    // The length of a shortened look would mislead.
+    return { ...server, why: this.#stall.why };
+  }
+
   async #look(patience: Duration): Promise<RedisServer> {
     const instance = this.#instance;
     if (instance.process?.state === undefined)
@@ -94,7 +113,7 @@ export class RedisObserver {
         Promise.all([own.ask(), own.config()]),
       );
       this.#config = config;
-      return { kind: 'answering', ...answer, config, hasRoom: this.#room.value };
+      return { kind: 'answering', ...answer, config, hasRoom: this.#knownRoom };
     } catch (error) {
       sample();
       if (instance.process?.state === undefined) return { kind: 'stopped', hasEnded: true };
@@ -102,6 +121,13 @@ export class RedisObserver {
     } finally {
       clearInterval(sampler);
     }
+  }
+
+  /** After an error, as for a directory that is gone, the server tries to save and so reports the cause itself. */
+  get #knownRoom(): boolean | undefined {
+    const failure = this.#room.result?.failure;
+    if (failure === undefined) return this.#room.value;
+    return failure.hasWaited ? undefined : false;
   }
 
   async #hasRoom(): Promise<boolean | undefined> {

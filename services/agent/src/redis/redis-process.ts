@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { uptime } from 'node:os';
+import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { LEFT_OUT, QUOTING_LINE } from '../core/redis/public-texts.ts';
 import type { Task } from '../io/database.ts';
@@ -55,7 +56,14 @@ export async function startServer(
   }
 }
 
+/** Only a group that still exists needs the search of all processes, since its members may all have ended. */
 function hasMembers(group: number): boolean {
+  try {
+    process.kill(-group, 0);
+  } catch (error) {
+    if (hasCode(error, 'ESRCH')) return false;
+    throw error;
+  }
   const stats = readdirSync('/proc').map(Number).filter(Number.isInteger).map(statOf);
   return stats.some((stat) => stat?.group === group && !hasEnded(stat.state));
 }
@@ -76,7 +84,8 @@ export async function stopServer(
     // A process that saves the data outlives a server that was killed.
     signalQuietly(-server.group, 'SIGKILL');
     const waiting = { limit: assignment.timeLimit * 0.4, signal };
-    if (!(await becomesTrue(() => !hasMembers(server.group), waiting))) {
+    const isGone = () => instance.process?.state === undefined && !hasMembers(server.group);
+    if (!(await becomesTrue(isGone, waiting))) {
       throw new Error(`process ${server.id} outlives SIGKILL`);
     }
   }

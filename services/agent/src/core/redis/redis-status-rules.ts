@@ -17,6 +17,7 @@ import {
 } from './redis-situation.ts';
 import type { Answering, Unanswered } from './redis-snapshot.ts';
 import { REPLICA_RULES } from './replica-rules.ts';
+import { stallMax } from './stalled-server.ts';
 import { UPKEEP_RULES } from './upkeep-rules.ts';
 
 /** A server that runs a long command answers nobody until that is done, but has not failed. */
@@ -24,9 +25,6 @@ const commandMax: Duration = 30_000;
 
 /** The time for a script to end after koi has told it to. */
 const scriptEndMax: Duration = 5_000;
-
-/** A server whose process does not even run has failed after a shorter silence. */
-const stallMax: Duration = 4_000;
 
 /** So long a master may admit no new client while it writes nothing. A full one may soon have room again. */
 const unreachableMax: Duration = 10_000;
