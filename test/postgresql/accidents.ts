@@ -98,6 +98,8 @@ test('the remains of a killed server do not stop the next one', async (t) => {
   trial.kill(b);
   // After a boot, another process may have the number.
   trial.files.write(file, readFileSync(file, 'utf8').replace(/^\d+/, String(process.pid)));
+  // A power cut may leave a file without its content.
+  trial.files.write(trial.fileOf(b, 'sockets/.s.PGSQL.5432.lock'), '');
   await trial.untilStatus(b, 91);
   await trial.untilFollows(b);
   trial.write(a, '1');

@@ -152,9 +152,10 @@ async function takeFromSystemd({ places, settings, run }: Instance, task: Task):
 async function removeLeftovers(instance: Instance): Promise<void> {
   const { data } = instance;
   await removePidFile(instance);
-  // Another server may have that socket by now.
+  // Another server may have that socket by now. A power cut may leave the lock empty, and then no server starts.
   const socket = socketOf(instance.settings);
-  if (textOf(`${socket}.lock`)?.split('\n')[1] === data) {
+  const lock = textOf(`${socket}.lock`);
+  if (lock === '' || lock?.split('\n')[1] === data) {
     for (const file of [socket, `${socket}.lock`]) await rm(file, { force: true });
   }
   await removeUnfinishedCopy(data);
