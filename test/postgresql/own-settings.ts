@@ -116,8 +116,8 @@ test('a replaced pg_hba.conf does not shut out the other servers', async (t) => 
 
 test('a working primary stays primary although koi gets no answer', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
-  // Every new session in this database waits for this lock.
-  const statement = 'begin; lock table pg_class in access exclusive mode; select pg_sleep(60)';
+  // Every new session in this database waits for this lock, but not a statement that was prepared before.
+  const statement = 'begin; lock table pg_proc in access exclusive mode; select pg_sleep(60)';
   const sockets = join(trial.files.folder, a, 'sockets');
   const words = ['-u', 'postgres', '--', `${BIN}/psql`, '-Xqh', sockets, '-c', statement];
   const holder = spawn('runuser', words, { cwd: '/', stdio: 'ignore' });

@@ -55,7 +55,13 @@ const Look = v.object({
 
 export type Look = v.InferOutput<typeof Look>;
 
-/** Each second. Every new session reads pg_class, so a lock on that must block this statement, too. */
+/** New sessions and new statements read these, so a lock on one must block koi's prepared statement, too. */
+const CATALOGS = ['pg_class', 'pg_attribute', 'pg_namespace', 'pg_type', 'pg_proc', 'pg_operator'];
+const READS_CATALOGS = CATALOGS.map((name) => `not exists (select from ${name} limit 0)`).join(
+  ' and ',
+);
+
+/** Each second. */
 export const LOOK: Question<Look> = {
   name: 'look',
   answer: Look,
@@ -85,7 +91,7 @@ export const LOOK: Question<Look> = {
       'file', current_setting('config_file'),
       'names', current_setting('synchronous_standby_names'),
       'conninfo', current_setting('primary_conninfo'))
-    from pg_is_in_recovery() as standby where exists (select from pg_class where oid = 'pg_class'::regclass)`,
+    from pg_is_in_recovery() as standby where ${READS_CATALOGS}`,
 };
 
 /** The settings whose values the agent needs. */
