@@ -186,6 +186,7 @@ export const CHECKS: readonly CheckRule[] = [
       const stillFor = now - (memory.following?.stuckSince ?? now);
       if (traits.stepsAwaitReplay && stillFor >= awaitedReplayStillMax) {
         const failure =
+          server.work?.[0]?.text ??
           'a long statement or a query holds up the replay, and would delay a takeover: wait, or end the query';
         return { triedAt: now, failure };
       }
