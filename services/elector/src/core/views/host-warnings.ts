@@ -1,5 +1,5 @@
 // Finds what an administrator should put right on the hosts before a failover shows it: services that differ, are
-// disabled or have never worked, and clocks that are off.
+// disabled, have never worked or lack a third host, and clocks that are off.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
 import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
@@ -43,7 +43,23 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
             `${service} has never worked on ${name}: \`koi-admin why ${name}\` shows the cause`,
         ),
     );
-  return [...differences, ...untried, ...disabledEverywhere(active), ...failedProxies(source)];
+  return [
+    ...differences,
+    ...untried,
+    ...disabledEverywhere(active),
+    ...failedProxies(source),
+    ...strictPairs(source),
+  ];
+}
+
+/** koi would take over, and so is READY. That commits then wait is what the administrator has asked for. */
+function strictPairs({ charter }: ViewSource): readonly string[] {
+  return (charter?.inSync ?? [])
+    .filter(({ commits, members }) => commits === 'strict' && members.length === 2)
+    .map(({ service, members }) => {
+      const cause = `${service} has "synchronous: strict", and only ${members.join(' and ')} are in sync`;
+      return `${cause}: if one fails, commits wait until another standby follows. Three hosts with data avoid that`;
+    });
 }
 
 /** A passive host does not count for READY, but its clients depend on its proxies. */

@@ -115,6 +115,20 @@ test('BLOCKED: a slow host is in sync, and may seal with the most data', (t) => 
   t.deepEqual(cluster.view.blocked, [`a takeover may need s, which is in sync: ${TOO_LONG}`]);
 });
 
+test('READY with a warning: with `strict`, a takeover leaves two hosts no standby', (t) => {
+  const viewWith = (members: readonly string[]) =>
+    new RunningCluster(
+      { r: { ...HOLDING, ...needing({}) }, s: needing({}), u: needing({}) },
+      { inSync: [{ ...IN_SYNC, commits: 'strict', members }] },
+    ).view;
+  t.deepEqual(viewWith(['r', 's']).blocked, []);
+  t.regex(
+    viewWith(['r', 's']).warnings.join(),
+    /only r and s are in sync: if one fails, commits wait/,
+  );
+  t.deepEqual(viewWith(['r', 's', 'u']).warnings, []);
+});
+
 test('a slow host is elected if no other one is left', (t) => {
   const cluster = new RunningCluster({ s: SLOW });
   cluster.runWithoutMaster(4_000, { s: SLOW });
