@@ -30,7 +30,7 @@ const SEARCH_PAUSE_FACTOR = 20;
 /** After a search that has failed in a database, since READY ends without a complete one. */
 const RETRY_PAUSE_FACTOR = 2;
 
-/** The primary's last profile, and what has become of the last attempt to read it. */
+/** The primary's last profile, and the outcome of the last attempt to read it. */
 interface Heard {
   readonly at?: Instant;
   readonly text?: string;

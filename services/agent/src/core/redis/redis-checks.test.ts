@@ -1,6 +1,14 @@
 // Tests the health checks that a status of Redis reports.
 import test from 'ava';
-import { play, READ_REPLICA, REPLICA, SNAPSHOT, WRITABLE } from './redis-rows.fixture.ts';
+import {
+  FOLLOWER,
+  MASTER,
+  play,
+  READ_REPLICA,
+  REPLICA,
+  SNAPSHOT,
+  WRITABLE,
+} from './redis-rows.fixture.ts';
 import type { Answering, RedisSnapshot } from './redis-snapshot.ts';
 
 test('a correction that has failed is a failed check', (t) => {
@@ -62,4 +70,29 @@ test('rights that cannot be tried are not reported as checked', (t) => {
     play({ seen: { probes }, ending: 'standby' }).reports?.checks?.map(({ name }) => name);
   t.true(namesOf(SNAPSHOT.probes)?.includes('has-rights'));
   t.false(namesOf({ ...SNAPSHOT.probes, rights: undefined })?.includes('has-rights'));
+});
+
+test('a master fails a check if its successor would have too few replicas to take writes', (t) => {
+  const members = ['a', 'b', 'c'].map((name, place) => ({ name, address: `192.0.2.${place + 1}` }));
+  const checkWith = (minReplicas: number, ...lags: readonly number[]) => {
+    const replicas = lags.map((lag, place) => ({
+      ...FOLLOWER,
+      address: `192.0.2.${place + 2}`,
+      lag,
+    }));
+    const seen = {
+      server: { ...WRITABLE, replicas },
+      settings: { ...SNAPSHOT.settings, minReplicas },
+    };
+    const { reports } = play({ given: { ...MASTER, members }, seen, ending: 'promoted' });
+    return reports?.checks?.find(({ name }) => name === 'has-spare-replica');
+  };
+  t.is(checkWith(0, 0), undefined);
+  t.is(checkWith(1, 0, 0)?.result, 'passed');
+  t.is(checkWith(1, 0, 9)?.result, 'failed');
+  t.is(checkWith(2, 0, 0)?.result, 'failed');
+  t.regex(
+    checkWith(1, 0)?.text ?? '',
+    /min-replicas-to-write is 1, and a failover would leave it 0\. /,
+  );
 });

@@ -1,11 +1,12 @@
 // The checks of a Redis server that have to pass for READY (A4). Each says what is wrong and what helps.
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { isMaster } from '../facts/agent-situation.ts';
 import { isReadReplica } from '../facts/read-replica.ts';
 import type { Check } from '../facts/snapshot.ts';
 import { differenceChecks } from '../rules/differences.ts';
 import { loginResult, resultOf } from '../rules/readiness.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
-import { lastingMaster, type RedisSituation } from './redis-situation.ts';
+import { followersOf, lastingMaster, type RedisSituation } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
 import { whyKeepsData } from './replica-rules.ts';
 import { whyOutdated } from './rival-data.ts';
@@ -96,6 +97,20 @@ const CHECKS: readonly RedisCheck[] = [
         "the server receives the master's writes, but does not apply them. If somebody has paused it, " +
         'type CLIENT UNPAUSE there';
       return { failure: stuck !== undefined && now - stuck.since >= stuckMax ? text : undefined };
+    },
+  },
+  {
+    // Only the master sees all replicas. A failure on them would also make them less eligible than it.
+    name: 'has-spare-replica',
+    result: (situation) => {
+      const { minReplicas } = situation.settings;
+      if (minReplicas === 0 || !isMaster(situation) || situation.server.source !== undefined)
+        return undefined;
+      const left = Math.max(0, followersOf(situation).length - 1);
+      const text =
+        `the next master would refuse writes: min-replicas-to-write is ${minReplicas}, and a failover would leave ` +
+        `it ${left}. Bring a replica back, add a host, or lower that setting and type koi-admin restart`;
+      return { failure: left < minReplicas ? text : undefined };
     },
   },
   { name: 'newest-data', result: (situation) => ({ failure: whyOutdated(situation) }) },

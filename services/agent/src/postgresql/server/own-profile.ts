@@ -150,7 +150,7 @@ export class OwnProfile {
     }
   }
 
-  /** Standbys ignore an old file. It is not removed, since only it tells the next agent which rules are loaded. */
+  /** Standbys ignore an old file. It is not removed, since the next agent needs it to know the loaded rules. */
   async #withdraw(): Promise<void> {
     this.#last = undefined;
     await utimes(this.#file, 0, 0).catch((error: unknown) => {
