@@ -185,7 +185,11 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
     ),
     { nil: undefined },
   ),
-  switchover: fc.constantFrom(undefined, { number: 7, successor: 'b', forced: false, waits: true }),
+  switchover: fc.constantFrom(
+    undefined,
+    { number: 7, successor: 'b', forced: false, waits: true, objection: undefined },
+    { number: 8, successor: 'c', forced: false, waits: false, objection: 'too slow' },
+  ),
   seal: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   reason: fc.string({ unit: 'grapheme' }),
 });

@@ -22,14 +22,27 @@ export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a switchover continues although its successor has become slow',
     rule: 'M15',
-    edits: [planned("state === 'master' ?", "state === 'failed' ?")],
+    edits: [preparation('undefined && !isAnnounced &&', 'undefined && isAnnounced &&')],
     story: 'the-successor-gets-slow-in-a-switchover',
     promise: { mustHold: 'r-c never runs demote' },
   },
   {
+    name: 'the leader gives up for a slow successor without asking the master',
+    rule: 'M15',
+    edits: [
+      planned(
+        '    const { declinedSwitchover: declined } = holder.report;',
+        `    if (holder.report.state === 'master' && this.orders.objection) return this.orders.objection;
+    const { declinedSwitchover: declined } = holder.report;`,
+      ),
+    ],
+    story: 'the-successor-gets-slow-too-late',
+    promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
     name: 'a forced switchover is given up',
     rule: 'M15',
-    edits: [planned(' || forced) return', ') return')],
+    edits: [planned(' || forced) return', ') return'), planned('forced ? undefined : ', '')],
     story: 'a-forced-switchover-is-not-given-up',
     promise: { mustHold: 'r-b is master at the end' },
   },

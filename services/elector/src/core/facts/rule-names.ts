@@ -93,9 +93,9 @@ export type OrderRule =
 /** How the epoch of a master ends. */
 export type EndingRule = 'released' | 'counted-out' | 'confirmed-down';
 
-/** Why a switchover is given up: its target cannot be master (M5), or it cannot be quick (M15). */
-const GIVING_UP = ['target-lost', 'target-slow', 'switchover-declined'] as const;
-export type GivingUpRule = (typeof GIVING_UP)[number];
+/** Why a switchover is given up: its target cannot be master (M5), or the master has declined it (M15). */
+const GIVING_UP = ['target-lost', 'switchover-declined'] as const;
+type GivingUpRule = (typeof GIVING_UP)[number];
 export const GIVING_UP_RULES: readonly EventRule[] = GIVING_UP;
 
 type DecisionRule = ChoiceRule | OrderRule | EndingRule | GivingUpRule | 'leader' | 'accept-loss';

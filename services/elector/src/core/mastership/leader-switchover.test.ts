@@ -18,12 +18,22 @@ test('M15: a slow host is promoted without force if the master does not serve cl
   t.is(cluster.view.target, 's');
 });
 
-test('M15: a switchover is not given up once the master has begun to step down', (t) => {
+test('M15: the leader only objects to a slow successor, so a master that does not decline continues', (t) => {
   const cluster = new RunningCluster({ s: QUICK });
+  const objection = () => cluster.driver.assigned('r')?.switchover?.objection;
   order(cluster, { kind: 'promote', runner: 's' });
-  cluster.run(100, { r: { state: 'standby' }, s: QUICK });
-  cluster.run(500, { r: { state: 'standby' }, s: SLOW });
+  t.is(objection(), undefined);
+  cluster.run(500, { s: SLOW });
+  t.regex(objection() ?? '', /^a takeover would take about 40 s/);
   t.is(cluster.view.target, 's');
+  cluster.run(500, { s: QUICK });
+  t.is(objection(), undefined);
+});
+
+test('M15: the leader does not object to a forced switchover', (t) => {
+  const cluster = new RunningCluster({ s: SLOW });
+  order(cluster, { kind: 'promote', runner: 's', force: true });
+  t.like(cluster.driver.assigned('r')?.switchover, { forced: true, objection: undefined });
 });
 
 test('M15: only a decline of the present switchover counts, and the view has its reason', (t) => {
@@ -52,7 +62,9 @@ test('M15: a rolling restart waits for a quick successor, and ends with the reas
   t.like(cluster.view, { target: undefined, restart: { step: 'begin' } });
   cluster.run(200, { s: QUICK });
   t.is(cluster.view.target, 's');
-  cluster.run(500, { s: SLOW });
+  cluster.run(200, { s: SLOW });
+  const { number = 0, objection: text = '' } = cluster.driver.assigned('r')?.switchover ?? {};
+  cluster.run(500, { r: { declinedSwitchover: { number, text } }, s: SLOW });
   t.regex(
     cluster.view.restart?.failure ?? '',
     /^no other host .*: a takeover would take about 40 s/,

@@ -1,10 +1,10 @@
-// M15: tells a master who will take over, and finds out when that switchover should be given up. Giving up only
-// removes the target, as M5 does. The master keeps its epoch and its lease throughout, so nobody else is elected.
+// M15: tells a master who will take over, and whether that would be too slow. Only the master knows whether it has
+// stopped a client yet, so the leader gives up only after the master has declined. Giving up only removes the target,
+// as M5 does. The master keeps its epoch and its lease throughout, so nobody else is elected.
 import type { SwitchoverOrders } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { slownessOf } from '../choice/successor-time.ts';
-import type { GivingUpRule } from '../facts/rule-names.ts';
 
 export class LeaderSwitchover {
   /** For the master. Undefined if there is no switchover, or the master has to step down anyway. */
@@ -25,24 +25,18 @@ export class LeaderSwitchover {
     }
     if (this.orders?.successor !== successor) this.#last += 1;
     const waits = rejectionOf(successor, input) !== undefined;
-    this.orders = { number: this.#last, successor, forced, waits };
+    const objection = forced ? undefined : slownessOf(successor, input);
+    this.orders = { number: this.#last, successor, forced, waits, objection };
   }
 
   /** Why the switchover should be given up now. Undefined if it continues. */
-  objection(input: RuleInput): { rule: GivingUpRule; text: string } | undefined {
-    const { charter, roster, now } = input;
+  reasonToGiveUp({ charter, roster, now }: RuleInput): string | undefined {
     const { master, target, forced } = charter;
     const holder = roster.get(master);
     if (target === undefined || target !== this.orders?.successor || forced) return undefined;
     if (!roster.heard(holder, now)) return undefined;
-    const { declinedSwitchover: declined, state } = holder.report;
-    const givenUp = `the switchover to ${target} is given up, and ${master} stays master`;
-    if (declined?.number === this.orders.number)
-      return { rule: 'switchover-declined', text: `${givenUp}: ${declined.text}` };
-    // Once the master has started to step down, clients wait already, and the way back may be no quicker.
-    const slowness = state === 'master' ? slownessOf(target, input) : undefined;
-    return slowness === undefined
-      ? undefined
-      : { rule: 'target-slow', text: `${givenUp}: ${slowness}` };
+    const { declinedSwitchover: declined } = holder.report;
+    if (declined?.number !== this.orders.number) return undefined;
+    return `the switchover to ${target} is given up, and ${master} stays master: ${declined.text}`;
   }
 }

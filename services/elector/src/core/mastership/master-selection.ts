@@ -84,7 +84,7 @@ export class MasterSelection {
       return { rule: 'maintenance', text, until: NEVER };
     }
     this.#dropLostTarget(now);
-    this.#giveUpSlowSwitchover(now);
+    this.#giveUpDeclinedSwitchover(now);
     if (this.#deciding > 0) return undefined;
     return draft.master === undefined ? this.#fill(now) : this.#reviewHolder(draft.master, now);
   }
@@ -132,12 +132,16 @@ export class MasterSelection {
   }
 
   /** M15. */
-  #giveUpSlowSwitchover(now: Instant): void {
+  #giveUpDeclinedSwitchover(now: Instant): void {
     const { target } = this.#replication.draft;
     if (target === undefined) return;
-    const objection = this.#assignments.switchover.objection(this.ruleInput(now));
-    if (objection !== undefined)
-      this.#commit({ target: undefined }, { subject: target, ...objection }, now);
+    const text = this.#assignments.switchover.reasonToGiveUp(this.ruleInput(now));
+    if (text === undefined) return;
+    this.#commit(
+      { target: undefined },
+      { subject: target, rule: 'switchover-declined', text },
+      now,
+    );
   }
 
   get #targetGivenUpAt(): Instant {

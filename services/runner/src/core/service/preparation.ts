@@ -1,7 +1,7 @@
-// M15: a master's part in a switchover that can still be given up. While its services prepare, or one of them has
-// declined, or the successor is not ready, it demotes nothing and still counts as master. This promotes nothing and
-// needs the lease, so to the leader it is only a slow demotion.
-import type { DeclinedSwitchover } from '@koi/lib/protocol/report';
+// M15: a master's part in a switchover that can still be given up. While its services prepare, or it has declined, or
+// the successor is not ready, it demotes nothing and still counts as master. This promotes nothing and needs the lease,
+// so to the leader it is only a slow demotion.
+import type { DeclinedSwitchover, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { Say } from '../facts/effect.ts';
 import { isPreparing, type Orders } from './permission.ts';
 import type { Service } from './service.ts';
@@ -9,7 +9,7 @@ import type { Service } from './service.ts';
 export class Preparation {
   /** Whether the demotion waits. */
   keepsRole = false;
-  /** It is reported until the leader has given that switchover up. */
+  /** It stays even if its cause goes away, because the leader may be giving that switchover up already. */
   declined: DeclinedSwitchover | undefined;
   readonly #say: Say;
   #switchover: Orders['switchover'];
@@ -28,11 +28,10 @@ export class Preparation {
       this.#say('warn', `the demotion continues, although it was declined: ${text}`);
       return;
     }
-    this.#say('warn', `the switchover to ${switchover.successor} is declined: ${text}`);
-    this.declined ??= { number: switchover.number, text };
+    this.#declineWith(switchover, text);
   }
 
-  /** `isAnnounced`: whether proxies hold their clients already, who should not wait for the successor as well. */
+  /** `isAnnounced`: whether proxies were told to hold their clients, who should not wait for the successor as well. */
   look(all: readonly Service[], orders: Orders, isAnnounced: boolean): void {
     const { switchover } = orders;
     const before = this.#switchover;
@@ -47,8 +46,15 @@ export class Preparation {
       this.keepsRole = false;
       return;
     }
+    if (switchover.objection !== undefined && !isAnnounced && this.declined === undefined)
+      this.#declineWith(switchover, switchover.objection);
     const isHeld = this.declined !== undefined || (switchover.waits && !isAnnounced);
     this.keepsRole = isHeld || all.some(isPreparing);
+  }
+
+  #declineWith({ number, successor }: SwitchoverOrders, text: string): void {
+    this.#say('warn', `the switchover to ${successor} is declined: ${text}`);
+    this.declined ??= { number, text };
   }
 }
 

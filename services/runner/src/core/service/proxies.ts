@@ -16,6 +16,8 @@ export class Switchover {
   deadline: Instant = NEVER;
   /** The present announcement, if all proxies of this host have prepared for it. */
   prepared: number | undefined;
+  /** Whether this master has announced its present demotion, even if the wait is over. */
+  hasAnnounced = false;
   readonly #say: Say;
   /** A master waits only once for each demotion. */
   #hasWaited = false;
@@ -36,6 +38,7 @@ export class Switchover {
       owesPreparation(one, orders) || one.running?.action === 'before-switchover';
     this.prepared = announcement === 0 || all.some(isBusy) ? undefined : announcement;
     if (orders.level === 'promoted') this.#hasWaited = false;
+    if (orders.level === 'promoted' || keepsRole) this.hasAnnounced = false;
     if (this.#hasWaited || keepsRole || !isAboutToDemote(all, orders)) {
       this.deadline = NEVER;
     } else if (!awaited || now >= this.deadline) {
@@ -48,6 +51,7 @@ export class Switchover {
       this.deadline = NEVER;
     } else if (!this.announces) {
       this.#say('info', 'announces the switchover, and waits for the proxies');
+      this.hasAnnounced = true;
       this.deadline = now + ANNOUNCEMENT_MAX;
     }
   }

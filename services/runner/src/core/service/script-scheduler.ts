@@ -91,7 +91,7 @@ export class ScriptScheduler {
     const isPromoted = this.#list.all.some(({ promoted }) => promoted);
     if (!isPromoted || given.level === 'promoted') this.goingDown = false;
     this.#setWanted(given);
-    this.preparation.look(this.#list.all, given, this.switchover.announces);
+    this.preparation.look(this.#list.all, given, this.switchover.hasAnnounced);
     const { keepsRole } = this.preparation;
     this.switchover.look(this.#list.all, given, keepsRole, now);
     const orders = keepsRole || this.switchover.announces ? whileWaiting(given) : given;
