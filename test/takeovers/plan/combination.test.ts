@@ -2,7 +2,7 @@
 import test from 'ava';
 import { commandFor, drawCombination, FAILURE_NAMES } from './combination.ts';
 import { CONDITIONS, DATABASES, type DatabaseName } from './condition-list.ts';
-import { drawForGate, KNOWN_TO_FAIL } from './gate-draw.ts';
+import { drawForGate } from './gate-draw.ts';
 import { readRequest } from './takeover-command-line.ts';
 
 function combinationsOf(line: string) {
@@ -64,14 +64,11 @@ test('the command line of the takeovers selects by words, and refuses mistakes',
   t.throws(() => combinationsOf('--database redis --with snow'), { message: /^no combination / });
 });
 
-test('a gate plays five combinations in both layouts, without the conditions that are known to fail', (t) => {
+test('a gate plays five combinations in both layouts', (t) => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const all = drawForGate(seed);
     t.is(all.length, 5);
     t.is(new Set(all.map(({ layout }) => layout)).size, 2);
     t.is(new Set(all.map(({ database, layout }) => `${database} ${layout}`)).size, 3);
-    for (const { conditions } of all) {
-      t.false(conditions.some(({ name }) => KNOWN_TO_FAIL.includes(name)));
-    }
   }
 });

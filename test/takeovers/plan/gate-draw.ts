@@ -10,21 +10,11 @@ const COUNTS: Readonly<Record<DatabaseName, number>> = {
   redis: 1,
 };
 
-/**
- * The conditions that koi is known to fail with. Only the gate leaves them out. With a slow replay, the leader may give
- * a switchover up just after the master has started to stop its clients.
- */
-export const KNOWN_TO_FAIL: readonly string[] = ['slow-replay'];
-
-/** Far more than are left out. */
-const DRAWS = 100;
-
 /** The combinations of a database have the same layout, so that one cluster serves them. */
 export function drawForGate(seed: number): readonly Combination[] {
   return DATABASES.flatMap((database, place) =>
-    Array.from({ length: DRAWS }, (_, index) => 1 + (place % 2) + 2 * index)
-      .map((number) => drawCombination({ database, seed, number }))
-      .filter(({ conditions }) => !conditions.some(({ name }) => KNOWN_TO_FAIL.includes(name)))
-      .slice(0, COUNTS[database]),
+    Array.from({ length: COUNTS[database] }, (_, index) =>
+      drawCombination({ database, seed, number: 1 + (place % 2) + 2 * index }),
+    ),
   );
 }
