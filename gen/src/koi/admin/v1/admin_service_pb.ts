@@ -663,8 +663,9 @@ export type PromoteRunnerRequest = Message<"koi.admin.v1.PromoteRunnerRequest"> 
   runner: string;
 
   /**
-   * Whether to promote the runner even if it failed within `recovery.promotionHold`, or would need longer than
-   * `timing.takeoverLimit` (both RUNNER_HELD), or a service of the master declines. No unsafe promotion can be forced.
+   * Whether to promote the runner even if it failed within `recovery.promotionHold`, would need longer than
+   * `timing.takeoverLimit`, or would not serve the clients by its checks (all RUNNER_HELD), or a service of the master
+   * declines. No unsafe promotion can be forced.
    *
    * @generated from field: bool force = 2;
    */

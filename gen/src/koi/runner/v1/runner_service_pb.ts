@@ -864,15 +864,15 @@ export type Switchover = Message<"koi.runner.v1.Switchover"> & {
   forced: boolean;
 
   /**
-   * Whether the successor cannot be master at the moment, so that the master should not begin to step down.
+   * Whether the successor cannot be master at the moment, so that the master should not start to step down.
    *
    * @generated from field: bool waits = 4;
    */
   waits: boolean;
 
   /**
-   * Why the successor's takeover would be too slow. The master declines with this text, unless it has begun to stop its
-   * clients. Empty: it would not, or the switchover is forced.
+   * Why the successor would be too slow, or would not serve the clients. The master declines with this text, unless it has
+   * started to stop its clients. Empty: there is no objection, or the switchover is forced.
    *
    * @generated from field: string objection = 5;
    */

@@ -12,7 +12,7 @@ import { describeState, rejectionOf } from './eligibility.ts';
 import { hasFailedCheck } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
 import { electable, prefer, withoutDrawbacks } from './rules.ts';
-import { slownessOf } from './successor-time.ts';
+import { objectionTo } from './successor-objection.ts';
 
 /** The check by which a service says that it would not start again. */
 const STARTS_AGAIN = 'configuration-starts';
@@ -104,7 +104,7 @@ export function successorOf(input: RuleInput, done: readonly string[]): string |
   );
   let best = withoutDrawbacks(others, input.options.promotionHold).preferred;
   for (const isBetter of [
-    ({ isSlow }: (typeof best)[number]) => !isSlow,
+    ({ name }: (typeof best)[number]) => objectionTo(name, input) === undefined,
     ({ report }: (typeof best)[number]) => !hasFailedCheck(report),
     ({ name }: (typeof best)[number]) => done.includes(name),
   ]) {
@@ -115,10 +115,10 @@ export function successorOf(input: RuleInput, done: readonly string[]): string |
   return prefer(best.filter(({ report }) => report.priority === highest))?.chosen.name;
 }
 
-/** M15: whether a switchover from this host would be too slow now. */
-export function awaitsQuickSuccessor(host: string, input: RuleInput): boolean {
+/** M15: whether the leader would object to a switchover from this host now. */
+export function awaitsFitSuccessor(host: string, input: RuleInput): boolean {
   const successor = input.charter.master === host ? successorOf(input, []) : undefined;
-  return successor !== undefined && slownessOf(successor, input) !== undefined;
+  return successor !== undefined && objectionTo(successor, input) !== undefined;
 }
 
 /** Whether the master has promoted its services, and no other one is wanted. */

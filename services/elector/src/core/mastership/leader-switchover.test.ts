@@ -1,4 +1,6 @@
 // Tests the leader's part in rule M15 as far as the written stories do not.
+import type { Report, ServiceReport } from '@koi/lib/protocol/report';
+import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import type { Command } from '../facts/input.ts';
 import { needing, RunningCluster } from './running-cluster.fixture.ts';
@@ -69,4 +71,55 @@ test('M15: a rolling restart waits for a quick successor, and ends with the reas
     cluster.view.restart?.failure ?? '',
     /^no other host .*: a takeover would take about 40 s/,
   );
+});
+
+function failing(name: string, text = 'it is broken'): Partial<Report> {
+  return { services: [serviceReportOf('s1', { checks: [{ name, result: 'failed', text }] })] };
+}
+
+function masterWith(part: Partial<ServiceReport>): Partial<Report> {
+  return { services: [serviceReportOf('s1', { state: 'promoted', ...part })] };
+}
+
+const FULL = failing('disk-takes-writes');
+const DIFFERENT = failing('serves-same-clients');
+const PENDING = masterWith({ pendingRestart: 'port' });
+const SICK = masterWith({
+  checks: [{ name: 'commits-flow', result: 'failed', text: 's is slow' }],
+});
+
+for (const [title, runners, isRefused] of [
+  ['a full disk', { s: FULL }, true],
+  ['a difference that turns clients away', { s: DIFFERENT }, true],
+  ['a full disk while the master has a failed check', { r: SICK, s: FULL }, true],
+  ['a full disk while the master awaits a restart', { r: PENDING, s: FULL }, true],
+  ['a difference while the master awaits a restart', { r: PENDING, s: DIFFERENT }, false],
+  ['a full disk while no master serves', { r: { state: 'live' }, s: FULL }, false],
+  ['an untried disk', { s: failing('disk-takes-writes', 'has not been tried yet') }, false],
+  ['another failed check', { s: failing('logs-in-to-peers') }, false],
+] as const) {
+  test(`M15: a successor with ${title} is ${isRefused ? 'promoted only by force' : 'accepted'}`, (t) => {
+    const cluster = new RunningCluster(runners);
+    order(cluster, { kind: 'promote', runner: 's' });
+    t.is(cluster.view.target, isRefused ? undefined : 's');
+    order(cluster, { kind: 'promote', runner: 's', force: true });
+    t.is(cluster.view.target, 's');
+  });
+}
+
+test('M15: the leader objects if the disk of the successor fills up meanwhile', (t) => {
+  const cluster = new RunningCluster({ s: QUICK });
+  order(cluster, { kind: 'promote', runner: 's' });
+  cluster.run(200, { s: FULL });
+  const objection = 's1: check disk-takes-writes has failed: it is broken';
+  t.like(cluster.driver.assigned('r')?.switchover, { objection });
+});
+
+test('M15: a rolling restart waits for a successor that would serve, even with another failed check', (t) => {
+  const cluster = new RunningCluster({ s: FULL, u: FULL });
+  order(cluster, { kind: 'restart', runners: ['r'] });
+  cluster.run(1_000, { s: FULL, u: FULL });
+  t.like(cluster.view, { target: undefined, restart: { step: 'begin' } });
+  cluster.run(200, { s: FULL, u: failing('logs-in-to-peers') });
+  t.is(cluster.view.target, 'u');
 });

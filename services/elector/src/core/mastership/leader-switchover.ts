@@ -1,10 +1,10 @@
-// M15: tells a master who will take over, and whether that would be too slow. Only the master knows whether it has
+// M15: tells a master who will take over, and what speaks against that. Only the master knows whether it has
 // stopped a client yet, so the leader gives up only after the master has declined. Giving up only removes the target,
 // as M5 does. The master keeps its epoch and its lease throughout, so nobody else is elected.
 import type { SwitchoverOrders } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
-import { slownessOf } from '../choice/successor-time.ts';
+import { objectionTo } from '../choice/successor-objection.ts';
 
 export class LeaderSwitchover {
   /** For the master. Undefined if there is no switchover, or the master has to step down anyway. */
@@ -25,7 +25,7 @@ export class LeaderSwitchover {
     }
     if (this.orders?.successor !== successor) this.#last += 1;
     const waits = rejectionOf(successor, input) !== undefined;
-    const objection = forced ? undefined : slownessOf(successor, input);
+    const objection = forced ? undefined : objectionTo(successor, input)?.text;
     this.orders = { number: this.#last, successor, forced, waits, objection };
   }
 

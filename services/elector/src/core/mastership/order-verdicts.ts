@@ -9,7 +9,7 @@ import { isCatchingUp } from '../choice/read-replicas.ts';
 import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
-import { slownessOf } from '../choice/successor-time.ts';
+import { objectionTo } from '../choice/successor-objection.ts';
 import { type Charter, commandFor, countOf, type Restart } from '../facts/charter.ts';
 import type { CommandRefusal, OrderChoice } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';
@@ -119,18 +119,20 @@ function weighPromote(
       `${runner} cannot be master: ${against.reason}${remedy}`,
     );
   }
-  // `force` overrides the next two objections only: the runner might fail again or be slow, but nothing worse.
+  // `force` overrides the next two objections only: the runner might fail again or serve badly, but nothing worse.
   const { promotionHold } = input.options;
   const ago = holdOf(roster.get(runner)?.report, promotionHold);
   if (ago !== undefined && !forced) {
     const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
     return refused('RUNNER_HELD', `${runner} ${held}: --force promotes it anyway`);
   }
-  // M15: without a master that serves clients, a slow host is better than none.
+  // M15: without a master that serves clients, any host is better than none.
   const isServed = heardReport(charter.master, input)?.state === 'master';
-  const slowness = isServed && !forced ? slownessOf(runner, input) : undefined;
-  if (slowness !== undefined)
-    return refused('RUNNER_HELD', `${runner} is too slow: ${slowness}. --force promotes it anyway`);
+  const objection = isServed && !forced ? objectionTo(runner, input) : undefined;
+  if (objection !== undefined) {
+    const { flaw, text } = objection;
+    return refused('RUNNER_HELD', `${runner} ${flaw}: ${text}. --force promotes it anyway`);
+  }
   const loss = isLossy ? ', without the data that it does not have' : '';
   const text = `an administrator wants ${runner} as master${loss}`;
   return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);

@@ -97,7 +97,7 @@ export class RollingRestart {
     if (objection !== undefined) {
       this.#fail(restart, objection, now);
     } else if (isMaster) {
-      if (scope.some((input) => plan.awaitsQuickSuccessor(host, input))) return;
+      if (scope.some((input) => plan.awaitsFitSuccessor(host, input))) return;
       this.#handOver(restart, host, now);
       this.#store({ ...restart, step: 'switchover' }, undefined, now);
     } else {
