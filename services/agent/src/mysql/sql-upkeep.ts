@@ -216,7 +216,7 @@ export class SqlUpkeep {
       this.#details.events = primary ? await eventPlanOf(session) : planEvents([], []);
       await this.#forgetReadmitted();
       this.#hasTemporaryTables = !primary && (await hasTemporaryTables(session, instance.dialect));
-      if (primary) void instance.tables.refresh();
+      if (primary) instance.tables.refresh();
       const chores = await this.#server.dueChores(connections, true);
       this.#trouble = undefined;
       return chores;
