@@ -1,6 +1,6 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
-import { statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { isFull } from '@koi/lib/base/full-file-system';
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
 import { probeDisks } from '../io/disk-probe.ts';
@@ -15,12 +15,8 @@ const loginEvery: Duration = 10_000;
 const ROOM_MIN = 2 ** 20;
 
 async function checkRoom(directories: readonly string[]): Promise<void> {
-  for (const directory of directories) {
-    const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
-    // A file system without a limit reports no blocks or files.
-    if ((blocks > 0 && bavail * bsize < ROOM_MIN) || (files > 0 && ffree === 0))
-      throw new Error(`${directory} is full`);
-  }
+  for (const directory of directories)
+    if (await isFull(directory, ROOM_MIN)) throw new Error(`${directory} is full`);
 }
 
 /** A promotion writes to both. */

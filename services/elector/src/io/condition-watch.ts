@@ -1,8 +1,9 @@
 // Tells the core what a takeover would need of this host: room for the next vote, and the listener for HTTP. An idle
 // elector writes nothing, so without this a full disk would show only in the next election.
-import { access, constants, statfs } from 'node:fs/promises';
+import { access, constants } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { isFull } from '@koi/lib/base/full-file-system';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { isLoopback } from '@koi/lib/config/config-address';
@@ -79,14 +80,12 @@ function reachOf(address: string | undefined): HttpReach {
   return isLoopback(address) ? 'local' : 'network';
 }
 
-/** Why no record could be written there. Empty if one could. This writes nothing, so it wakes no idle disk. */
+/** Why no record could be written there. Empty if one could. */
 export async function obstacleToWrites(directory: string): Promise<string> {
   try {
     await access(directory, constants.W_OK);
-    const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
-    // Some file systems count no blocks or no files.
-    const isFull = (blocks > 0 && bavail * bsize < ROOM_BYTES) || (files > 0 && ffree === 0);
-    return isFull ? `the file system of ${directory} is full: make room` : '';
+    const lacksRoom = await isFull(directory, ROOM_BYTES);
+    return lacksRoom ? `the file system of ${directory} is full: make room` : '';
   } catch (error) {
     return messageOf(error);
   }
