@@ -1,5 +1,5 @@
 // T5: how a MariaDB or MySQL standby would serve the primary's clients differently.
-import { bothValues, type Difference, shortened } from '../rules/differences.ts';
+import { bothValues, type Difference, isOlder, shortened } from '../rules/differences.ts';
 
 /** What a running server reports. Every host can read this of every other. */
 export interface ServerTraits {
@@ -109,9 +109,9 @@ function ofPlugins({ own, primary, primaryName, needs }: Servers): readonly Diff
   }));
 }
 
-function isOlder(version: string, other: string): boolean {
-  const numberOf = (text: string) => /^\d+\.\d+\.\d+/.exec(text)?.[0] ?? '';
-  return numberOf(version).localeCompare(numberOf(other), 'en', { numeric: true }) < 0;
+/** Without the packager's suffix. */
+function releaseOf({ version }: ServerTraits): string {
+  return /^\d+\.\d+\.\d+/.exec(version)?.[0] ?? '';
 }
 
 function ofHost({ own, primary, primaryName, needs }: Servers): readonly Difference[] {
@@ -138,7 +138,7 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
         remedy: 'Set bind_address to *',
       },
     // An upgrade passes through this state.
-    isOlder(own.version, primary.version) && {
+    isOlder(releaseOf(own), releaseOf(primary)) && {
       name: 'version',
       turnsAway: false,
       text: bothValues('the version', own.version, primary.version, primaryName),
