@@ -11,7 +11,14 @@ import {
   type ServerTraits,
   serverDifferences,
 } from '../core/mysql/server-differences.ts';
-import { type Comparison, differenceChecks, SERVES_CLIENTS } from '../core/rules/differences.ts';
+import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
+import {
+  type Comparison,
+  type Difference,
+  differenceChecks,
+  SERVES_CLIENTS,
+} from '../core/rules/differences.ts';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import type { Dialect } from './server/dialect.ts';
 import { lookAt, variablesOf } from './server/server-look.ts';
@@ -60,78 +67,91 @@ async function needsOf(session: SqlSession): Promise<Needs> {
   };
 }
 
+/** The comparisons with one primary. */
+class Comparisons {
+  readonly #instance: SqlInstance;
+  readonly primary: string;
+  readonly #probe = new RepeatedProbe(
+    () => this.#compare(),
+    () => {},
+  );
+  #known: Omit<Comparison, 'uncomparedFor'> = { differences: [], madeAt: undefined };
+  #wait = NO_WAIT;
+
+  constructor(instance: SqlInstance, primary: string) {
+    this.#instance = instance;
+    this.primary = primary;
+  }
+
+  get checks(): readonly Check[] {
+    const { settings, isReplica } = this.#instance;
+    return differenceChecks(
+      { ...this.#known, uncomparedFor: this.#wait.time },
+      { differs: settings.differs, isReadReplica: isReplica },
+      now(),
+    );
+  }
+
+  refresh(): void {
+    const hasFault = this.checks.some(
+      ({ name, result }) => name === SERVES_CLIENTS && result === 'failed',
+    );
+    void this.#probe.refresh(hasFault ? retryEvery : compareEvery);
+  }
+
+  countWait(hasPrimary: boolean): void {
+    this.#wait = waitAfter(this.#wait, { madeAt: this.#known.madeAt, hasPrimary }, now());
+  }
+
+  async #compare(): Promise<void> {
+    const madeAt = now();
+    // If there is no login, the check `logs-in-to-peers` says why.
+    const peer = await this.#instance.openPeer(this.primary);
+    try {
+      this.#known = { differences: await peer.use((one) => this.#differencesFrom(one)), madeAt };
+    } catch (error) {
+      // A lost connection is the matter of other checks.
+      if (isAnswer(error)) this.#known = { ...this.#known, failure: messageOf(error) };
+      throw error;
+    }
+  }
+
+  async #differencesFrom(peer: SqlSession): Promise<readonly Difference[]> {
+    const { dialect, looks } = this.#instance;
+    const primary = await traitsOf(peer, dialect);
+    const local = await looks.get();
+    const [own, needs] = [await traitsOf(local, dialect), await needsOf(local)];
+    return serverDifferences({ primary, own, needs, primaryName: this.primary });
+  }
+}
+
 export class PrimaryComparison {
   readonly #instance: SqlInstance;
-  #last: Comparison | undefined;
-  #tried = { at: Number.NEGATIVE_INFINITY, primary: '' };
-  #isComparing = false;
+  #present: Comparisons | undefined;
 
   constructor(instance: SqlInstance) {
     this.#instance = instance;
   }
 
-  /** None before the primary has answered. They stay while it is dead, so that koi prefers a host without a fault. */
+  /** A difference stays while the primary is dead, so that koi prefers a host without a fault. */
   get checks(): readonly Check[] {
-    const { settings, isReplica } = this.#instance;
-    return this.#last
-      ? differenceChecks(this.#last, { differs: settings.differs, isReadReplica: isReplica }, now())
-      : [];
+    return this.#present?.checks ?? [];
   }
 
   /** The server is no standby now. */
   forget(): void {
-    this.#last = undefined;
-    this.#tried = { at: Number.NEGATIVE_INFINITY, primary: '' };
+    this.#present = undefined;
   }
 
-  refresh(): void {
+  /** `receives`: the standby is connected to the primary, which therefore works. */
+  refresh(receives: boolean): void {
     const { master, isSealing } = this.#instance.assignment;
-    if (master === undefined || isSealing) return;
-    if (this.#tried.primary !== master.name) this.forget();
-    const hasFault = this.checks.some(
-      ({ name, result }) => name === SERVES_CLIENTS && result === 'failed',
-    );
-    const pause = hasFault || this.#last === undefined ? retryEvery : compareEvery;
-    if (this.#isComparing || now() - this.#tried.at < pause) return;
-    this.#tried = { at: now(), primary: master.name };
-    void this.#compare(master.name);
-  }
-
-  async #compare(primary: string): Promise<void> {
-    const instance = this.#instance;
-    const { dialect } = instance;
-    const triedAt = now();
-    let found: Comparison | undefined;
-    this.#isComparing = true;
-    // If there is no login, the check `logs-in-to-peers` says why.
-    const peer = await instance.openPeer(primary).catch(() => undefined);
-    try {
-      found = await peer?.use(async (session) => {
-        const theirs = await traitsOf(session, dialect);
-        const local = await instance.looks.get();
-        const servers = {
-          primary: theirs,
-          own: await traitsOf(local, dialect),
-          needs: await needsOf(local),
-        };
-        return {
-          differences: serverDifferences({ ...servers, primaryName: primary }),
-          madeAt: triedAt,
-          uncomparedFor: 0,
-        };
-      });
-    } catch (error) {
-      // A lost connection is the matter of other checks.
-      if (isAnswer(error))
-        found = {
-          differences: [],
-          madeAt: undefined,
-          uncomparedFor: 0,
-          ...this.#last,
-          failure: messageOf(error),
-        };
+    const hasMaster = master !== undefined && !isSealing;
+    if (hasMaster) {
+      if (this.#present?.primary !== master.name)
+        this.#present = new Comparisons(this.#instance, master.name);
+      this.#present.refresh();
     }
-    this.#isComparing = false;
-    if (found !== undefined && this.#tried.primary === primary) this.#last = found;
+    this.#present?.countWait(hasMaster && receives);
   }
 }

@@ -300,7 +300,7 @@ export class SqlObserver {
     this.#imports.forget();
     const written = await this.#writes.judge(look);
     if (isTended) await this.#tend(look, undefined);
-    if (isTended) this.#comparison.refresh();
+    if (isTended) this.#comparison.refresh(channel?.receives === 'yes');
     if (isTended && written?.areHarmless) {
       const note = () => instance.changeRole({ harmless: written.last });
       this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
