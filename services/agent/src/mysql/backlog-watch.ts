@@ -49,6 +49,6 @@ export class BacklogWatch {
     const rows = own.reduce((sum, one) => sum + one.rows, 0n);
     // An idle standby's two places may differ. That time is no part of the next transaction.
     if (isBlocked || (!isComplete && rows === 0n)) this.#still = undefined;
-    return { backlogBytes, work: workOf({ lasted, isComplete, rows, isBlocked }) };
+    return { backlogBytes, work: workOf({ lasted, isComplete, rows, isBlocked, threads }) };
   }
 }

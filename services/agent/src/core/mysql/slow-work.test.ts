@@ -14,12 +14,26 @@ for (const [title, changes, durations] of [
       isComplete: true,
       rows: 0n,
       isBlocked: false,
+      threads: [],
       ...changes,
     });
     t.deepEqual(
       work.map(({ duration }) => duration),
       [...durations],
     );
+  });
+}
+
+for (const [info, rows, text] of [
+  ["UPDATE `shop`.`log` SET secret = 'x'", 900n, /^it searches the table shop\.log for each/],
+  ['delete from log', 900n, /^it searches the table log for each/],
+  ['update one join other using (id) set n = 1', 900n, /^it searches a table for each/],
+  ['update keyed set n = 1', 400_000n, /^it executes a long statement/],
+] as const) {
+  test(`the text for a standby that has found ${rows} rows of ${info}`, (t) => {
+    const threads = [{ state: 'Update_rows_log_event::find_row()', info }];
+    const [work] = workOf({ lasted: 9_000, isComplete: true, rows, isBlocked: false, threads });
+    t.regex(work?.text ?? '', text);
   });
 }
 

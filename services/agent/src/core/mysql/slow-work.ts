@@ -1,6 +1,7 @@
 // The work that slows down a takeover or a switchover of MariaDB or MySQL (T4).
 import type { Duration } from '@koi/lib/base/time';
 import type { Work } from '../facts/snapshot.ts';
+import { shortened } from '../rules/differences.ts';
 
 /** A cautious guess: a rollback is slower than the changes themselves. */
 const ROWS_PER_MS = 50;
@@ -20,16 +21,35 @@ export interface Standstill {
   readonly rows: bigint;
   /** A client's lock costs no time, since a takeover ends that client. */
   readonly isBlocked: boolean;
+  /** The threads that execute, each with the start of the primary's statement. */
+  readonly threads: readonly { readonly state: string; readonly info: string }[];
 }
 
-export function workOf({ lasted, isComplete, rows, isBlocked }: Standstill): readonly Work[] {
+/** With a key, even a slow disk finds more rows. */
+const SEARCHED_PER_MS = 2;
+
+/** Only the name: the rest of a statement may be secret. */
+const CHANGED_TABLE = /^\s*(?:update|delete\s+from)\s+([\w$.`]+)(?:\s+(?:set|where)\b|\s*$)/i;
+
+/** If MariaDB searches for the rows of an UPDATE or DELETE, and gets on as slowly as without a key. */
+function searchText({ lasted, rows, threads }: Standstill): string | undefined {
+  const thread = threads.find(({ state }) => /_rows_log_event::find_row/.test(state));
+  if (thread === undefined || Number(rows) > SEARCHED_PER_MS * lasted) return undefined;
+  const name = CHANGED_TABLE.exec(thread.info)?.[1]?.replaceAll('`', '');
+  const table = name === undefined ? 'a table' : `the table ${shortened(name)}`;
+  return `it searches ${table} for each changed row: wait for the end, and add a primary key if it has none`;
+}
+
+export function workOf(standstill: Standstill): readonly Work[] {
+  const { lasted, isComplete, rows, isBlocked } = standstill;
   if (isBlocked || (!isComplete && rows === 0n)) return [];
   // Nothing tells how far a statement has got. On average, it is in its middle.
   if (isComplete)
     return [
       {
         duration: Math.round(lasted),
-        text: 'it executes a long statement or transaction: wait for its end',
+        text:
+          searchText(standstill) ?? 'it executes a long statement or transaction: wait for its end',
       },
     ];
   const text =
