@@ -230,7 +230,7 @@ export function testActs(kind: ServerKind): void {
       const client = trial.begin(
         t,
         primary,
-        'create temporary table shop.sum (number int); do sleep(29)',
+        'set binlog_format = mixed; create temporary table shop.sum (number int); do sleep(29)',
       );
       t.regex(
         await trial.untilCheck(standby, 'survives-a-restart', 'warning'),

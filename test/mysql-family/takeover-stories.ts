@@ -4,10 +4,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
-import { HOSTS } from '../agents/replicated-trial.ts';
+import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-sql-trial.ts';
+import type { SqlTrial } from './sql-trial.ts';
 
+const FORMAT = 'select @@global.binlog_format';
 const SLEEPERS = "select count(*) from information_schema.processlist where info like 'do sl%'";
 
 /** The statements that add and remove rules for passwords which koi's own does not satisfy, and two backups. */
@@ -23,6 +25,10 @@ const WORDS = {
     backups: ['lock instance for backup', 'lock instance for backup; flush tables with read lock'],
   },
 } as const;
+
+function untilFormat(trial: SqlTrial, host: Host, format: string): Promise<void> {
+  return trial.until(`${host} has ${format}`, () => trial.sql(host, FORMAT) === format);
+}
 
 export function testTakeovers(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
@@ -71,6 +77,56 @@ export function testTakeovers(kind: ServerKind): void {
   });
 
   if (kind.agent !== 'mariadb') return;
+
+  test('a standby restarts during a session with a temporary table, also after a failover', async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    trial.sql(a, 'create table shop.result (text text)');
+    await trial.untilHas(b, a);
+    await untilFormat(trial, a, 'ROW');
+    trial.kill(a);
+    trial.mustPromote(b);
+    await trial.untilFollowed();
+    await untilFormat(trial, b, 'ROW');
+    t.is(trial.sql(a, FORMAT), 'MIXED');
+    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
+      do sleep(29); insert into shop.deed select text from shop.work`;
+    trial.begin(t, b, job);
+    await trial.untilAnswer(b, SLEEPERS, '1');
+    await trial.untilHas(c, b);
+    const before = trial.filesOf(c);
+    trial.kill(c);
+    await trial.untilFollowed();
+    trial.sql(b, `kill query ${trial.sql(b, SLEEPERS.replace('count(*)', 'id'))}`);
+    await trial.untilAnswer(c, 'select text from shop.deed', 'sum');
+    t.is(trial.filesOf(c), before);
+  });
+
+  test('a later table that ROW would harm brings MIXED back, and a chosen format stays', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    await untilFormat(trial, a, 'ROW');
+    trial.begin(t, a, 'do sleep(29)');
+    await trial.untilAnswer(a, SLEEPERS, '1');
+    trial.sql(a, 'create table shop.`log ü` (number int unique)');
+    await trial.untilHas(b, a);
+    trial.sql(a, 'insert into shop.`log ü` select seq from shop.seq_1_to_1001');
+    await untilFormat(trial, a, 'MIXED');
+    t.regex(
+      await trial.untilCheck(a, 'log-format-suits-tables', 'warning'),
+      /^shop\.log ü has no primary key, and connection \d+/,
+    );
+    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
+    await trial.untilCheck(a, 'log-format-suits-tables', 'passed');
+    trial.sql(a, 'alter table shop.`log ü` add primary key (number)');
+    await untilFormat(trial, a, 'ROW');
+    trial.sql(a, 'create table shop.visit (number int primary key) engine = MEMORY');
+    await untilFormat(trial, a, 'MIXED');
+
+    trial.sql(a, 'set global binlog_format = STATEMENT; drop table shop.visit');
+    await trial.untilFollowed();
+    t.is(trial.sql(a, FORMAT), 'STATEMENT');
+    trial.sql(a, 'set global binlog_format = MIXED');
+    await untilFormat(trial, a, 'ROW');
+  });
 
   test('a time limit for statements ends no copy', async (t) => {
     const { trial, a, c } = await settledTrial(t, kind);

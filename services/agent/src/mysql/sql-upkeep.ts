@@ -8,6 +8,7 @@ import { sqlChecks } from '../core/mysql/sql-checks.ts';
 import type { Task } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
 import { AccountRehearsal } from './account-rehearsal.ts';
+import { FormatWatch } from './format-watch.ts';
 import type { Import } from './import-watch.ts';
 import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
 import {
@@ -65,6 +66,7 @@ export class SqlUpkeep {
   readonly #server: SqlServer;
   readonly #writes: LoggedWrites;
   readonly #tableWatch: TableWatch;
+  readonly #format: FormatWatch;
   readonly #rehearsal: AccountRehearsal;
   #details = {
     at: Number.NEGATIVE_INFINITY,
@@ -86,6 +88,7 @@ export class SqlUpkeep {
     this.#server = server;
     this.#writes = new LoggedWrites(server.instance);
     this.#tableWatch = new TableWatch(server.instance);
+    this.#format = new FormatWatch(server.instance);
     this.#rehearsal = new AccountRehearsal(server);
   }
 
@@ -117,12 +120,16 @@ export class SqlUpkeep {
       confirms,
       waits,
       skips,
+      ...(primary && this.#format.isNeeded ? ['binlog_format'] : []),
     ]);
     const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
     const chores = new Map<string, Work>();
     if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
     if (look.isReadOnly && look.channel !== undefined && values.get(waits) === '1')
       chores.set('waits-for-nobody', () => setWaiting(instance, false));
+    await this.#format.refresh(look, primary);
+    const setFormat = this.#format.dueWork(values.get('binlog_format'));
+    if (setFormat !== undefined) chores.set('chooses-log-format', setFormat);
     const pauses = isPaused(instance, look);
     if (pauses !== isPauseNoted(instance))
       chores.set('notes-the-pause', () => notePause(instance, pauses));
@@ -163,6 +170,7 @@ export class SqlUpkeep {
       shutOut: primary ? run.lines('shut-out') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? instance.tables.unsafe : [],
+      oldSessions: primary && this.#format.warning(primary),
       importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
       missingTables: primary ? this.#missingTables(primary) : [],
       unread: this.#trouble,

@@ -22,6 +22,8 @@ export interface SqlFacts {
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
+  /** Of a primary: the warning about sessions that have kept a `binlog_format` which harms a table. */
+  readonly oldSessions: string | undefined;
   /** Of a primary during an import past its binary log: the connections that may be importing. */
   readonly importers: readonly string[] | undefined;
   /** Of a primary: its tables that standbys lack, as "crm.customer on b". */
@@ -74,6 +76,7 @@ export const SQL_CHECKS: readonly SqlCheck[] = [
         ? "a restart would lose the temporary tables that the primary's statements use: set binlog_format = ROW"
         : undefined,
   },
+  { name: 'log-format-suits-tables', result: 'warning', failure: ({ oldSessions }) => oldSessions },
   {
     name: 'replicates-everything',
     result: 'failed',

@@ -1,9 +1,10 @@
 // The questions that the agent asks its own server and those of other hosts.
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
+import { mayChangeTables } from '../../core/mysql/log-format.ts';
 import { errorText } from '../../core/mysql/server-errors.ts';
 import type { Dialect } from './dialect.ts';
-import { Count, isAnswer, rowOf, type SqlSession, Text } from './sql-session.ts';
+import { Count, isAnswer, literal, rowOf, type SqlSession, Text } from './sql-session.ts';
 
 const Flag = v.pipe(
   v.string(),
@@ -226,6 +227,12 @@ export function isReplica({ command }: Connection): boolean {
   return command.startsWith('Binlog Dump');
 }
 
+/** The other hosts' agents can only look. */
+export function isClient(one: Connection): boolean {
+  const isOfServer = one.command === 'Daemon' || isSystem(one) || one.user === 'event_scheduler';
+  return !isOfServer && !isReplica(one) && (one.user !== 'koi' || one.host.startsWith('localhost'));
+}
+
 export function waitsForStandby({ state }: Connection): boolean {
   return state.startsWith('Waiting for semi');
 }
@@ -250,7 +257,7 @@ export async function variablesOf(session: SqlSession, names: readonly string[])
   );
 }
 
-/** What only a primary is asked. */
+/** What a primary is asked at each look. */
 export interface Replication {
   /** Replicas, koi's accounts, and commits that wait. */
   readonly connections: readonly Connection[];
@@ -261,7 +268,21 @@ export interface Replication {
   readonly eventChanges: string;
   /** The same for new tables. */
   readonly tableChanges: string;
+  /** The same for any change of tables or their keys, and for the end of a long one. */
+  readonly definitionChanges: string;
+  /** The connections of applications and people. */
+  readonly clientIds: readonly bigint[];
 }
+
+const DEFINITION_COUNTERS = [
+  'Com_create_table',
+  'Com_alter_table',
+  'Com_rename_table',
+  'Com_drop_table',
+  'Com_drop_db',
+  'Com_create_index',
+  'Com_drop_index',
+];
 
 export async function replicationOf(session: SqlSession, dialect: Dialect): Promise<Replication> {
   const all = await connectionsOf(session);
@@ -278,7 +299,7 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
   const Variable = v.object({ Variable_name: Text, Value: Text });
   const status = await session.rows(
     `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'
-      or variable_name = 'Com_create_table'`,
+      or variable_name in (${DEFINITION_COUNTERS.map(literal)})`,
     Variable,
   );
   const statusOf = (name: string) =>
@@ -295,6 +316,13 @@ export async function replicationOf(session: SqlSession, dialect: Dialect): Prom
       .join(),
     tableChanges:
       status.find(({ Variable_name }) => Variable_name === 'Com_create_table')?.Value ?? '',
+    definitionChanges: [
+      ...status
+        .filter(({ Variable_name }) => DEFINITION_COUNTERS.includes(Variable_name))
+        .map(({ Value }) => Value),
+      ...all.filter(mayChangeTables).map(({ id }) => id),
+    ].join(),
+    clientIds: all.filter((one) => isClient(one) && one.user !== 'koi').map(({ id }) => id),
   };
 }
 

@@ -18,6 +18,7 @@ import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { processesNamed, processText } from '../../io/server-processes.ts';
 import type { Dialect } from './dialect.ts';
+import { RowSurvey } from './row-survey.ts';
 import { type Look, lookAt } from './server-look.ts';
 import { askPlaces, findProgram, type SqlPlaces, sqlPlacesIn } from './sql-places.ts';
 import { ERRORS, KeptSession, numberOf, SqlSession, type Statement } from './sql-session.ts';
@@ -35,6 +36,8 @@ type RunFile =
   | 'writable'
   /** The statements that the server executes when it starts. */
   | 'init.sql'
+  /** The `binlog_format` that koi has set, and with MIXED the last connection that may have begun with ROW. */
+  | 'log-format'
   /** The host that the standby shall follow, its address, and the master's epoch. */
   | 'source'
   /** The standby has every commit that it has confirmed. A power cut may take some, and takes this file. */
@@ -82,6 +85,11 @@ export class SqlInstance {
     () => this.openLocal(),
     (text) => this.agent.log(text),
   );
+  readonly rowSurvey = new RowSurvey({
+    open: () => this.openLocal(),
+    hasSetFormat: () => this.run.read('log-format') !== '',
+    wake: () => this.agent.wake(),
+  });
   assignment: Assignment;
   settings: SqlSettings;
   places: SqlPlaces;

@@ -2,19 +2,13 @@
 import {
   type Connection,
   connectionsOf,
-  isReplica,
+  isClient,
   isSystem,
   waitsForLock,
   waitsForStandby,
 } from '../server/server-look.ts';
 import type { SqlInstance } from '../server/sql-instance.ts';
 import type { SqlSession } from '../server/sql-session.ts';
-
-/** The other hosts' agents can only look. */
-function isClient(one: Connection): boolean {
-  const isOfServer = one.command === 'Daemon' || isSystem(one) || one.user === 'event_scheduler';
-  return !isOfServer && !isReplica(one) && (one.user !== 'koi' || one.host.startsWith('localhost'));
-}
 
 export async function clientsOf(instance: SqlInstance, session: SqlSession) {
   const own = [instance.steps.id, instance.looks.id];

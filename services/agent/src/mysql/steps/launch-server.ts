@@ -120,7 +120,8 @@ export async function launchServer(
   await server.beforeStart(options, task);
   await writeInitFile(instance);
   task.signal.throwIfAborted();
-  run.remove('received', 'writable');
+  run.remove('received', 'writable', 'log-format');
+  instance.rowSurvey.forget();
   run.write('unprepared');
   run.write('up');
   const output = openSync(places.log, 'a', 0o660);

@@ -1,0 +1,60 @@
+// Keeps the `binlog_format` of MariaDB's primary fit for its tables. A standby surveys them for its promotion.
+import { harmText, nextFormat, oldSessionsText } from '../core/mysql/log-format.ts';
+import { type Look, type Replication, replicationOf } from './server/server-look.ts';
+import type { SqlInstance } from './server/sql-instance.ts';
+import { formatNoteOf, logMixed, logRows } from './steps/set-log-format.ts';
+import type { Work } from './steps/sql-server.ts';
+
+export class FormatWatch {
+  readonly #instance: SqlInstance;
+  #last = { position: '', changes: '' };
+
+  constructor(instance: SqlInstance) {
+    this.#instance = instance;
+  }
+
+  get isNeeded(): boolean {
+    const { dialect, isReplica, rowSurvey } = this.#instance;
+    return dialect.name === 'MariaDB' && !isReplica && rowSurvey.isNeeded;
+  }
+
+  /** A standby's tables change only with its position, so an idle one is asked nothing. */
+  async refresh({ logged, applied }: Look, primary: Replication | undefined): Promise<void> {
+    if (!this.isNeeded) return;
+    const { looks, dialect, rowSurvey } = this.#instance;
+    const position = `${logged} ${applied}`;
+    if (primary !== undefined || position !== this.#last.position) {
+      const { definitionChanges } = primary ?? (await replicationOf(await looks.get(), dialect));
+      this.#last = { position, changes: definitionChanges };
+    }
+    rowSurvey.refresh(this.#last.changes, position);
+  }
+
+  /** Of a primary with this global format. */
+  dueWork(format: string | undefined): Work | undefined {
+    if (!this.isNeeded || format === undefined) return undefined;
+    const instance = this.#instance;
+    const { findings, failure } = instance.rowSurvey;
+    const next = nextFormat({ ...findings, format, own: formatNoteOf(instance).own });
+    if (next === undefined) return undefined;
+    if (next === 'ROW')
+      return (task) => {
+        task.say('sets binlog_format to ROW, so that standbys need no temporary tables');
+        return logRows(instance);
+      };
+    const unseen = `koi has not seen the present tables yet${failure ? ` (${failure})` : ''}`;
+    return (task) => {
+      task.say(`sets binlog_format to MIXED: ${findings.harm ? harmText(findings.harm) : unseen}`);
+      return logMixed(instance);
+    };
+  }
+
+  /** Of a primary: the warning about sessions that may still log rows of a table that suffers from it. */
+  warning({ clientIds }: Replication): string | undefined {
+    const { harm } = this.#instance.rowSurvey.findings;
+    if (!this.isNeeded || harm === undefined) return undefined;
+    const { lastWithRows } = formatNoteOf(this.#instance);
+    const old = clientIds.filter((id) => id <= lastWithRows);
+    return old.length === 0 ? undefined : oldSessionsText(harm, old);
+  }
+}
