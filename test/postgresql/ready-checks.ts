@@ -277,7 +277,10 @@ test('a standby that keeps ending says why', async (t) => {
   const before = readFileSync(rules, 'utf8');
   trial.run(b, 'stop');
   trial.files.write(rules, `${before}hots all all all trust\n`);
-  t.regex(await trial.untilCheck(b, 'stays-up', 'failed'), /could not load .*pg_hba\.conf/);
+  t.regex(
+    await trial.untilCheck(b, 'stays-up', 'failed'),
+    /could not load .*pg_hba\.conf.* If its data are damaged/,
+  );
   trial.files.write(rules, before);
   await trial.until(
     'the check is gone',

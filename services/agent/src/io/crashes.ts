@@ -9,6 +9,10 @@ const recoveredAfter: Duration = 5_000;
 /** The time between two starts of a server that keeps ending. */
 const backOff: Duration = 2_000;
 
+/** koi replaces no data for a cause that it does not know (A7). */
+const REMEDY =
+  'If its data are damaged and another host is the primary: stop this host, move all files of its data directory away, and start it';
+
 export class Crashes {
   #count = 0;
   #cause = '';
@@ -38,7 +42,7 @@ export class Crashes {
         name: 'stays-up',
         result: 'failed',
         triedAt: now(),
-        text: `the server ends again and again: ${this.#cause}`,
+        text: `the server ends again and again: ${this.#cause}. ${REMEDY}`,
       },
     ];
   }
