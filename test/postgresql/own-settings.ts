@@ -47,6 +47,18 @@ test('a standby whose replay is paused confirms nothing and is not ready', async
   await trial.untilStatus(b, 91);
 });
 
+test('the only standby takes over although its replay was paused a moment before', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  trial.kill(c);
+  await trial.untilInStep(a, b);
+  trial.sql(b, 'select pg_wal_replay_pause()');
+  trial.write(a, '1');
+  trial.kill(a);
+  trial.mustPromote(b);
+  t.regex(trial.said(b), /resumes the replay that somebody has paused/);
+  t.is(trial.rows(b), '1');
+});
+
 test('a standby follows nobody on its own, even if its configuration names a primary', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   // Patroni writes it there.

@@ -134,6 +134,7 @@ export class Postgres implements Database {
       case 'promote':
         return await promoteServer(instance, step.history, task);
       case 'unblock-replay':
+        if (step.endsPause) await instance.local.run('select pg_wal_replay_resume()');
         return await endBlockingQueries(instance, task);
       case 'chore':
         await observer.chores.get(step.name)?.(task);

@@ -53,8 +53,11 @@ export type Step =
   | { readonly kind: 'make-first' }
   /** Begins the promotion, to this history or a later one. It checks the lease immediately before. */
   | { readonly kind: 'promote'; readonly history: number | undefined }
-  /** Ends the queries for which the replay waits. Meanwhile it neither changes its source nor promotes the server. */
-  | { readonly kind: 'unblock-replay' }
+  /**
+   * Ends the queries for which the replay waits. Meanwhile it neither changes its source nor promotes the server.
+   * `endsPause`: it also resumes a replay that somebody has paused.
+   */
+  | { readonly kind: 'unblock-replay'; readonly endsPause?: true }
   | { readonly kind: 'chore'; readonly name: string }
   /** Copies the server's last errors to koi's log, and forgets that koi has started it if it has ended. */
   | { readonly kind: 'tell-errors' };

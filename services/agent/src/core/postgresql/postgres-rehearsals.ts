@@ -76,6 +76,7 @@ export const POSTGRES_REHEARSALS: Rehearsals = {
       what: 'ends the transactions of clients, by a statement or a signal',
       cover: { unrehearsed: 'it would end the reports that a standby is there for' },
     },
+    { what: 'resumes a paused replay', cover: { unrehearsed: 'the pause is wanted until then' } },
   ],
   mark: [
     {

@@ -210,6 +210,18 @@ export const STANDBY_RULES: readonly Rule<Standby>[] = [
     },
   },
   {
+    // T2. If a third host is in sync, it can fetch these commits and take over, so the pause stays.
+    name: 'end-a-pause-that-stops-the-takeover',
+    move: (situation) => {
+      const { assignment, server, inSync } = situation;
+      const isNeeded = inSync.members.length === 2 && inSync.members.includes(assignment.host);
+      if (!assignment.isSealing || !server.isPaused || !isNeeded) return undefined;
+      if (isReadReplica(assignment) || server.lackingSetting !== undefined) return undefined;
+      const why = 'resumes the replay that somebody has paused: no other host can take over';
+      return once(situation, { kind: 'unblock-replay', endsPause: true }, why);
+    },
+  },
+  {
     name: 'seal',
     move: (situation) => {
       return situation.assignment.isSealing && !situation.server.isSealed

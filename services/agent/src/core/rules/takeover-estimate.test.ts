@@ -3,7 +3,7 @@ import test from 'ava';
 import type { Reports } from '../facts/move.ts';
 import type { Snapshot, Standby } from '../facts/snapshot.ts';
 import { MYSQL_TRAITS } from '../facts/traits.ts';
-import { AT, ends, moveAfter, ON_B, sealed, standby, step } from '../snapshots.fixture.ts';
+import { AT, ends, inSync, moveAfter, ON_B, sealed, standby, step } from '../snapshots.fixture.ts';
 
 const MB = 1_000_000n;
 const SEALING = { ...ON_B, isSealing: true, master: undefined };
@@ -94,6 +94,14 @@ test('a PostgreSQL far behind only warns, since another standby can fetch its WA
   const status = statusAfter(replaying(0n, 1_000n * MB));
   t.is(status.ending, 'live');
   t.regex(checkOf(status), /^warning: it needs about 20 s /);
+});
+
+test('a pause ends only if no other standby can take over', (t) => {
+  const paused = sealed({ isPaused: true });
+  const withHosts = (hosts: string) => moveAfter(paused, { ...SEALING, ...inSync(hosts) });
+  t.like(withHosts('ab'), step({ kind: 'unblock-replay', endsPause: true }));
+  t.like(withHosts('abc'), ends('live'));
+  t.notDeepEqual(withHosts('ac'), withHosts('ab'));
 });
 
 test('a sealed standby that is far behind ends the queries that hold it up', (t) => {
