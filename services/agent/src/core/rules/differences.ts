@@ -1,5 +1,6 @@
 // T5: how a standby differs from its primary, as two checks. Each database finds its own differences.
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { CLIENT_CHECKS } from '@koi/lib/protocol/report';
 import type { Check } from '../facts/snapshot.ts';
 
 export interface Difference {
@@ -32,7 +33,7 @@ export interface Intentions {
   readonly isReadReplica: boolean;
 }
 
-export const SERVES_CLIENTS = 'serves-same-clients';
+export const SERVES_CLIENTS = CLIENT_CHECKS.sameClients;
 export const SAME_SETTINGS = 'same-settings';
 
 /** With this word in the setting `differs`, a missing comparison is only a warning. */

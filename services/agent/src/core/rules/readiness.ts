@@ -1,6 +1,7 @@
 // READY is a list of checks that have passed lately (A4). These are the ones that every database has. Each says what
 // is wrong and what helps.
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { CLIENT_CHECKS, UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
 import {
   isChangedByHand,
   isMaster,
@@ -53,12 +54,12 @@ export function resultOf(
   now: Instant,
   explain: (why: string) => string,
 ): Result {
-  if (probe === undefined) return { triedAt: now, failure: 'has not been tried yet' };
+  if (probe === undefined) return { triedAt: now, failure: `${UNTRIED_CHECK_TEXT} yet` };
   const { triedAt, failure } = probe;
   if (failure !== undefined) return { triedAt, failure: explain(failure.why) };
   return {
     triedAt,
-    failure: now - triedAt > probeAgeMax ? 'has not been tried lately' : undefined,
+    failure: now - triedAt > probeAgeMax ? `${UNTRIED_CHECK_TEXT} lately` : undefined,
   };
 }
 
@@ -118,7 +119,7 @@ export const CHECKS: readonly CheckRule[] = [
     },
   },
   {
-    name: 'disk-takes-writes',
+    name: CLIENT_CHECKS.disk,
     result: ({ server, probes, data, now }) => {
       if (server.kind === 'stopped') return undefined;
       return resultOf(

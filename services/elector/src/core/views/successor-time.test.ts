@@ -123,7 +123,7 @@ test('READY with a warning: with `strict`, a takeover leaves two hosts no standb
     ).view;
   t.deepEqual(viewWith(['r', 's']).blocked, []);
   t.regex(
-    viewWith(['r', 's']).warnings.join(),
+    viewWith(['r', 's']).warnings?.join() ?? '',
     /only r and s are in sync: if one fails, commits wait/,
   );
   t.deepEqual(viewWith(['r', 's', 'u']).warnings, []);
