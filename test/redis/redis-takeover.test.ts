@@ -1,5 +1,5 @@
 // Tests that a replica which koi calls ready serves the master's clients, and that only data can stop a takeover.
-import { network, test } from './networked-test.ts';
+import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
 
@@ -78,4 +78,18 @@ test('a demotion disconnects subscribers, also without the agent', async (t) => 
     t.is(infoOf(network, 'a', 'role'), 'slave');
     t.is(subscribers(), '', reason);
   }
+});
+
+test('T5: an address that a replica could not bind is named', async (t) => {
+  const trial = new RedisTrial(t);
+  const address = ['192.0.2.99/32', 'dev', 'lo'];
+  network.run('a', 'ip', 'address', 'add', ...address);
+  t.teardown(() => void network.run('a', 'ip', 'address', 'del', ...address));
+  for (const host of hosts)
+    trial.files.configure(host, `bind ${network.addressOf(host)} -192.0.2.99`);
+  await trial.beginBoth();
+  t.regex(
+    await trial.untilCheck('b', SERVES, 'failed'),
+    /^bind has 192\.0\.2\.99 here and on a, but /,
+  );
 });

@@ -3,10 +3,15 @@ import { resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import * as v from 'valibot';
-import { type RedisProfile, redisDifferences } from '../core/redis/redis-differences.ts';
+import {
+  addressesIn,
+  type RedisProfile,
+  redisDifferences,
+} from '../core/redis/redis-differences.ts';
 import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
 import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
+import { unboundAmong } from '../io/listening-addresses.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import { type RedisConnection, ServerError, unlessRefused } from './redis-connection.ts';
@@ -156,6 +161,11 @@ export class RedisComparison {
       master,
       user,
       expiredFile: await expiredFileOf(here),
+      unbound: await unboundAmong(
+        addressesIn(here.config?.get('bind')),
+        settings.port,
+        assignment.members,
+      ),
     });
     this.#last = { here, master, differences, madeAt };
   }

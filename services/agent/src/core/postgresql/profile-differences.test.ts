@@ -28,6 +28,7 @@ const PLAIN: Profile = {
   sorters: '2.36 153',
   databases: [],
   unusableLocales: [],
+  unboundAddresses: [],
 };
 
 function pairOf(primary: Changes, here: Changes): Pair {
@@ -306,4 +307,27 @@ test("T5: a standby's certificate must suit the primary's clients", (t) => {
     found({ ...byCertificate, clientAuthorities }, byCertificate),
     /^fails ssl_ca_file: .*CN=clients/,
   );
+});
+
+test('T5: a standby that could not bind an address of the primary fails', (t) => {
+  const listening = (value: string, ...unboundAddresses: readonly string[]): Changes => ({
+    settings: [
+      {
+        name: 'listen_addresses',
+        value,
+        filed: value,
+        isSet: true,
+        isPending: false,
+        isText: true,
+      },
+    ],
+    unboundAddresses,
+  });
+  const lacking = listening('localhost, 192.0.2.9', '192.0.2.9');
+  t.regex(
+    found(listening('localhost, 192.0.2.9'), lacking),
+    /^fails .* 192\.0\.2\.9 .*ip_nonlocal_bind/,
+  );
+  t.is(found(lacking, lacking), '');
+  t.is(found(listening('localhost, 192.0.2.8'), lacking), '');
 });

@@ -4,7 +4,7 @@ import { accessDifferences } from './access-differences.ts';
 import { certificateDifferences } from './certificate-differences.ts';
 import { installedDifferences, type Usage } from './installed-differences.ts';
 import type { Pair } from './server-profile.ts';
-import { settingDifferences } from './setting-differences.ts';
+import { addressDifferences, settingDifferences } from './setting-differences.ts';
 
 /** A check shows the first one in full. So a missing package comes before the setting that would load it. */
 export function profileDifferences(pair: Pair, usages: readonly Usage[]): readonly Difference[] {
@@ -14,6 +14,7 @@ export function profileDifferences(pair: Pair, usages: readonly Usage[]): readon
     ...accessDifferences(pair),
     ...installedDifferences(pair, usages),
     ...settingDifferences(pair),
+    ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
 }

@@ -84,6 +84,8 @@ export interface Profile {
   readonly databases: readonly ProfileDatabase[];
   /** The locales of databases that the server has failed to load. */
   readonly unusableLocales: readonly string[];
+  /** Those in listen_addresses that the server has skipped, except the hosts' own. */
+  readonly unboundAddresses: readonly string[];
 }
 
 export interface Side extends Profile {

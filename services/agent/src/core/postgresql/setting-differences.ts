@@ -1,5 +1,5 @@
 // How a standby's settings differ from those of the primary (T5).
-import { bothValues, type Difference, reachOf } from '../rules/differences.ts';
+import { bothValues, type Difference, reachOf, unboundAddress } from '../rules/differences.ts';
 import { isOn } from './configuration-facts.ts';
 import { libraryName, type Pair, type ProfileSetting } from './server-profile.ts';
 import { MIRRORED } from './server-settings.ts';
@@ -36,7 +36,7 @@ const LIMITS: readonly string[] = [
   'max_pred_locks_per_transaction',
 ];
 
-function listIn(value: string): readonly string[] {
+export function listIn(value: string): readonly string[] {
   return value.split(',').map(libraryName).filter(Boolean);
 }
 
@@ -113,4 +113,13 @@ export function settingDifferences({ here, primary }: Pair): readonly Difference
     const unset = { name, value: '', filed: '', isSet: false, isPending: false, isText: true };
     return differenceIn(one ?? unset, other ?? unset, primary.host.name) ?? [];
   });
+}
+
+/** PostgreSQL only logs an address that its host lacks, such as a virtual one, and never tries it again. */
+export function addressDifferences({ here, primary }: Pair): readonly Difference[] {
+  const name = 'listen_addresses';
+  const wanted = listIn(primary.settings.find((one) => one.name === name)?.value ?? '');
+  return here.unboundAddresses
+    .filter((address) => wanted.includes(address) && !primary.unboundAddresses.includes(address))
+    .map((address) => unboundAddress(name, address, primary.host.name));
 }

@@ -1,5 +1,11 @@
 // How a replica differs from its master in what clients depend on (T5).
-import { bothValues, type Difference, reachOf, shortened } from '../rules/differences.ts';
+import {
+  bothValues,
+  type Difference,
+  reachOf,
+  shortened,
+  unboundAddress,
+} from '../rules/differences.ts';
 import { userDifferences } from './user-differences.ts';
 
 /** What a running server reports. A part is undefined if the server refuses its command, or lacks it. */
@@ -22,6 +28,8 @@ export interface RedisPair {
   readonly user: string;
   /** This host's certificate for clients, if it has expired. */
   readonly expiredFile: string | undefined;
+  /** The optional addresses in its bind that this server has skipped, except the hosts' own. */
+  readonly unbound?: readonly string[];
 }
 
 /** These belong to one host or to its role, or koi decides them. Names with `slave` repeat those with `replica`. */
@@ -40,8 +48,12 @@ const PUBLIC_NAMES = /^[^.]*$/;
 const LIMITS = ['maxclients', 'databases', 'proto-max-bulk-len', 'client-query-buffer-limit'];
 
 /** Without a value, Redis 6.2 listens everywhere. A hyphen makes an address optional. */
+export function addressesIn(bind = ''): readonly string[] {
+  return (bind || '*').split(' ').map((address) => address.replace(/^-/, ''));
+}
+
 function reachOfBind(bind: string): number {
-  return reachOf((bind || '*').split(' ').map((address) => address.replace(/^-/, '')));
+  return reachOf(addressesIn(bind));
 }
 
 function turnsAway(name: string, own: string, wanted: string, { here }: RedisPair): boolean {
@@ -125,6 +137,13 @@ function commandDifferences({ here, master }: RedisPair): readonly Difference[] 
     }));
 }
 
+function addressDifferences({ unbound = [], master }: RedisPair): readonly Difference[] {
+  const wanted = addressesIn(master.config?.get('bind'));
+  return unbound
+    .filter((address) => wanted.includes(address))
+    .map((address) => unboundAddress('bind', address, master.host));
+}
+
 function certificateDifferences({ expiredFile, master }: RedisPair): readonly Difference[] {
   if (expiredFile === undefined || (master.config?.get('tls-port') ?? '0') === '0') return [];
   const text = `the certificate ${expiredFile} has expired`;
@@ -140,6 +159,7 @@ export function redisDifferences(pair: RedisPair): readonly Difference[] {
     // A module that is missing explains its commands.
     ...(modules.some((one) => one.turnsAway) ? [] : commandDifferences(pair)),
     ...settingDifferences(pair),
+    ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
 }

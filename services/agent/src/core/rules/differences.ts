@@ -70,6 +70,17 @@ export function reachOf(addresses: readonly string[]): number {
   return addresses.filter((one) => !/^(localhost|127\..*|::1|)$/.test(one)).length;
 }
 
+/** `name`: the setting in which both servers have the address. */
+export function unboundAddress(name: string, address: string, primary: string): Difference {
+  const sysctl = `net.${address.includes(':') ? 'ipv6' : 'ipv4'}.ip_nonlocal_bind`;
+  return {
+    name,
+    turnsAway: true,
+    text: `${name} has ${address} here and on ${primary}, but this server could not bind it at its start`,
+    remedy: `Listen on *, or set the sysctl ${sysctl} to 1 here, and restart the server`,
+  };
+}
+
 /** Digits are compared as numbers, so 1.9 is older than 1.10. */
 export function isOlder(version: string, than: string): boolean {
   const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, '0'));

@@ -7,8 +7,9 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { isOn } from '../../core/postgresql/configuration-facts.ts';
 import { libraryName, type Profile, ruleFileAfter } from '../../core/postgresql/server-profile.ts';
-import { isComparedSetting } from '../../core/postgresql/setting-differences.ts';
+import { isComparedSetting, listIn } from '../../core/postgresql/setting-differences.ts';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
+import { unboundAmong } from '../../io/listening-addresses.ts';
 import { now } from '../../io/waiting.ts';
 import { unusableAmong, withShortSession } from './database-usage.ts';
 import { listLocales } from './host-locales.ts';
@@ -129,6 +130,11 @@ export class OwnProfile {
       mappings: ruleFileAfter(before?.profile.mappings, mappings, hasReloaded),
       libraries: libraries.map(libraryName),
       locales,
+      unboundAddresses: await unboundAmong(
+        listIn(valueFor('listen_addresses') ?? ''),
+        Number(valueFor('port')),
+        instance.assignment.members,
+      ),
     };
     return { loadedAt, profile };
   }

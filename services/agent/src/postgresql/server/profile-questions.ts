@@ -168,6 +168,7 @@ const Published = v.pipe(
       sorters: v.string(),
       databases: Databases,
       unusableLocales: Texts,
+      unboundAddresses: Texts,
     }),
   }),
 );
