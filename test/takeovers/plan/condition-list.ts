@@ -12,6 +12,8 @@ export interface Condition {
   readonly noticedWithin?: Duration;
   /** Whether it stops clients even without any failure. */
   readonly stopsClients?: true;
+  /** Whether the standby lacks confirmed writes meanwhile, which only Redis allows. */
+  readonly withholdsWrites?: true;
 }
 
 /** The agent looks each second, needs two looks for some checks, and then tells the leader. */
@@ -94,7 +96,12 @@ export const REDIS_CONDITIONS = {
   'other-slowlog': { on: 'either', words: /slowlog/ },
   'no-account': { ...COMPARED, words: /ACL|shop/ },
   'low-memory-limit': { ...COMPARED, words: /maxmemory/ },
-  'paused-writes': { on: 'standby', words: /pause|behind|backlog|replay/i },
+  'paused-writes': {
+    on: 'standby',
+    words: /pause|behind|backlog|replay/i,
+    noticedWithin: 6_000,
+    withholdsWrites: true,
+  },
   ...DISKS,
 } as const satisfies Record<string, Condition>;
 

@@ -55,6 +55,10 @@ const DECLINED = {
   writes: steady('a', -500, 5_000),
 };
 const redis = (failure: FailureName) => ({ database: 'redis', failure }) as const;
+const PAUSED: Partial<Combination> = {
+  ...redis('primary-killed'),
+  conditions: [{ name: 'paused-writes', place: 'standby' }],
+};
 const SWITCHOVER = { failure: 'switchover' } as const;
 
 const STORIES: readonly [string, Partial<Combination>, Partial<Observation>, FaultKind?][] = [
@@ -143,6 +147,17 @@ const STORIES: readonly [string, Partial<Combination>, Partial<Observation>, Fau
   ],
   ['the last write of Redis', redis('primary-killed'), { lost: [write('a', -10)] }],
   ['an older write of Redis', redis('primary-killed'), { lost: [write('a', -1_001)] }, 'lost-rows'],
+  [
+    'a write behind a pause of Redis under READY',
+    PAUSED,
+    { lost: [write('a', -3_000)] },
+    'lost-rows',
+  ],
+  [
+    'a write behind a pause of Redis that koi has named',
+    PAUSED,
+    { lost: [write('a', -3_000)], claim: { isReady: false, time: undefined, reasons: ['paused'] } },
+  ],
   ['a write of Redis within its lease', redis('primary-cut-off'), { lost: [write('a', 1_500)] }],
   [
     'a write of Redis after its lease',

@@ -182,11 +182,16 @@ function judgeLoss(combination: Combination, seen: Observation): readonly Fault[
   return fault('lost-rows', text);
 }
 
-function mayBeLost({ database, failure }: Combination, seen: Observation, write: Write): boolean {
+function mayBeLost(combination: Combination, seen: Observation, write: Write): boolean {
+  const { database, failure } = combination;
   if (database !== 'redis' || failure === 'switchover' || failure.startsWith('standby')) {
     return false;
   }
   const end = seen.failedAt + (failure === 'primary-cut-off' ? REDIS_LEASE : 0);
-  const isLast = write.confirmedAt >= seen.failedAt - REDIS_UNSENT && write.begunAt <= end;
-  return write.host === seen.primary && isLast;
+  const wasWarned = conditionsOf(combination).some(
+    ({ withholdsWrites, words }) =>
+      withholdsWrites && seen.claim.reasons.some((reason) => words.test(reason)),
+  );
+  const isLast = wasWarned || write.confirmedAt >= seen.failedAt - REDIS_UNSENT;
+  return write.host === seen.primary && isLast && write.begunAt <= end;
 }

@@ -21,8 +21,8 @@ interface RedisCheck {
   ) => { readonly triedAt?: Instant; readonly failure: string | undefined } | undefined;
 }
 
-/** A large transaction may need a moment to arrive. */
-const stuckMax: Duration = 5_000;
+/** A large transaction may need a moment to arrive. Redis drops what it has not applied when its master ends. */
+const stuckMax: Duration = 1_900;
 
 const CHECKS: readonly RedisCheck[] = [
   { name: 'answers', result: () => ({ failure: undefined }) },

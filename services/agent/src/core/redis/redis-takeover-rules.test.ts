@@ -180,7 +180,7 @@ test('Redis, T4: clients do not wait for a replica that was slow in the preparat
 
 test('Redis, T4: a paused replica fails a check, and its backlog has a time', (t) => {
   const server = { ...REPLICA, unapplied: 40_000_000n };
-  const known = { stuck: { value: server.offset, since: -5_000 } };
+  const known = { stuck: { value: server.offset, since: -2_000 } };
   const { checks, takeover } = play({ seen: { server }, known, ending: 'standby' }).reports ?? {};
   t.like(
     checks?.filter(({ result }) => result !== 'passed'),
