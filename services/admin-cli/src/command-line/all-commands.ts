@@ -137,7 +137,7 @@ function addChanges(program: AdminCommand): void {
     .command('promote')
     .description('make a runner master, or say why it cannot be')
     .argument('[runner]', 'the runner (default with --accept-loss: the one with the most data)')
-    .option('--force', 'even if it has failed lately, or the switchover would be slow')
+    .option('--force', 'even if it has failed lately, fails a check, or would be slow')
     .option('--accept-loss', 'even if it lacks data, which are then lost')
     .option('--yes', 'do not ask before a loss')
     .option(...GROUP)

@@ -39,7 +39,8 @@ const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   EPOCH_UNKNOWN: '`koi-admin events` lists the epochs on record',
   RUNNER_NOT_ELECTABLE: '`koi-admin why` shows the state of each runner',
   RESTART_REFUSED: '`koi-admin why` shows the state of each runner',
-  RUNNER_HELD: '`--force` overrides a recent failure and slowness, but no other reason',
+  RUNNER_HELD:
+    '`--force` overrides a recent failure, slowness and failed checks, but no other reason',
   LOSS_UNDECIDED: `nothing was changed: try again in a moment. ${NAME_A_HOST}`,
   LOSS_REFUSED: '`koi-admin why` shows the state of each runner',
   MAINTENANCE: '`koi-admin maintenance off` ends it',

@@ -11,7 +11,8 @@ const backOff: Duration = 2_000;
 
 /** koi replaces no data for a cause that it does not know (A7). */
 const REMEDY =
-  'If its data are damaged and another host is the primary: stop this host, move all files of its data directory away, and start it';
+  'If its data are damaged and another host is the primary: ' +
+  'stop this host, move all files of its data directory away, and start it';
 
 export class Crashes {
   #count = 0;
