@@ -4,7 +4,7 @@ import { isFull } from '@koi/lib/base/full-file-system';
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe, Probes } from '../core/facts/snapshot.ts';
 import { probeDisks } from '../io/disk-probe.ts';
-import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { type Look, lookAt } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
 
@@ -16,12 +16,19 @@ const ROOM_MIN = 2 ** 20;
 
 async function checkRoom(directories: readonly string[]): Promise<void> {
   for (const directory of directories)
-    if (await isFull(directory, ROOM_MIN)) throw new Error(`${directory} is full`);
+    if (await isFull(directory, ROOM_MIN)) throw new Refusal(`${directory} is full`);
 }
 
 /** A promotion writes to both. */
 function directoriesOf({ data, places }: SqlInstance): readonly string[] {
   return places.binaryLog.includes('/') ? [data, dirname(resolve(data, places.binaryLog))] : [data];
+}
+
+/** A server that has met a full disk waits for a minute. The few bytes that it has left would pass a write. */
+async function probeData(instance: SqlInstance): Promise<void> {
+  const directories = directoriesOf(instance);
+  await probeDisks(directories, 'koi.probe');
+  await checkRoom(directories);
 }
 
 export class SqlProbes {
@@ -35,7 +42,7 @@ export class SqlProbes {
   constructor(instance: SqlInstance) {
     const wake = () => instance.agent.wake();
     this.#instance = instance;
-    this.#disk = new RepeatedProbe(() => probeDisks(directoriesOf(instance), 'koi.probe'), wake);
+    this.#disk = new RepeatedProbe(() => probeData(instance), wake);
     this.#client = new RepeatedProbe(async () => (await instance.openLocal()).close(), wake);
     this.#room = new RepeatedProbe(() => checkRoom(this.#temporary), wake);
   }
