@@ -35,7 +35,7 @@ import {
   variablesOf,
 } from './server/server-look.ts';
 import type { SqlInstance } from './server/sql-instance.ts';
-import { isAnswer } from './server/sql-session.ts';
+import { isAnswer, type SqlSession } from './server/sql-session.ts';
 import { SqlProbes } from './sql-probes.ts';
 import { type PrimaryFacts, SqlUpkeep } from './sql-upkeep.ts';
 import { StandbyWatch } from './standby-watch.ts';
@@ -71,6 +71,7 @@ export class SqlObserver {
   readonly upkeep: SqlUpkeep;
   /** The accounts of confirmers, as last read. */
   #confirming: readonly string[] = [];
+  #accountsFault: PrimaryFacts['accountsFault'];
   /** How much the standby had received at the last look. */
   #received = 0n;
   #filtering: Filtering = { kind: 'unknown' };
@@ -265,17 +266,14 @@ export class SqlObserver {
     if (replication === undefined) return { server: { ...server, followers }, look };
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variablesOf(session, [name])).get(name) === '1';
-    // The restore of a dump locks their table for a moment. The accounts themselves stay as they are meanwhile.
-    this.#confirming = await accountsOf(session, CONFIRMER_ACCOUNTS).then(
-      (accounts) => accounts.map(({ user }) => user),
-      () => this.#confirming,
-    );
+    await this.#readConfirming(session);
     await this.#tend(look, {
       ...replication,
       followers,
       running,
       deadEnds: this.#standbys.deadEnds,
       lapsing: this.#standbys.lapsing,
+      accountsFault: this.#accountsFault,
     });
     return {
       server: {
@@ -285,6 +283,21 @@ export class SqlObserver {
       },
       look,
     };
+  }
+
+  /**
+   * The restore of a dump locks their table. The accounts themselves stay as they are meanwhile, and commits may be
+   * waiting for this look.
+   */
+  async #readConfirming(session: SqlSession): Promise<void> {
+    try {
+      const { impatient } = this.#instance.dialect;
+      const accounts = await accountsOf(session, CONFIRMER_ACCOUNTS, impatient);
+      this.#confirming = accounts.map(({ user }) => user);
+      this.#accountsFault = undefined;
+    } catch (error) {
+      this.#accountsFault = { since: this.#accountsFault?.since ?? now(), why: messageOf(error) };
+    }
   }
 
   async #standbyOf(look: Look, isTended: boolean): Promise<Seen> {

@@ -1,6 +1,6 @@
 // Compares a server that answers with what koi's promises need (A3): which corrections are due, and which checks fail.
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Check, Follower } from '../core/facts/snapshot.ts';
 import { hasLasted, type Lapse, nextLapse } from '../core/mysql/confirmation-lapse.ts';
 import { planEvents } from '../core/mysql/event-plan.ts';
@@ -46,6 +46,9 @@ import { TableWatch } from './table-watch.ts';
 /** Accounts and events are read less often. */
 const detailsEvery: Duration = 4_500;
 
+/** A GRANT locks the accounts for a moment. */
+const briefLockMax: Duration = 2_000;
+
 /** Longer than the primary keeps such a standby from joining again. */
 const refusalKeptFor: Duration = 60_000;
 
@@ -60,6 +63,8 @@ export interface PrimaryFacts extends Replication {
   readonly deadEnds: readonly string[];
   /** The hosts that follow it without the account with which they should confirm commits. */
   readonly lapsing: readonly string[];
+  /** Why this look could not read the accounts at once. */
+  readonly accountsFault: { readonly since: Instant; readonly why: string } | undefined;
 }
 
 export class SqlUpkeep {
@@ -215,7 +220,10 @@ export class SqlUpkeep {
   ): Promise<ReadonlyMap<string, Work>> {
     const { instance } = this.#server;
     const connections = primary?.connections ?? [];
-    if (now() - this.#details.at < detailsEvery && of === this.#details.of)
+    // T6: a lock that is known is not waited for.
+    const fault = primary?.accountsFault;
+    if (fault !== undefined && now() - fault.since >= briefLockMax) this.#trouble = fault.why;
+    if (fault !== undefined || (now() - this.#details.at < detailsEvery && of === this.#details.of))
       return await this.#server.dueChores(connections, false);
     this.#details = { ...this.#details, at: now(), of, areAccountsSound: true };
     try {

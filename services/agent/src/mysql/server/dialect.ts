@@ -30,6 +30,8 @@ export interface Dialect {
   readonly peerRights: string;
   /** Has the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
+  /** Makes a SELECT fail within a moment if a table is locked. */
+  impatient(query: string): string;
   /** Creates an account, or gives it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
@@ -72,6 +74,7 @@ export const MARIADB: Dialect = {
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   accountTable: 'mysql.global_priv',
+  impatient: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [
     settingPassword(
       name,
@@ -100,6 +103,8 @@ export const MYSQL: Dialect = {
   unlogged: ['set sql_log_bin = 0'],
   peerRights: 'replication slave, replication client, process, backup_admin',
   accountTable: 'mysql.user',
+  // Its shortest lock_wait_timeout is a second.
+  impatient: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),
   account: (name, password, rights) => {
     const account = `${name} identified with caching_sha2_password as ${literal(sha2Hash(password))}`;
     const lasting = 'password expire never password history 0 password reuse interval 0 day';

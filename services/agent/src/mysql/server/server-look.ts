@@ -339,8 +339,12 @@ const Account = v.object({ user: Text, host: Text, secret: Text });
 export type Account = v.InferOutput<typeof Account>;
 
 /** As they are on disk. A restored dump changes that, and the server notices it only at its next start. */
-export function accountsOf(session: SqlSession, condition: string): Promise<readonly Account[]> {
+export function accountsOf(
+  session: SqlSession,
+  condition: string,
+  form = (query: string) => query,
+): Promise<readonly Account[]> {
   const query = `select user \`user\`, host \`host\`, hex(authentication_string) secret from mysql.user
     where ${condition} order by 1, 2`;
-  return session.rows(query, Account);
+  return session.rows(form(query), Account);
 }
