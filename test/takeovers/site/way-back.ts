@@ -6,8 +6,8 @@ import { commandsIn, complaintsOf } from './koi-claims.ts';
 import type { TakeoverSite } from './takeover-site.ts';
 import { waitFor } from './wait-for.ts';
 
-/** Long enough for a copy of the data, and for MariaDB, which tries a full disk again only after a minute. */
-const aloneMax: Duration = 90_000;
+/** MySQL tries a full disk again only after a minute. It may then wait as long for the rest of a transaction. */
+const aloneMax: Duration = 150_000;
 
 /** A failure shows in koi's view within this time. So a view that is healthy for as long is up to date. */
 const steadyFor: Duration = 1_000;
