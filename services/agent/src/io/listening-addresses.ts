@@ -38,16 +38,24 @@ function unlessMissing(error: unknown): string {
 }
 
 /** It leaves out names, loopback, wildcards and the hosts' own addresses: none of them moves with the master. */
+export function movableAmong(
+  addresses: readonly string[],
+  members: readonly Member[],
+): readonly string[] {
+  return addresses.filter((address) => {
+    const isSingle = isIP(address) !== 0 && address !== '::' && reachOf([address]) === 1;
+    return isSingle && !members.some((member) => member.address === address);
+  });
+}
+
 export async function unboundAmong(
   addresses: readonly string[],
   port: number,
   members: readonly Member[],
 ): Promise<readonly string[]> {
   const unbound: string[] = [];
-  for (const address of addresses) {
-    const isSingle = isIP(address) !== 0 && address !== '::' && reachOf([address]) === 1;
-    const mayMove = isSingle && !members.some((member) => member.address === address);
-    if (mayMove && !(await listensOn(address, port))) unbound.push(address);
+  for (const address of movableAmong(addresses, members)) {
+    if (!(await listensOn(address, port))) unbound.push(address);
   }
   return unbound;
 }

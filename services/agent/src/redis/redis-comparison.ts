@@ -11,7 +11,7 @@ import {
 import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
 import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
-import { unboundAmong } from '../io/listening-addresses.ts';
+import { movableAmong, unboundAmong } from '../io/listening-addresses.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import { type RedisConnection, ServerError, unlessRefused } from './redis-connection.ts';
@@ -156,16 +156,14 @@ export class RedisComparison {
       describe(own, assignment.host, this.#last?.here),
     );
     const user = settings.user || 'default';
+    const addresses = addressesIn(here.config?.get('bind'));
     const differences = redisDifferences({
       here,
       master,
       user,
       expiredFile: await expiredFileOf(here),
-      unbound: await unboundAmong(
-        addressesIn(here.config?.get('bind')),
-        settings.port,
-        assignment.members,
-      ),
+      movable: movableAmong(addresses, assignment.members),
+      unbound: await unboundAmong(addresses, settings.port, assignment.members),
     });
     this.#last = { here, master, differences, madeAt };
   }

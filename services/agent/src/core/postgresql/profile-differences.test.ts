@@ -330,4 +330,8 @@ test('T5: a standby that could not bind an address of the primary fails', (t) =>
   );
   t.is(found(lacking, lacking), '');
   t.is(found(listening('localhost, 192.0.2.8'), lacking), '');
+  const ofAll = '192.0.2.7, 192.0.2.8, 192.0.2.9';
+  const primary = listening(ofAll, '192.0.2.8');
+  t.is(found(primary, listening(ofAll, '192.0.2.7')), '', 'each binds its own');
+  t.regex(found(primary, listening(ofAll, '192.0.2.7', '192.0.2.9')), /^fails /);
 });

@@ -1,7 +1,7 @@
 // How a standby's settings differ from those of the primary (T5).
 import { bothValues, type Difference, reachOf, unboundAddress } from '../rules/differences.ts';
 import { isOn } from './configuration-facts.ts';
-import { libraryName, type Pair, type ProfileSetting } from './server-profile.ts';
+import { libraryName, type Pair, type ProfileSetting, type Side } from './server-profile.ts';
 import { MIRRORED } from './server-settings.ts';
 
 /** These belong to one host or to its role, or koi decides them. */
@@ -118,8 +118,13 @@ export function settingDifferences({ here, primary }: Pair): readonly Difference
 /** PostgreSQL only logs an address that its host lacks, such as a virtual one, and never tries it again. */
 export function addressDifferences({ here, primary }: Pair): readonly Difference[] {
   const name = 'listen_addresses';
-  const wanted = listIn(primary.settings.find((one) => one.name === name)?.value ?? '');
-  return here.unboundAddresses
-    .filter((address) => wanted.includes(address) && !primary.unboundAddresses.includes(address))
-    .map((address) => unboundAddress(name, address, primary.host.name));
+  const boundOnlyBy = (one: Side, other: Side) =>
+    listIn(one.settings.find((setting) => setting.name === name)?.value ?? '').filter(
+      (address) =>
+        other.unboundAddresses.includes(address) && !one.unboundAddresses.includes(address),
+    );
+  const lacking = boundOnlyBy(primary, here);
+  // One file for all hosts may name the address of each in a further network. Then each binds its own.
+  if (lacking.length <= boundOnlyBy(here, primary).length) return [];
+  return lacking.map((address) => unboundAddress(name, address, primary.host.name));
 }

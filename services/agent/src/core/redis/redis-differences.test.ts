@@ -116,3 +116,13 @@ test("T5: a Redis replica's expired certificate counts if the master has TLS", (
   t.regex(found(tls, tls, '/crt'), /^fails tls-cert-file: the certificate \/crt has expired$/);
   t.is(found({}, {}, '/crt'), '');
 });
+
+test('T5: an address that a Redis replica has skipped only warns if it has bound another of the same list', (t) => {
+  const movable = ['192.0.2.7', '192.0.2.8'];
+  const server = { ...PLAIN, ...config({ bind: '-192.0.2.7 -192.0.2.8' }), host: 'a' };
+  const pair = { master: server, here: server, user: 'default', expiredFile: undefined, movable };
+  const turnAway = (unbound: readonly string[]) =>
+    redisDifferences({ ...pair, unbound }).map(({ turnsAway }) => turnsAway);
+  t.deepEqual(turnAway(['192.0.2.7']), [false]);
+  t.deepEqual(turnAway(movable), [true, true]);
+});

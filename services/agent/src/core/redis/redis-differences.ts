@@ -28,7 +28,9 @@ export interface RedisPair {
   readonly user: string;
   /** This host's certificate for clients, if it has expired. */
   readonly expiredFile: string | undefined;
-  /** The optional addresses in its bind that this server has skipped, except the hosts' own. */
+  /** The numeric addresses in its bind, except loopback and the hosts' own. */
+  readonly movable?: readonly string[];
+  /** Those of them that this server has skipped. */
   readonly unbound?: readonly string[];
 }
 
@@ -137,11 +139,14 @@ function commandDifferences({ here, master }: RedisPair): readonly Difference[] 
     }));
 }
 
-function addressDifferences({ unbound = [], master }: RedisPair): readonly Difference[] {
+function addressDifferences(pair: RedisPair): readonly Difference[] {
+  const { movable = [], unbound = [], master } = pair;
   const wanted = addressesIn(master.config?.get('bind'));
+  // One file for all hosts may name the address of each in a further network. Redis does not tell which the master has.
+  const hasOwn = movable.some((address) => wanted.includes(address) && !unbound.includes(address));
   return unbound
     .filter((address) => wanted.includes(address))
-    .map((address) => unboundAddress('bind', address, master.host));
+    .map((address) => ({ ...unboundAddress('bind', address, master.host), turnsAway: !hasOwn }));
 }
 
 function certificateDifferences({ expiredFile, master }: RedisPair): readonly Difference[] {
