@@ -28,7 +28,10 @@ function directoriesOf({ data, places }: SqlInstance): readonly string[] {
 async function probeData(instance: SqlInstance): Promise<void> {
   const directories = directoriesOf(instance);
   await probeDisks(directories, 'koi.probe');
-  await checkRoom(directories);
+  // MySQL does not start without room for its socket's lock. After a power cut of all hosts, a standby needs it to.
+  const { dialect, places } = instance;
+  const forStart = dialect.name === 'MySQL' ? [dirname(resolve(instance.data, places.socket))] : [];
+  await checkRoom([...directories, ...forStart]);
 }
 
 export class SqlProbes {
