@@ -89,7 +89,7 @@ export function testTakeovers(kind: ServerKind): void {
     await untilFormat(trial, b, 'ROW');
     t.is(trial.sql(a, FORMAT), 'MIXED');
     const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
-      do sleep(29); insert into shop.deed select text from shop.work`;
+      do sleep(300); insert into shop.deed select text from shop.work`;
     trial.begin(t, b, job);
     await trial.untilAnswer(b, SLEEPERS, '1');
     await trial.untilHas(c, b);

@@ -73,7 +73,8 @@ export const SQL_CHECKS: readonly SqlCheck[] = [
     result: 'warning',
     failure: ({ hasTemporaryTables }) =>
       hasTemporaryTables
-        ? "a restart would lose the temporary tables that the primary's statements use: set binlog_format = ROW"
+        ? "a restart would lose the temporary tables that the primary's statements use. " +
+          "New sessions need binlog_format = ROW: the primary's log says why koi has not set that"
         : undefined,
   },
   { name: 'log-format-suits-tables', result: 'warning', failure: ({ oldSessions }) => oldSessions },
