@@ -120,6 +120,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     promise,
   },
   {
+    name: 'a service gets its first set before its value is stored',
+    rule: 'D2',
+    edits: [keeper('if (index < 0 && values.some(isOwn)', 'if (index < -1 && values.some(isOwn)')],
+    story: 'the-first-primary-ends-before-its-value-is-stored',
+    promise: { mustHold: 'the leader says READY at the end' },
+  },
+  {
     name: 'without a set, hosts with less than the most become members',
     rule: 'D6',
     edits: [sealed('compareServiceData(data, best) === 0', 'compareServiceData(data, best) <= 0')],

@@ -4,6 +4,7 @@
 // always know every confirmed commit.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica } from '@koi/lib/protocol/report';
 import { emptySet, nextNumber } from '../choice/sealed-data.ts';
@@ -37,7 +38,7 @@ export class InSyncKeeper {
     const holder = roster.get(draft.master);
     if (this.#isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
     if (!roster.heard(holder, now) || !mayHold(holder, committed)) return;
-    const { epoch, promoted, services } = holder.report;
+    const { epoch, promoted, services, values = [] } = holder.report;
     if (epoch !== draft.epoch || !promoted) return;
     // Before it has read its services directory, it has none.
     const isKept = ({ service }: InSyncSet) =>
@@ -46,6 +47,9 @@ export class InSyncKeeper {
     for (const { name, replication: told } of services) {
       if (told?.commits === undefined) continue;
       const index = inSync.findIndex(({ service }) => service === name);
+      // A service that finds no value starts anew, and would never seal. The master's next report stores it.
+      const isOwn = ({ service }: KeptValue) => service === name;
+      if (index < 0 && values.some(isOwn) && !draft.values.some(isOwn)) continue;
       // The master itself has every commit that it confirmed before there was a set.
       const set = inSync[index] ?? emptySet(name, [holder.name]);
       const next = this.#nextOf(set, told, draft, holder.heardAt);
