@@ -1,11 +1,9 @@
 // Tests settings that administrators, other tools and restored backups leave in a server's configuration: they break
 // no guarantee, and no standby counts as ready that could not take over.
-import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from './namespaced-test.ts';
-import { BIN } from './postgres-files.ts';
 import { settledTrial } from './shared-trial.ts';
 
 test('a standby ignores settings that a restored backup or a copy has left', async (t) => {
@@ -130,17 +128,17 @@ test('a working primary stays primary although koi gets no answer', async (t) =>
   const { trial, a, b, c } = await settledTrial(t);
   // Every new session in this database waits for this lock, but not a statement that was prepared before.
   const statement = 'begin; lock table pg_proc in access exclusive mode; select pg_sleep(60)';
-  const sockets = join(trial.files.folder, a, 'sockets');
-  const words = ['-u', 'postgres', '--', `${BIN}/psql`, '-Xqh', sockets, '-c', statement];
-  const holder = spawn('runuser', words, { cwd: '/', stdio: 'ignore' });
-  t.teardown(() => holder.kill());
+  const sockets = trial.fileOf(a, 'sockets');
+  const holder = trial.startClient(t, a, 'psql', '-Xqh', sockets, '-c', statement);
   await sleep(1000);
   const locked = trial.run(a, 'status');
   t.is(locked.code, 90, locked.said);
   t.regex(locked.said, /the server works, but does not answer koi/);
-  holder.kill();
+  // Only this signal makes psql cancel its statement. Otherwise the lock would outlast the test.
+  holder.kill('SIGINT');
   await trial.untilInStep(a, b, c);
   trial.write(a, '1');
+  for (const host of [b, c]) await trial.untilAnswers(host, 'select count(*) from deed', '1');
 });
 
 test('a standby that starts does not ask the archive, however long ago koi has configured it', async (t) => {
