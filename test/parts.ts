@@ -96,7 +96,7 @@ export const PARTS: readonly Part[] = [
     name: 'hosts',
     gate: 'change',
     lane: WAITING,
-    paths: ['test/hosts/!(attacks).test.ts', 'test/alone'],
+    paths: ['test/hosts/!(attacks|forecast-faults).test.ts', 'test/alone'],
     tests: 'faults of hosts, networks and clocks',
     needs: 'root, nftables, faketime and the git history',
   },
@@ -139,6 +139,14 @@ export const PARTS: readonly Part[] = [
     paths: ['test/postgresql/limits.test.ts'],
     tests: "logical slots through failovers, which Debian's PostgreSQL is too old for",
     needs: `root, and PostgreSQL in ${NEWEST_POSTGRESQL}`,
+  },
+  {
+    name: 'forecasts',
+    gate: 'change',
+    lane: TIMED,
+    paths: ['test/hosts/forecast-faults.test.ts'],
+    tests: 'the forecasts of `koi-admin why`, against real failures',
+    needs: 'only Linux',
   },
   {
     name: 'takeovers',
