@@ -181,7 +181,10 @@ here('a standby that is behind is not linked', async (t) => {
   t.timeout(900_000);
   const since = performance.now();
   const inode = await inodeOn('a', OLD_DATA);
-  await cluster.guests.typeEverywhere(() => `rm -rf /{var/lib,etc}/postgresql/${cluster.version}`);
+  // The way back has left the abandoned version, with its WAL.
+  await cluster.guests.typeEverywhere(
+    () => `rm -rf /{var/lib,etc}/postgresql/${cluster.version} /srv/wal/koi.${cluster.version}`,
+  );
   [newest, cluster.version] = [cluster.version, 17];
   // It confirms all commits, and its files keep their sizes. Only its last checkpoint shows that it is behind.
   const command = cluster.attempt('upgrade', 'c', '--way-back b >upgrade.log');
