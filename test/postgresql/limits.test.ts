@@ -34,6 +34,7 @@ test('a full disk ends the primary; once there is room it follows the next one',
     for (const _ of [1, 2, 3]) trial.sql('a', 'select pg_switch_wal(), txid_current()');
   });
   await trial.untilStatus('a', 1);
+  t.regex(trial.run('a', 'failed').said, /the disk of \S+ is full/);
   trial.mustPromote('b');
   await trial.untilFollows('c');
   trial.write('b', '2');
