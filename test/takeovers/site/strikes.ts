@@ -1,4 +1,5 @@
 // Causes each failure, and knows how to repair it.
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { HOSTS } from '../../applications/database-site.ts';
@@ -57,7 +58,11 @@ async function switchOver(site: TakeoverSite, { primary, standby }: Roles): Prom
     const end = await waitFor(preparationMax, async () => {
       const view = await site.view();
       const hasMoved = view.master !== '' && view.master !== primary;
-      const isOver = view.revision >= revision && view.target === '' && view.master !== '';
+      // The old primary may be elected again, and decline.
+      const isServed = view.runners.some(
+        ({ name, state }) => name === view.master && state === RunnerState.MASTER,
+      );
+      const isOver = view.revision >= revision && view.target === '' && isServed;
       return hasMoved || isOver ? view : undefined;
     });
     return { ...begun, isDeclined: end?.master === primary };
