@@ -11,6 +11,9 @@ import { waitFor } from './wait-for.ts';
 /** Clients write while koi prepares a switchover, so that may take long. */
 const preparationMax: Duration = 90_000;
 
+/** As koi-admin waits. The leader answers only when a majority has stored the order, which full disks prevent. */
+const orderMax: Duration = 5_000;
+
 export interface Roles {
   readonly primary: string;
   readonly standby: string;
@@ -53,8 +56,10 @@ function cutOff({ network, koi }: TakeoverSite, host: string): Struck {
 
 async function switchOver(site: TakeoverSite, { primary, standby }: Roles): Promise<Struck> {
   const begun = struck();
+  const signal = AbortSignal.timeout(orderMax);
   try {
-    const { revision } = await site.koi.admin.of(primary).promoteRunner({ runner: standby });
+    const admin = site.koi.admin.of(primary);
+    const { revision } = await admin.promoteRunner({ runner: standby }, { signal });
     const end = await waitFor(preparationMax, async () => {
       const view = await site.view();
       const hasMoved = view.master !== '' && view.master !== primary;
@@ -67,9 +72,9 @@ async function switchOver(site: TakeoverSite, { primary, standby }: Roles): Prom
     });
     return { ...begun, isDeclined: end?.master === primary };
   } catch (error) {
-    const refusal = koiReason(error);
+    const refusal = koiReason(error)?.text ?? (signal.aborted ? 'no answer' : undefined);
     if (refusal === undefined) throw error;
-    site.note(`the switchover is refused: ${refusal.text}`);
+    site.note(`the switchover is refused: ${refusal}`);
     return { ...begun, isDeclined: true };
   }
 }
