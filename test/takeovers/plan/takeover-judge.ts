@@ -13,7 +13,8 @@ const UNNOTICED_PAUSE: Duration = 1_000;
 
 /** What docs/reference/redis.md allows Redis to lose: the last second, and with a cut cable the rest of the lease. */
 const REDIS_UNSENT: Duration = 1_000;
-const REDIS_LEASE: Duration = 1_600;
+/** With a moment for the demotion. */
+const REDIS_LEASE: Duration = 1_900;
 
 /** A write that a server has confirmed. */
 export interface Write {
