@@ -212,10 +212,12 @@ function tells(
   t.true(key.body.toLowerCase().includes(text), `${pathOf(key)} does not say "${text}"`);
 }
 
-test('the fast times and the failover times are documented', (t) => {
-  for (const [name, value] of Object.entries(PRESETS.fast)) {
-    if (value === PRESETS.default[name as keyof typeof PRESETS.fast]) continue;
-    tells(t, keyOf(`timing.${name}`), `.li fast\n${writeDuration(value)}.`);
+test('the times of the presets and the failover times are documented', (t) => {
+  for (const [preset, times] of Object.entries(PRESETS)) {
+    for (const [name, value] of Object.entries(times)) {
+      if (value === PRESETS.default[name as keyof typeof times]) continue;
+      tells(t, keyOf(`timing.${name}`), `.li ${preset}\n${writeDuration(value)}`);
+    }
   }
   const seconds = (preset: 'default' | 'fast') =>
     (failover(PRESETS[preset], 3).masterDies / 1_000).toFixed(1);

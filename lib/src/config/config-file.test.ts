@@ -180,6 +180,8 @@ test('a host that is not in the list listens nowhere and may still run runners',
 test('`timing: fast` names a preset, and single keys override it', (t) => {
   const fast = { heartbeat: 50, leaderLease: 250, masterLease: 500, demoteGrace: 250, drift: 0.03 };
   t.like(parseConfig(`${MINIMAL}timing: fast\n`, 'f', 'a').timing, fast);
+  const patient = { heartbeat: 500, leaderLease: 8_000, masterLease: 10_000, demoteGrace: 1_000 };
+  t.like(parseConfig(`${MINIMAL}timing: patient\n`, 'f', 'a').timing, patient);
   const text = `${MINIMAL}timing: { preset: fast, heartbeat: 60ms }\n`;
   t.like(parseConfig(text, 'f', 'a').timing, { ...fast, heartbeat: 60 });
 });

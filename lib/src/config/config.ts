@@ -6,7 +6,7 @@ import { COMMON_ACTIONS } from '../base/service-action.ts';
 import type { Duration } from '../base/time.ts';
 import { writeDuration } from './config-duration.ts';
 import * as value from './config-value.ts';
-import { PRESETS } from './timing-rules.ts';
+import { PRESET_NAMES, PRESETS } from './timing-rules.ts';
 
 export type Daemon = 'elector' | 'runner';
 
@@ -39,7 +39,7 @@ const timing = v.pipe(
   v.unknown(),
   v.transform((input) => (typeof input === 'string' ? { preset: input } : (input ?? {}))),
   value.section({
-    preset: v.optional(value.word('default', 'fast'), 'default'),
+    preset: v.optional(value.word(...PRESET_NAMES), 'default'),
     heartbeat: v.exactOptional(value.duration(10)),
     leaderLease: v.exactOptional(value.duration(1)),
     masterLease: v.exactOptional(value.duration(1)),

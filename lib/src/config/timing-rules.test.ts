@@ -1,9 +1,9 @@
 // Tests the bounds of PROTOCOL.md as numbers, and the failover times of the presets.
 import test from 'ava';
 import { readDuration, writeDuration } from './config-duration.ts';
-import { checkTimes, failover, masterLeaseMin, PRESETS } from './timing-rules.ts';
+import { checkTimes, failover, masterLeaseMin, PRESETS, pauseHeld } from './timing-rules.ts';
 
-test('both presets hold for one to five electors', (t) => {
+test('all presets hold for one to five electors', (t) => {
   for (const times of Object.values(PRESETS)) {
     for (let electors = 1; electors <= 5; electors++) t.deepEqual(checkTimes(times, electors), []);
   }
@@ -49,6 +49,13 @@ test('the failover bounds cover the times that a model of the protocol measured,
   t.is(Math.round(facts.killMargin), 378);
   const fast = failover(PRESETS.fast, 3);
   t.true(fast.masterDies < 775 + 1 && (fast.leaderDiesToo ?? 0) > 826);
+});
+
+test('the patient times hold a pause of 5 s, and are no longer than that needs', (t) => {
+  const { patient } = PRESETS;
+  t.is(pauseHeld(patient), 5_000);
+  t.true(patient.masterLease - masterLeaseMin(patient, 5) < 100);
+  t.is(Math.round(failover(patient, 3).masterDies), 11_330);
 });
 
 test('two electors survive the loss of none', (t) => {

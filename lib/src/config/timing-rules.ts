@@ -4,8 +4,12 @@ import type { Duration } from '../base/time.ts';
 import { writeDuration } from './config-duration.ts';
 import { KILL_SHARE, type ProtocolTimes } from './lost-lease-times.ts';
 
+export const PRESET_NAMES = ['default', 'fast', 'patient'] as const;
+
+export type PresetName = (typeof PRESET_NAMES)[number];
+
 /** The sets of times that a configuration can choose by name. */
-export const PRESETS: Readonly<Record<'default' | 'fast', ProtocolTimes>> = {
+export const PRESETS: Readonly<Record<PresetName, ProtocolTimes>> = {
   default: {
     heartbeat: 200,
     leaderLease: 800,
@@ -14,6 +18,15 @@ export const PRESETS: Readonly<Record<'default' | 'fast', ProtocolTimes>> = {
     drift: 0.03,
   },
   fast: { heartbeat: 50, leaderLease: 250, masterLease: 500, demoteGrace: 250, drift: 0.03 },
+  // For virtual and busy hosts. The leader's lease is the shortest that outlasts a pause of 5 s (`pauseHeld`), and the
+  // master's is the shortest that five electors allow with it (`masterLeaseMin`).
+  patient: {
+    heartbeat: 500,
+    leaderLease: 8_000,
+    masterLease: 10_000,
+    demoteGrace: 1_000,
+    drift: 0.03,
+  },
 };
 
 /** Two clocks that are each off by 1 % differ by 2.02 %, so a smaller drift would be unsafe. */
@@ -33,6 +46,13 @@ const RANK_DELAY_HEARTBEATS = 0.15;
  * probe because an elector was still bound (one), that probe (half) and the claim (half).
  */
 const ELECTION_HEARTBEATS = 2.5;
+
+/**
+ * What a pause costs a lease beyond its own length, in heartbeats. The last renewal may be one old. The others have
+ * closed their streams, which a host whose clock stood still may notice only after three. Two are left to connect
+ * again and renew.
+ */
+const WAKING_HEARTBEATS = 6;
 
 /** The two leases are measured by two clocks, each off by at most this much. */
 const CLOCK_ERROR = 0.01;
@@ -61,6 +81,11 @@ export function masterLeaseMin(times: ProtocolTimes, electors: number): Duration
   const bound = (own + electionMax(times, electors)) / (1 - CLOCK_ERROR);
   // Rounding errors must not raise a whole bound by a millisecond.
   return Math.ceil(bound - 1e-6);
+}
+
+/** The longest pause of any one whole host that costs neither the leader nor the master its lease. */
+export function pauseHeld({ leaderLease, heartbeat }: ProtocolTimes): Duration {
+  return Math.max(0, leaderLease - WAKING_HEARTBEATS * heartbeat);
 }
 
 /** All rules that these times break. */

@@ -5,7 +5,7 @@ import type { Times } from '../../../services/elector/src/core/facts/options.ts'
 import type { HostPlan, Plan } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
 
-export type Preset = keyof typeof PRESETS;
+export type Preset = 'default' | 'fast';
 
 /** The index of the host that will lead, and of the host that will be master. */
 export interface Placement {
