@@ -1,20 +1,19 @@
-// Makes the Debian system that all guests share read-only. It is made once on each machine, which takes a
-// minute and needs the network. If it is removed, the next test makes it again.
+// Makes the Debian system that all guests share read-only. Each release is made once on each machine, which
+// takes a minute and needs the network. If it is removed, the next test makes it again.
 
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
+import { chosenDebian, DEBIANS, type Debian } from './debian-release.ts';
 import { alone } from './one-maker.ts';
 
 /** The directory for everything that guests need. Not in /tmp, because guests hide directories there. */
 export const CACHE = '/var/cache/koi-test';
 
-const RELEASE = 'bookworm';
-
 /** The packages of the Debian system: only those that koi is tested with. */
-const PACKAGES = [
+const packagesOf = (debian: Debian) => [
   'systemd',
   'systemd-sysv',
   'dbus',
@@ -26,7 +25,7 @@ const PACKAGES = [
   'unattended-upgrades',
   'resource-agents',
   // PostgreSQL needs these. They are large, and each guest would have to unpack them.
-  'libllvm14',
+  DEBIANS[debian].llvm,
   'libxslt1.1',
   'locales',
 ];
@@ -73,21 +72,23 @@ export function missingForGuests(): Missing {
  * Returns the directory of the Debian system, and makes it if necessary. Throws with a reason if that is not
  * possible.
  */
-export function guestBase(): string {
+export function guestBase(debian = chosenDebian()): string {
   const missing = missingForGuests();
   if (missing !== undefined) throw new Error(`booting guests needs ${missing}`);
-  const recipe = [RELEASE, PREPARE, ...PACKAGES].join('\n');
+  const recipe = [debian, PREPARE, ...packagesOf(debian)].join('\n');
   const base = join(
     CACHE,
-    `${RELEASE}-${createHash('sha256').update(recipe).digest('hex').slice(0, 8)}`,
+    `${debian}-${createHash('sha256').update(recipe).digest('hex').slice(0, 8)}`,
   );
+  // Another test may hold the lock for minutes, while it makes the other release.
+  if (existsSync(base)) return base;
   alone(CACHE, () => {
-    if (!existsSync(base)) make(base);
+    if (!existsSync(base)) make(debian, base);
   });
   return base;
 }
 
-function make(base: string): void {
+function make(debian: Debian, base: string): void {
   removeAbandoned();
   const place = mkdtempSync(join(CACHE, `making-${process.pid}-`));
   try {
@@ -97,8 +98,8 @@ function make(base: string): void {
       ...own,
       'debootstrap',
       '--variant=minbase',
-      `--include=${PACKAGES.join()}`,
-      RELEASE,
+      `--include=${packagesOf(debian).join()}`,
+      debian,
       place,
     ]);
     run('sh', ['-ec', PREPARE, 'sh', place]);

@@ -24,6 +24,7 @@ import { TestAdmin } from '../cluster/test-admin.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { timeoutError } from '../deadline.ts';
 import { MarkedPage, type TypedLine, WORKSTATION, withoutQuestion } from '../man/marked-page.ts';
+import { chosenDebian, type Debian } from './debian-release.ts';
 import { Guest } from './guest.ts';
 import { guestBase } from './guest-base.ts';
 import { GuestFolder } from './guest-folder.ts';
@@ -44,6 +45,7 @@ export const PATIENT_TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s
 const WEB_PORT = 8_080;
 
 export class GuestCluster {
+  readonly debian: Debian;
   readonly network: TestNetwork;
   /** The limit of every wait in a test, for a busy machine. */
   untilMax: Duration = 60_000;
@@ -57,11 +59,13 @@ export class GuestCluster {
   #services = 0;
 
   private constructor(
+    debian: Debian,
     folder: GuestFolder,
     network: TestNetwork,
     layers: readonly string[],
     names: readonly string[],
   ) {
+    this.debian = debian;
     this.#folder = folder;
     this.network = network;
     const shared = [folder.makeFolder('shared')];
@@ -79,14 +83,18 @@ export class GuestCluster {
    * Boots the guests, with the package as koi.deb in root's home directory. Throws with a reason if this machine
    * cannot do that. The network also has a place for a `client`.
    */
-  static async open(deb: string, names: readonly string[] = guestNames): Promise<GuestCluster> {
-    const base = guestBase();
+  static async open(
+    deb: string,
+    names: readonly string[] = guestNames,
+    debian = chosenDebian(),
+  ): Promise<GuestCluster> {
+    const base = guestBase(debian);
     const network = await TestNetwork.open([...names, 'client']);
     const folder = new GuestFolder();
     try {
       const common = folder.makeFolder('common');
       makeCommonLayer(common, deb, names);
-      const cluster = new GuestCluster(folder, network, [common, base], names);
+      const cluster = new GuestCluster(debian, folder, network, [common, base], names);
       writeFileSync(cluster.#logFile, '');
       for (const { name, upper } of cluster.others()) {
         writeHostNames(upper, name, names, network);
@@ -109,8 +117,9 @@ export class GuestCluster {
     deb: string,
     times = TIMES,
     addMore: (cluster: GuestCluster) => Promise<void> = async () => {},
+    debian = chosenDebian(),
   ): Promise<GuestCluster> {
-    const cluster = await GuestCluster.open(deb);
+    const cluster = await GuestCluster.open(deb, guestNames, debian);
     const timing = `timing: { ${times}, initialPromotion: 1s }`;
     try {
       const lines = new MarkedPage('guides/install.md').lines('by-hand');

@@ -10,9 +10,10 @@ import type { GuestCluster } from './guest-cluster.ts';
  * in each guest would take seconds longer. Resolves with the archive's directory.
  */
 export async function fetchPackages(
-  cluster: Pick<GuestCluster, 'shared' | 'typeEverywhere'>,
+  cluster: Pick<GuestCluster, 'debian' | 'shared' | 'typeEverywhere'>,
   ...names: string[]
 ): Promise<string> {
+  const base = guestBase(cluster.debian);
   const folder = join(cluster.shared, 'packages');
   const lists = join(folder, 'var/lib/apt');
   const archives = join(folder, 'var/cache/apt');
@@ -23,8 +24,8 @@ export async function fetchPackages(
   const options = [
     `Dir::State=${lists}`,
     `Dir::Cache=${archives}`,
-    `Dir::State::status=${join(guestBase(), 'var/lib/dpkg/status')}`,
-    `Dir::Etc::sourcelist=${join(guestBase(), 'etc/apt/sources.list')}`,
+    `Dir::State::status=${join(base, 'var/lib/dpkg/status')}`,
+    `Dir::Etc::sourcelist=${join(base, 'etc/apt/sources.list')}`,
     'Dir::Etc::sourceparts=/dev/null',
     'APT::Sandbox::User=root',
     'Acquire::Languages=none',

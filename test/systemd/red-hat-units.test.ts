@@ -80,7 +80,7 @@ runuser -u postgres -- psql -c 'create table deed as select 1 as number'`;
 
 test.before('boot', async (t) => {
   t.timeout(600_000);
-  const base = guestBase();
+  const base = guestBase('bookworm');
   network = await TestNetwork.open(['a']);
   folder = new GuestFolder();
   const shared = folder.makeFolder('shared');
@@ -99,7 +99,11 @@ test.before('boot', async (t) => {
   const typeEverywhere = async (lineFor: (guest: Guest) => string) => {
     await guest.type(lineFor(guest));
   };
-  const debs = await fetchPackages({ shared, typeEverywhere }, 'postgresql-15', 'redis-server');
+  const debs = await fetchPackages(
+    { debian: 'bookworm', shared, typeEverywhere },
+    'postgresql-15',
+    'redis-server',
+  );
   await guest.type(`cd ${debs}\n${INSTALL}`);
 });
 test.after.always('remove', async () => {
