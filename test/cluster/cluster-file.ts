@@ -1,5 +1,6 @@
 // Writes the configuration files of a test host, as JSON, which is valid YAML.
 import { join } from 'node:path';
+import type { PresetName } from '@koi/lib/config/timing-rules';
 import type { TestTls } from './test-pki.ts';
 
 /** An entry of the elector list. */
@@ -16,7 +17,7 @@ const loopback = '127.0.0.1';
 /** The times that may differ between test clusters. */
 export interface ClusterTimes {
   /** The preset for the five protocol times. */
-  readonly preset: 'default' | 'fast';
+  readonly preset: PresetName;
   /** Longer than the preset's, so that a slow process does not decide a test. In milliseconds. */
   readonly masterLease?: number;
   /** Longer than the preset's, for slow scripts. In milliseconds. */

@@ -41,7 +41,11 @@ export function koiWith(name: string, options: ClusterOptions): PostgresManager 
   };
 }
 
-async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<ManagedPostgres> {
+export interface KoiPostgres extends ManagedPostgres {
+  readonly cluster: TestCluster;
+}
+
+export async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<KoiPostgres> {
   const files = new PostgresFiles(SERVER_HOSTS);
   const cluster = await TestCluster.start({
     ...options,
@@ -82,6 +86,7 @@ async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<M
     throw error;
   }
   return {
+    cluster,
     sql,
     async untilReady() {
       const deadline = performance.now() + patience;

@@ -1,7 +1,7 @@
 // Reads a story's first command, which describes its cluster: the hosts with their daemons, protocol times and
 // clocks. Only details of a few milliseconds are random, such as the length of a script.
 
-import { PRESETS } from '@koi/lib/config/timing-rules';
+import { PRESET_NAMES, PRESETS } from '@koi/lib/config/timing-rules';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { HostPlan, Plan, RedisPlan, ServicePlan } from '../plan/plan.ts';
 import { PROXY } from '../plan/plan.ts';
@@ -25,6 +25,7 @@ const DEFAULTS = {
   runners: '3',
   times: 'default',
   grace: '',
+  lease: '',
   jitter: '0s',
   priorities: '',
   'runner-priorities': '',
@@ -77,16 +78,17 @@ export function parseCluster(line: Line): ScenarioPlan {
   const { flags } = wish;
   const electors = wish.count('electors');
   const runners = wish.count('runners');
-  const fast = wish.oneOf('times', 'default', 'fast') === 'fast';
-  const preset = PRESETS[fast ? 'fast' : 'default'];
+  const name = wish.oneOf('times', ...PRESET_NAMES);
+  const preset = PRESETS[name];
+  const masterLease = wish.value('lease') === '' ? preset.masterLease : wish.duration('lease');
   const demoteGrace = wish.value('grace') === '' ? preset.demoteGrace : wish.duration('grace');
   const recoveryDelay = wish.duration('recovery');
   const commits = wish.commits();
   const plan: Plan = {
     seed: wish.number('seed'),
     hosts: layOut(wish, electors, runners),
-    times: { ...preset, demoteGrace },
-    fast,
+    times: { ...preset, masterLease, demoteGrace },
+    fast: name === 'fast',
     gentle: false,
     lone: false,
     preempt: flags.has('preempt'),
@@ -151,9 +153,9 @@ class ClusterOptions {
     return this.#values.get(option) ?? '';
   }
 
-  oneOf(option: Option, ...choices: readonly string[]): string {
-    const value = this.value(option);
-    if (!choices.includes(value)) throw this.#refusal(`${option} is ${choices.join(' or ')}`);
+  oneOf<Choice extends string>(option: Option, ...choices: readonly Choice[]): Choice {
+    const value = choices.find((choice) => choice === this.value(option));
+    if (value === undefined) throw this.#refusal(`${option} is ${choices.join(' or ')}`);
     return value;
   }
 
