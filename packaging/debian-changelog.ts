@@ -1,10 +1,20 @@
 // Converts CHANGELOG.md into a Debian changelog, for `apt changelog` and the version of the package: one section per
 // version, one paragraph per entry.
 
-const MAINTAINER = 'koi maintainers <koi@packages.invalid>';
+/** The name and address in the text of debian/control. */
+export function maintainerIn(control: string): string {
+  const [, maintainer] = /^Maintainer: (.+)$/m.exec(control) ?? [];
+  if (maintainer === undefined) throw new Error('packaging/debian/control has no Maintainer');
+  return maintainer;
+}
 
 /** The text of debian/changelog. `version` replaces the heading of the newest section. */
-export function debianChangelog(markdown: string, version: string, epoch: number): string {
+export function debianChangelog(
+  markdown: string,
+  version: string,
+  epoch: number,
+  maintainer: string,
+): string {
   const [, ...sections] = markdown.split(/^## /m);
   return sections
     .map((section, index) => {
@@ -19,7 +29,7 @@ export function debianChangelog(markdown: string, version: string, epoch: number
         '',
         ...entries,
         '',
-        ` -- ${MAINTAINER}  ${at.toUTCString().replace('GMT', '+0000')}`,
+        ` -- ${maintainer}  ${at.toUTCString().replace('GMT', '+0000')}`,
         '',
       ].join('\n');
     })

@@ -1,8 +1,9 @@
 // Makes an .rpm, and an archive for any other Linux, from the files of the Debian package.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './bundles.ts';
+import type { Processor } from './processors.ts';
 
 /** Files that only Debian's own tools read. */
 const DEBIAN_ONLY = ['usr/share/lintian', 'etc/needrestart', 'usr/share/doc/koi/README.Debian.gz'];
@@ -16,6 +17,7 @@ const OWN_FOLDERS = /^\/(etc\/koi|usr\/lib\/koi|usr\/share\/(koi|doc\/koi|fish))
 
 export interface OtherPackagesOptions {
   readonly deb: string;
+  readonly processor: Processor;
   readonly scratch: string;
   readonly version: string;
   readonly to: string;
@@ -32,28 +34,28 @@ export function makeOtherPackages(options: OtherPackagesOptions): readonly strin
   mkdirSync(files, { recursive: true });
   execFileSync('dpkg-deb', ['--extract', deb, files]);
   for (const path of DEBIAN_ONLY) rmSync(join(files, path), { recursive: true, force: true });
-  // Debian's older directory for units is a link on other distributions.
-  const units = join(files, 'usr/lib/systemd/system');
-  mkdirSync(units, { recursive: true });
-  for (const unit of readdirSync(join(files, 'lib/systemd/system'))) {
-    renameSync(join(files, 'lib/systemd/system', unit), join(units, unit));
+  // Debian 12 puts units below /lib, which is a link on other distributions.
+  if (existsSync(join(files, 'lib'))) {
+    cpSync(join(files, 'lib'), join(files, 'usr/lib'), { recursive: true });
+    rmSync(join(files, 'lib'), { recursive: true });
   }
-  rmSync(join(files, 'lib'), { recursive: true });
   const other = join(ROOT, 'packaging/other');
   cpSync(join(other, 'setup'), join(files, 'usr/lib/koi/setup'));
   cpSync(join(other, 'install'), join(scratch, name, 'install'));
   return [makeArchive(options, name), makeRpm(options, files)];
 }
 
-function makeArchive({ scratch, to, epoch, quick }: OtherPackagesOptions, name: string): string {
-  const file = join(to, `${name}-linux-${process.arch}.tar.gz`);
+function makeArchive(options: OtherPackagesOptions, name: string): string {
+  const { processor, scratch, to, epoch, quick } = options;
+  const file = join(to, `${name}-linux-${processor.node}.tar.gz`);
   const order = ['--sort=name', `--mtime=@${epoch}`, '--owner=0', '--group=0', '--numeric-owner'];
   const compressor = `gzip -n ${quick ? '-1' : '-9'}`;
   execFileSync('tar', ['-c', ...order, '-I', compressor, '-f', file, '-C', scratch, name]);
   return file;
 }
 
-function makeRpm({ scratch, version, to, epoch, quick }: OtherPackagesOptions, files: string) {
+function makeRpm(options: OtherPackagesOptions, files: string): string {
+  const { processor, scratch, version, to, epoch, quick } = options;
   const spec = join(scratch, 'koi.spec');
   writeFileSync(spec, specOf(version, files, quick));
   const rpms = join(scratch, 'rpms');
@@ -65,7 +67,10 @@ function makeRpm({ scratch, version, to, epoch, quick }: OtherPackagesOptions, f
   const words = defines.flatMap((define) => ['--define', define]);
   const env = { ...process.env, SOURCE_DATE_EPOCH: String(epoch) };
   // If it fails, the error contains its output.
-  execFileSync('rpmbuild', ['-bb', ...words, spec], { env, stdio: 'pipe' });
+  execFileSync('rpmbuild', ['-bb', '--target', `${processor.gnu}-linux`, ...words, spec], {
+    env,
+    stdio: 'pipe',
+  });
   const [made = ''] = readdirSync(rpms);
   cpSync(join(rpms, made), join(to, made));
   return join(to, made);
@@ -92,6 +97,7 @@ Requires: perl(Cwd) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
 %global _build_id_links none
 %global __os_install_post %{nil}
 %global _binary_payload w${quick ? 1 : 9}.gzdio
+%global _buildhost koi
 %global use_source_date_epoch_as_buildtime 1
 %global clamp_mtime_to_source_date_epoch 1
 %description

@@ -1,9 +1,9 @@
 // `npm run package`: makes koi_VERSION_ARCHITECTURE.deb with debhelper, and koi-VERSION.ARCH.rpm and
 // koi-VERSION-linux-ARCH.tar.gz from the same files, all in dist. The same commit always gives the same bytes, since
-// all times are that of the commit. `--deb` makes only the Debian package. For trials of upgrades, `--version
-// VERSION` sets another version, `--quick` packs faster, `--built` uses the existing bundles, and `--to DIRECTORY`
-// writes the packages there.
-import { spawnSync } from 'node:child_process';
+// all times are that of the commit. `--deb` makes only the Debian package, and `--processor amd64` or `arm64` makes
+// them for another machine. For trials of upgrades, `--version VERSION` sets another version, `--quick` packs faster,
+// `--built` uses the existing bundles, and `--to DIRECTORY` writes the packages there.
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   cpSync,
@@ -21,11 +21,16 @@ import { parseArgs } from 'node:util';
 import { completionScript } from '../lib/src/terminal/shell-scripts.ts';
 import manifest from '../package.json' with { type: 'json' };
 import { BUNDLES, ROOT } from './bundles.ts';
-import { debianChangelog } from './debian-changelog.ts';
+import { debianChangelog, maintainerIn } from './debian-changelog.ts';
 import { makeOtherPackages } from './other-packages.ts';
-
-/** Debian's names of the architectures for which npm has a Node. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
+import {
+  lockedNode,
+  missingBinutils,
+  nodeProgram,
+  OWN_PROCESSOR,
+  PROCESSORS,
+} from './processors.ts';
+import { withNode, writeSbom } from './sbom.ts';
 
 /** Paths in the checkout and in the package. If the second one ends with a slash, the file keeps its name. */
 const FILES: readonly (readonly [string, string])[] = [
@@ -42,8 +47,6 @@ const FILES: readonly (readonly [string, string])[] = [
   ['packaging/koi-service.sh', 'payload/usr/share/koi/'],
   ['agents', 'payload/usr/share/koi/agents'],
   ['proto/koi', 'payload/usr/share/koi/proto/koi'],
-  // Documents are compressed, and scanners need this file uncompressed.
-  ['dist/sbom.cdx.json', 'payload/usr/share/koi/'],
   ['packaging/debian/koi.yaml', 'payload/etc/koi/'],
   ['packaging/debian/needrestart.conf', 'payload/etc/needrestart/conf.d/koi.conf'],
   ['packaging/debian/sysctl.conf', 'payload/usr/lib/sysctl.d/00-koi.conf'],
@@ -71,6 +74,7 @@ const COMPLETIONS: readonly (readonly [string, string])[] = [
 const { values } = parseArgs({
   options: {
     version: { type: 'string' },
+    processor: { type: 'string', default: OWN_PROCESSOR?.debian ?? process.arch },
     quick: { type: 'boolean', default: false },
     deb: { type: 'boolean', default: false },
     built: { type: 'boolean', default: false },
@@ -103,7 +107,13 @@ function layOut(place: string, node: string): void {
     rmSync(join(place, 'debian', name));
   }
   const payload = join(place, 'payload');
-  cpSync(join(node, 'bin/node'), join(payload, 'usr/lib/koi/node'));
+  cpSync(node, join(payload, 'usr/lib/koi/node'));
+  // Documents are compressed, and scanners need this file uncompressed.
+  const sbom = JSON.parse(readFileSync(join(ROOT, 'dist/sbom.cdx.json'), 'utf8'));
+  writeText(
+    join(payload, 'usr/share/koi/sbom.cdx.json'),
+    writeSbom(withNode(sbom, lockedNode(processor))),
+  );
   for (const { folder, file } of BUNDLES) {
     const text = readFileSync(join(ROOT, folder, 'dist', file), 'utf8');
     writeText(join(payload, 'usr/lib/koi', file), installedBundle(text));
@@ -152,9 +162,23 @@ function writeText(file: string, text: string): void {
   writeFileSync(file, text);
 }
 
+/** The variables by which debhelper knows the processor of the package. */
+function processorVariables(): Readonly<Record<string, string>> {
+  const words = ['--host-arch', processor.debian, '--force', '--list'];
+  // It warns if there is no compiler for that processor, but nothing is compiled.
+  const list = execFileSync('dpkg-architecture', words, { encoding: 'utf8', stdio: 'pipe' });
+  return Object.fromEntries(
+    list
+      .trim()
+      .split('\n')
+      .map((line) => line.split('=')),
+  );
+}
+
 function run(command: string, parameters: readonly string[], cwd: string, epoch: number): void {
   const env = {
     ...process.env,
+    ...processorVariables(),
     SOURCE_DATE_EPOCH: String(epoch),
     DEB_RULES_REQUIRES_ROOT: 'no',
     KOI_DPKG_DEB_OPTIONS: values.quick ? '-Zgzip -z1' : '-Zxz',
@@ -166,9 +190,12 @@ function run(command: string, parameters: readonly string[], cwd: string, epoch:
 if (!values.deb && spawnSync('rpmbuild', ['--version']).error !== undefined) {
   refuse('type: apt-get install rpm, or make the Debian package alone with --deb');
 }
-const architecture = ARCHITECTURES[process.arch] ?? refuse(`there is no Node for ${process.arch}`);
-const node = join(ROOT, 'node_modules', `node-linux-${process.arch}`);
+const processor =
+  PROCESSORS.find(({ debian }) => debian === values.processor) ??
+  refuse(`there is no Node for ${values.processor}: choose amd64 or arm64`);
 if (spawnSync('dh', ['--help']).error !== undefined) refuse('type: apt-get install debhelper');
+const binutils = missingBinutils(processor);
+if (binutils !== undefined) refuse(`type: apt-get install ${binutils}`);
 const epoch = sourceTime();
 const version = values.version ?? manifest.version;
 
@@ -176,15 +203,18 @@ if (!values.built) run(process.execPath, ['packaging/build.ts'], ROOT, epoch);
 const scratch = await mkdtemp(join(tmpdir(), 'koi-package-'));
 try {
   const place = join(scratch, 'koi');
-  layOut(place, node);
+  layOut(place, nodeProgram(processor, scratch));
   const changes = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8');
-  writeText(join(place, 'debian/changelog'), debianChangelog(changes, version, epoch));
+  const maintainer = maintainerIn(readFileSync(join(place, 'debian/control'), 'utf8'));
+  writeText(join(place, 'debian/changelog'), debianChangelog(changes, version, epoch, maintainer));
   normalizeModes(place);
   run('debian/rules', ['binary'], place, epoch);
-  const name = `koi_${version}_${architecture}.deb`;
+  const name = `koi_${version}_${processor.debian}.deb`;
   const deb = join(values.to, name);
   cpSync(join(scratch, name), deb);
-  const others = values.deb ? [] : makeOtherPackages({ ...values, deb, scratch, version, epoch });
+  const others = values.deb
+    ? []
+    : makeOtherPackages({ ...values, processor, deb, scratch, version, epoch });
   for (const made of [...others, deb]) console.log(made);
 } finally {
   rmSync(scratch, { recursive: true });

@@ -51,6 +51,16 @@ export function makeSbom(
   };
 }
 
+/** The bill of a package with the Node of another processor. One version has the same libraries on both. */
+export function withNode(sbom: Sbom, node: LockedPackage): Sbom {
+  const components = sbom.components.map((component) =>
+    component.type === 'platform'
+      ? nodeComponent({ ...node, parts: component.components ?? [] })
+      : component,
+  );
+  return { ...sbom, components };
+}
+
 export function writeSbom(sbom: Sbom): string {
   return `${JSON.stringify(sbom, null, 2)}\n`;
 }

@@ -101,7 +101,8 @@ export function licenceTexts(
   node: LockedPackage | undefined,
 ): string {
   const sections = packages.map((one) => section(one, noticeOf(one, packages) ?? textsOf(one)));
-  if (node !== undefined) sections.push(section(node, filesOf(node)));
+  // The packages for both processors get this text.
+  if (node !== undefined) sections.push(section({ ...node, name: 'node' }, filesOf(node)));
   return `The third-party software in koi's programs, and its licences.\n\n${sections.join('\n\n')}\n\n`;
 }
 

@@ -15,7 +15,7 @@ First.
 
 test('a section is a version, a paragraph an entry; without a release date the commit gives the time', (t) => {
   t.is(
-    debianChangelog(TEXT, '0.2.0~try1', 1_795_404_797),
+    debianChangelog(TEXT, '0.2.0~try1', 1_795_404_797, 'koi maintainers <koi@packages.invalid>'),
     `koi (0.2.0~try1) unstable; urgency=medium
 
   * Safety. One line more.

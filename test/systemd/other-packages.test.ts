@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { makeOtherPackages } from '../../packaging/other-packages.ts';
+import { OWN_PROCESSOR } from '../../packaging/processors.ts';
 import { CACHE, guestBase, missingForGuests } from './guest-base.ts';
 import { trialPackage } from './trial-package.ts';
 
@@ -15,12 +16,15 @@ let folder = '';
 test.before('pack', (t) => {
   t.timeout(600_000);
   const deb = trialPackage();
+  const processor = OWN_PROCESSOR;
+  if (processor === undefined) throw new Error(`there is no package for ${process.arch}`);
   guestBase();
   folder = mkdtempSync(join(CACHE, 'other-'));
   for (const version of ['0.1.0', '0.1.1']) {
     const scratch = join(folder, version);
     execFileSync('mkdir', [scratch]);
-    makeOtherPackages({ deb, scratch, version, to: folder, epoch: 1_700_000_000, quick: true });
+    const epoch = 1_700_000_000;
+    makeOtherPackages({ deb, processor, scratch, version, to: folder, epoch, quick: true });
     rmSync(scratch, { recursive: true });
   }
 });

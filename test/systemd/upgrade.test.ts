@@ -1,5 +1,6 @@
 // Tests upgrades and downgrades while a service runs: of system libraries, and of koi to the next version, from
 // and to the first version, and to a later one with another protocol.
+import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Instant } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
@@ -7,10 +8,10 @@ import test from 'ava';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { PackageMaker } from './other-version.ts';
-import { makeArchive, ORIGIN } from './package-archive.ts';
 import { install, masterLast, PRESENT, rollOut } from './package-rollout.ts';
 import { FIRST_RELEASE, missingRelease } from './released-programs.ts';
 import { trialPackage } from './trial-package.ts';
+import { ALLOW_UNATTENDED, TrialRepository } from './trial-repository.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
 
@@ -76,13 +77,13 @@ here('what replaces libraries leaves the master alone', async (t) => {
 });
 
 here('unattended-upgrades bring the next release to all, and no service notices', async (t) => {
-  const archive = makeArchive(maker.renumbered(NEXT));
-  const source = `deb [trusted=yes] file:${archive} ./`;
-  const allowed = `Unattended-Upgrade::Origins-Pattern { "origin=${ORIGIN}"; };`;
+  const repository = new TrialRepository(join(cluster.shared, 'repository'));
+  t.teardown(() => repository.close());
+  repository.add(maker.renumbered(NEXT));
   await rollOut(t, cluster, NEXT, async (name) => {
     const guest = cluster.guest(name);
-    await guest.type(`echo '${source}' >/etc/apt/sources.list`);
-    await guest.type(`echo '${allowed}' >/etc/apt/apt.conf.d/60test`);
+    await repository.subscribe(guest);
+    await guest.type(`echo '${ALLOW_UNATTENDED}' >/etc/apt/apt.conf.d/60test`);
     await guest.type('apt-get update && unattended-upgrade');
   });
 });
