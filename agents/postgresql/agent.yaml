@@ -52,7 +52,7 @@ settings:
   cluster:
     summary: |
       the server's version and name, as shown by Debian's pg_lsclusters; elsewhere only the version, if several are
-      installed
+      installed; on a Debian without PostgreSQL 15 the default is the host's oldest cluster `main`
     type: text
     default: 15/main
   programs:

@@ -1,11 +1,12 @@
 // Remembers the last valid koi-service.yaml of each service: if the file is wrong later, these settings stay in force.
 import { join } from 'node:path';
 import { ConfigError, describeProblem } from '../config/config-error.ts';
-import { AGENT_FILE, type AgentFolders } from '../settings/agent-folders.ts';
+import { AGENT_FILE, type AgentFolders, agentNameOf } from '../settings/agent-folders.ts';
 import { TRAITS_FILE } from '../settings/agent-traits.ts';
 import { pathsInAgent } from '../settings/local-agent.ts';
 import { RANGES_FILE } from '../settings/number-ranges.ts';
 import { readServiceFile, SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
+import { CONFIGURATIONS } from '../settings/usual-cluster.ts';
 import { ABSENT, printOf } from './script-fingerprint.ts';
 import type { FolderEntry } from './service-place.ts';
 
@@ -74,6 +75,8 @@ export class KnownSettings {
 
 async function printsWith(print: string, settings: ServiceSettings): Promise<string> {
   const files = (await filesReadFor(settings)).map((file) => join(settings.agent, file));
+  // PostgreSQL may be installed after its service.
+  if (agentNameOf(settings) === 'postgresql') files.push(CONFIGURATIONS);
   return [print, ...(await Promise.all(files.map(printOf)))].join(' ');
 }
 

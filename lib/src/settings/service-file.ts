@@ -21,6 +21,7 @@ import { type AgentTraits, readTraits } from './agent-traits.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
+import { leavesClusterOpen, usualCluster } from './usual-cluster.ts';
 
 /** The name of this file in a service's directory. */
 export const SERVICE_FILE = 'koi-service.yaml';
@@ -108,7 +109,9 @@ export async function parseServiceFile(
     return [setting.name, setting.required ? v.optional(schema, '') : v.optional(schema)] as const;
   });
   const schema = section({ ...Object.fromEntries(own), ...COMMON });
-  const found: Readonly<Record<string, unknown>> = checkedContent(source, schema);
+  const content: Readonly<Record<string, unknown>> = checkedContent(source, schema);
+  const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
+  const found: typeof content = isOpen ? { ...content, cluster: await usualCluster() } : content;
   const variables = Object.fromEntries(
     settings.map((one) => [variableOf(one), String(found[one.name] ?? one.unset)]),
   );
