@@ -1,6 +1,7 @@
 // Tests the manual's backups of PostgreSQL by typing its commands for two hosts and a witness: backups whoever is
 // primary, a moment in the past that becomes the cluster again, and standbys from a backup.
 
+import { basename, dirname } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
@@ -33,9 +34,11 @@ type Tool = 'pgbackrest' | 'barman';
 
 /** Writes the files of a block. Each starts with a line such as "# /etc/pgbackrest.conf on a and b". */
 async function writeFiles(block: string): Promise<void> {
-  for (const [, file, hosts, text] of block.matchAll(/^[#;] (\/\S+) on (.+)\n((?:.+\n)+)/gm)) {
+  for (const [, file = '', hosts, text] of block.matchAll(/^[#;] (\/\S+) on (.+)\n((?:.+\n)+)/gm)) {
     for (const host of hosts?.match(/\b[abc]\b/g) ?? []) {
-      await cluster.guest(host).type(`cat >${file} <<'END'\n${text}END`);
+      await cluster
+        .guest(host)
+        .type(`cd ${dirname(file)} && cat >${basename(file)} <<'END'\n${text}END`);
     }
   }
 }
@@ -47,7 +50,7 @@ async function ask(host: string, statement: string): Promise<string> {
 
 async function restoreCluster(tool: Tool, moment: string): Promise<void> {
   const a = cluster.guest('a');
-  await desk.typeOnPair('rm -rf /var/lib/postgresql/15/main.before-restore');
+  await desk.typeOnPair('rm -rf /var/lib/postgresql/*/main.before-restore');
   await desk.typeLines(restoring.lines('stop'));
   for (const { host, line } of restoring.lines('restore')) {
     if (line.includes(tool)) await cluster.guest(host).type(line.replace(/2026-[^']+/, moment));

@@ -7,7 +7,13 @@ import { MarkedPage } from '../man/marked-page.ts';
 import { REBOOTED } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
-import { DATABASE, PostgresGuests, passfileLine, SWITCHOVER_MAX } from './postgres-guests.ts';
+import {
+  ADMIT,
+  DATABASE,
+  PostgresGuests,
+  passfileLine,
+  SWITCHOVER_MAX,
+} from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
@@ -123,7 +129,7 @@ here("PgBouncer's page gives a host without a database a pooler", async (t) => {
   const page = new MarkedPage('guides/pgbouncer.md');
   await database.sql('a', "create role shop login password 'change me'");
   await database.sql('a', 'create database shop owner shop');
-  const admit = `echo 'host shop shop all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
+  const admit = `echo 'host shop shop all scram-sha-256' >>/etc/postgresql/*/main/pg_hba.conf
     cd / && runuser -u postgres -- psql -c 'select pg_reload_conf()'`;
   for (const host of SERVERS) await type(host, admit);
   await type('a', page.line('add-host').replace('app', 'e'));
@@ -214,11 +220,11 @@ here(
     const before = await cluster.membership();
     await type(
       'a',
-      'apt-get purge -y koi && pg_dropcluster --stop 15 main && rm -f /var/lib/postgresql/15/main.koi',
+      `apt-get purge -y koi && pg_dropcluster --stop ${database.packaged} main && rm -f /var/lib/postgresql/*/main.koi`,
     );
     await type(
       'a',
-      "pg_createcluster 15 main && echo 'host all app all trust' >>/etc/postgresql/15/main/pg_hba.conf",
+      `pg_createcluster ${database.packaged} main && echo '${ADMIT}' >>/etc/postgresql/*/main/pg_hba.conf`,
     );
     t.regex(
       (await attempt('e', 'koi-setup init a b d --package koi.deb')).err,

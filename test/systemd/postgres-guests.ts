@@ -2,6 +2,7 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
+import { DEBIANS } from './debian-release.ts';
 import { type GuestCluster, guestNames } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { WritableWatch } from './writable-watch.ts';
@@ -31,12 +32,17 @@ export class PostgresGuests {
     this.guests = guests;
   }
 
+  /** The version that the hosts' Debian has. */
+  get packaged(): string {
+    return DEBIANS[this.guests.debian].postgresql;
+  }
+
   /** Installs the server on all hosts. `more`: other packages that they can install afterwards. */
   async installServers(...more: readonly string[]): Promise<void> {
     await fetchPackages(this.guests, 'postgresql', ...more);
     await this.guests.typeEverywhere(
       () => `NEEDRESTART_SUSPEND=1 apt-get install -y --no-install-recommends postgresql &&
-        echo '${ADMIT}' >>/etc/postgresql/15/main/pg_hba.conf`,
+        echo '${ADMIT}' >>/etc/postgresql/${this.packaged}/main/pg_hba.conf`,
     );
   }
 
@@ -50,7 +56,8 @@ export class PostgresGuests {
   }
 
   async sql(host: string, statement: string, database = 'postgres'): Promise<string> {
-    const psql = `runuser -u postgres -- /usr/lib/postgresql/15/bin/psql -XAtq -v ON_ERROR_STOP=1 ${database}`;
+    const program = `/usr/lib/postgresql/${this.packaged}/bin/psql`;
+    const psql = `runuser -u postgres -- ${program} -XAtq -v ON_ERROR_STOP=1 ${database}`;
     return (
       await this.guests.guest(host).type(`cd / && ${psql} <<'END'\n${statement}\nEND`)
     ).trim();

@@ -1,8 +1,9 @@
-// Tests the guides to a systemd unit and to gateways by typing their commands for two hosts and a witness.
+// Tests the guides to a systemd unit, to gateways and to Valkey by typing their commands for two hosts and a witness.
 
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { MarkedPage } from '../man/marked-page.ts';
+import { chosenDebian } from './debian-release.ts';
 import { missingForGuests } from './guest-base.ts';
 import { trialPackage } from './trial-package.ts';
 import { DESK, otherThan, PAIR, Workstation } from './workstation.ts';
@@ -11,11 +12,13 @@ const here = skipIfMissing(test.serial, missingForGuests());
 const units = new MarkedPage('guides/systemd-unit.md', PAIR);
 const gateways = new MarkedPage('guides/gateways.md', PAIR);
 const [FIRST, SECOND] = ['192.0.2.10', '192.0.2.11'];
+const hasValkey = chosenDebian() !== 'bookworm';
 let desk: Workstation;
 
 test.before('install', async (t) => {
   t.timeout(600_000);
-  desk = await Workstation.open(trialPackage(), ['a', 'b', 'c'], ['nginx-light', 'haproxy']);
+  const packages = ['nginx-light', 'haproxy', ...(hasValkey ? ['valkey-server'] : [])];
+  desk = await Workstation.open(trialPackage(), ['a', 'b', 'c'], packages);
   await desk.install();
 });
 test.after.always('remove', async () => await desk?.guests.close());
@@ -30,6 +33,34 @@ async function untilSucceeds(host: string, line: string): Promise<readonly strin
 
 const untilAddress = (host: string, address: string) =>
   untilSucceeds(host, `ip -o -4 address show | grep -F ${address}/`);
+
+const valkey = (command: string) =>
+  `REDISCLI_AUTH=$(cat /etc/koi/redis.password) valkey-cli -e ${command}`;
+
+if (hasValkey) {
+  here('Valkey is installed, configured, switched over and handed back', async (t) => {
+    t.timeout(600_000);
+    await desk.typeLines(new MarkedPage('guides/redis.md').lines('add-valkey'));
+    const first = await desk.untilReady();
+    const next = otherThan(first);
+    t.is(await desk.host(first).property('valkey-server', 'UnitFileState'), 'disabled');
+    await desk
+      .host(first)
+      .type(`${valkey('set deed 1')} && echo 'hz 17' >>/etc/valkey/valkey.conf`);
+    await desk.type('koi-setup copy-config --yes');
+    t.is(await desk.host(next).type('grep ^hz /etc/valkey/valkey.conf | tail -n 1'), 'hz 17\n');
+    await desk.host(first).type(`koi-admin promote ${next} --wait`);
+    t.is(await desk.untilReady(), next);
+    await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
+    t.is(await desk.host(next).type(valkey('incr deed')), '2\n');
+    await untilSucceeds(first, `${valkey('get deed')} | grep -x 2`);
+    for (const host of PAIR) {
+      t.is(await desk.host(host).property('valkey-server', 'ActiveState'), 'active');
+      t.is(await desk.host(host).property('valkey-server', 'UnitFileState'), 'enabled');
+      t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
+    }
+  });
+}
 
 here('a unit runs on the master alone, and elsewhere when it has failed', async (t) => {
   t.timeout(600_000);
