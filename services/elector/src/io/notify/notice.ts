@@ -1,5 +1,5 @@
 // Turns an event of the timeline into a notification.
-import { describeDuration } from '@koi/lib/base/time';
+import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
@@ -24,6 +24,13 @@ export interface Notice {
   readonly gapSeconds?: number;
 }
 
+/** A complete change of the master. */
+interface Change {
+  readonly from: string;
+  readonly planned: boolean;
+  readonly gap: Duration;
+}
+
 /**
  * The notification for the receivers of all decisions. Each decision has one, and so has each change of the master when
  * it is complete. `events`: all remembered events.
@@ -39,12 +46,7 @@ export function noticeOf(
   const { from, planned, gap } = change;
   const what = planned ? 'switchover' : 'failover';
   const sentence = `${what} from ${from} to ${event.subject}: nobody was master for ${describeDuration(gap)}`;
-  return {
-    ...notice('failover', sentence, event, cluster),
-    from,
-    planned,
-    gapSeconds: gap / 1_000,
-  };
+  return failoverNotice(change, sentence, event, cluster);
 }
 
 /** The notification for people: a failover that nobody has ordered, and the loss and the return of the protection. */
@@ -59,18 +61,13 @@ export function noticeForPeople(
   }
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
-  const { from, planned, gap } = change;
+  const { from } = change;
   // The sentence has no time, since the gap leaves out how long nobody has led.
   const sentence =
     from === event.subject
       ? `failover: ${from} had lost its role, and is master again`
       : `failover: ${event.subject} has taken over from ${from}`;
-  return {
-    ...notice('failover', sentence, event, cluster),
-    from,
-    planned,
-    gapSeconds: gap / 1_000,
-  };
+  return failoverNotice(change, sentence, event, cluster);
 }
 
 export function notice(
@@ -88,7 +85,25 @@ export function notice(
   return { text, kind, cluster, number, time, epoch, subject, rule, ...(group && { group }) };
 }
 
-function changeEndedBy({ rule, number, at, group }: Decision, events: readonly Decision[]) {
+function failoverNotice(
+  change: Change,
+  sentence: string,
+  event: Decision,
+  cluster: string,
+): Notice {
+  const { from, planned, gap } = change;
+  return {
+    ...notice('failover', sentence, event, cluster),
+    from,
+    planned,
+    gapSeconds: gap / 1_000,
+  };
+}
+
+function changeEndedBy(
+  { rule, number, at, group }: Decision,
+  events: readonly Decision[],
+): Change | undefined {
   if (rule !== CHANGE.promoted) return undefined;
   const change = failovers(ofGroup(events, group), undefined, events).find(
     (one) => one.promotedAt === at && one.events.includes(number),
