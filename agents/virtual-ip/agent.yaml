@@ -5,6 +5,14 @@ description: |
   unsolicited neighbour advertisements, which are repeated a few times in the next four seconds. Clients of the old
   master have to connect again.
 
+  A former master that wakes from a pause has the addresses until koi removes them, and can mislead neighbours meanwhile.
+  So the master announces an address again within a second if another host uses it or a neighbour searches for it, and
+  otherwise every 10 s. The hosts compare their epochs in broadcast frames of EtherType 0x88b5, and only the latest master
+  announces.
+
+  On `lo` or a dummy interface, koi neither asks nor informs neighbours. To route such an address by BGP, see
+  guides/bgp.md in the manual.
+
   If you change the list, the master adds and removes these addresses, and leaves the others alone. If it cannot have
   one of the new ones, it changes nothing, and its check `addresses` fails.
 
@@ -35,6 +43,14 @@ settings:
     many: true
     required: true
     example: [192.0.2.10/32, "2001:db8::10/128"]
+  bgp-sessions:
+    summary: the names of BIRD's BGP protocols that announce the addresses; koi checks them on each host
+    type: text
+    many: true
+    example: [uplink4, uplink6]
+  bird-socket:
+    summary: BIRD's control socket; by default /run/bird/bird.ctl
+    type: path
 example: |
   agent: virtual-ip
   interface: eth0
