@@ -204,6 +204,20 @@ here('all servers restart with a single switchover', async (t) => {
   for (const [index, start] of (await starts()).entries()) t.not(start, before[index]);
 });
 
+here('the times change on all hosts, and neither the master nor a server notices', async (t) => {
+  t.timeout(600_000);
+  const starts = () =>
+    Promise.all(PAIR.map((host) => sql(host, 'select pg_postmaster_start_time()')));
+  await desk.untilReady();
+  const before = [await desk.guests.membership(), await starts()];
+  t.regex(await desk.type('koi-setup set-times patient masterLease=12s'), /^after: .* 13\.4 s$/m);
+  const [said = ''] = await desk.typeLines(new MarkedPage('operation/routine.md').lines('times'));
+  t.regex(said, /^note: koi.yaml on c.acme.test loses .*timing.masterLease: 12s$/m);
+  await desk.untilReady();
+  await assertNoLoss(t);
+  t.deepEqual([await desk.guests.membership(), await starts()], before);
+});
+
 here("Debian's Redis takes writes on the master, and the standby copies them", async (t) => {
   t.timeout(600_000);
   await desk.untilReady();

@@ -100,17 +100,14 @@ export class Workstation {
   }
 
   /**
-   * Makes the cluster of the guide, and gives it the manual's times for busy hosts. `adapt` changes the lines for
+   * Makes the cluster of the guide, with the times for busy hosts. `adapt` changes the lines for
    * other hosts than a, b and c.
    */
   async install(adapt = (lines: readonly TypedLine[]) => lines): Promise<void> {
-    await this.typeLines(adapt(new MarkedPage('guides/install.md').lines('init')));
-    const times = adapt(new MarkedPage('operation/routine.md').lines('times'));
-    for (const { host, line } of [...times, { host: 'a', line: 'koi-admin maintenance off' }]) {
-      // A busy cluster may have no leader for a moment.
-      if (line.startsWith('koi-admin')) await this.#untilSucceeds(this.host(host), line);
-      else await this.host(host).type(line);
-    }
+    const lines = adapt(new MarkedPage('guides/install.md').lines('init'));
+    await this.typeLines(
+      lines.map(({ host, line }) => ({ host, line: `${line} --times patient` })),
+    );
     await this.guests.until('there is a master', ({ master }) => master !== '');
   }
 

@@ -1,4 +1,5 @@
 // Describes the commands of koi-setup, in the order of the help.
+import { PRESET_NAMES } from '@koi/lib/config/timing-rules';
 import { GENERAL_OPTIONS, KoiCommand } from '@koi/lib/terminal/koi-command';
 import { runProgram } from '@koi/lib/terminal/run-program';
 import { completionScript } from '@koi/lib/terminal/shell-scripts';
@@ -129,6 +130,18 @@ runner.differs names are left alone.`)
     .examples('copy-services services --dry-run', 'copy-services services --delete')
     .runs(() => import('./commands/copy-services.ts'));
   program
+    .command('set-times')
+    .description('change the protocol times on all hosts, while the services go on')
+    .argument('<preset>', PRESET_NAMES.join(', '))
+    .argument('[setting...]', 'single times that override it, such as demoteGrace=5s')
+    .addOptions(STEPS)
+    .details(`
+It edits each koi.yaml, and restarts koi's daemons in maintenance: the master
+stays, and for some seconds there is no failover. Single times that you do not
+name are removed from the files.`)
+    .examples('set-times patient --dry-run', 'set-times default demoteGrace=5s')
+    .runs(() => import('./commands/set-times.ts'));
+  program
     .command('reboot')
     .description('reboot one host after the other, with a single switchover')
     .argument('[host...]', 'only these hosts (default: all)')
@@ -184,6 +197,9 @@ function addOwnHost(program: KoiCommand): void {
   hidden('write-electors <elector...>').runs(() => import('./own-host/write-electors.ts'));
   hidden('write-without <service...>').runs(() => import('./own-host/write-without.ts'));
   hidden('write-listen <address>').runs(() => import('./own-host/write-listen.ts'));
+  hidden('write-times <preset> [setting...]')
+    .option('--check')
+    .runs(() => import('./own-host/write-times.ts'));
   hidden('pack-services').runs(() => import('./own-host/pack-services.ts'));
   hidden('receive-services <digest>').runs(() => import('./own-host/receive-services.ts'));
   hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));
@@ -217,7 +233,13 @@ function addInit(program: KoiCommand): void {
     .option('--witness <host...>', 'further hosts that vote, and run no services')
     .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
     .option('--cluster <name>', 'the name of the cluster (default: koi)')
-    .addOptions([USER, DRY_RUN])
+    .addOptions([
+      new Option('--times <preset>', 'the protocol times; patient suits virtual machines').choices(
+        PRESET_NAMES,
+      ),
+      USER,
+      DRY_RUN,
+    ])
     .details(`
 Installs koi, makes certificates and koi.yaml, starts the daemons and shows the
 cluster. It remembers the user and the hosts for later commands. After an error,

@@ -1,10 +1,12 @@
 // Interrupts `koi-setup add-host` at every moment.
 import assert from 'node:assert/strict';
+import { PRESETS } from '@koi/lib/config/timing-rules';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/add-host.ts';
 import { prepare as removeHost } from '../../../services/setup/src/commands/remove-host.ts';
-import { requireMembers } from './host-invariants.ts';
+import { prepare as setTimes } from '../../../services/setup/src/commands/set-times.ts';
+import { requireMembers, requireTimes } from './host-invariants.ts';
 import { KILL, quietSession } from './interruptions.ts';
 import { executorOn } from './memory-executor.ts';
 import { SERVICES } from './memory-host.ts';
@@ -151,3 +153,36 @@ test('add-host: a host without the database gets neither its configuration nor a
   );
   t.false(steps.some(({ kind }) => kind === 'configure-standby'));
 });
+
+test("add-host: a new host, and one that has missed set-times, get the cluster's times", async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  world.host('c').cutPower();
+  settle(world);
+  await command(setTimes, ['patient', 'demoteGrace=3s'], {})(world, quietSession());
+  world.host('c').boot(world.now);
+  const add = command(prepare, ['d'], FRESH);
+  await t.throwsAsync(add(world, quietSession()), { message: /differs between . and c/ });
+  await command(prepare, ['c'], {})(world, quietSession());
+  await add(world, quietSession());
+  requireTimes(world, { ...PRESETS.patient, demoteGrace: 3_000 });
+});
+
+for (const [hosts, hook, says] of [
+  ['abc', '/etc/koi/fence', /^copy-program: copies the self-fence hook \/etc\/koi\/fence to d/m],
+  ['abc', '/usr/sbin/fence', /^remark: .*does not copy the self-fence hook \/usr\/sbin\/fence/m],
+  ['bc', '/etc/koi/fence', /^remark: warning: b has a self-fence hook, and d none/m],
+] as const) {
+  test(`add-host: the self-fence hook ${hook} of ${hosts} is copied or named`, async (t) => {
+    const world = clusterOf({ ...THREE, blank: 'd' });
+    for (const name of hosts) {
+      const { disk } = world.host(name);
+      disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}runner: { fence: ${hook} }\n`);
+    }
+    const planned = async (voteOnly: boolean) => {
+      const steps = await prepare(executorOn(world), quietSession(), ['d'], { ...FRESH, voteOnly });
+      return steps.map(({ kind, title }) => `${kind}: ${title}`).join('\n');
+    };
+    t.regex(await planned(false), says);
+    t.notRegex(await planned(true), /fence/);
+  });
+}

@@ -30,6 +30,9 @@ export const UNIT_ACTIONS: Twins = {
   },
   disable: (shell, { daemon }) => disable(shell, daemon),
   restart: (shell, { daemon }) => restart(shell, daemon),
+  'try-restart'(shell, { daemon }) {
+    if (shell.machine.running.has(daemon)) restart(shell, daemon);
+  },
   'enable-and-restart-elector'(shell) {
     enable(shell, 'elector');
     restart(shell, 'elector');

@@ -2,11 +2,12 @@
 
 import { basename } from 'node:path';
 import { parseConfig } from '@koi/lib/config/config-file';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../services/setup/src/hosts/change-note.ts';
 import { PKI, UNFINISHED, UNWATCHED } from '../../../services/setup/src/hosts/host-facts.ts';
 import type { Action } from '../../../services/setup/src/hosts/host-work.ts';
+import { withTimes } from '../../../services/setup/src/own-host/timing-section.ts';
 import { withElectors } from '../../../services/setup/src/own-host/write-electors.ts';
 import { textForNode, writeClusterText } from '../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
@@ -44,6 +45,11 @@ export const clusterText = remembering((name: string, voters: readonly string[])
 );
 
 const rewritten = remembering(withElectors);
+
+const timed = remembering(withTimes);
+
+/** The text of PROGRAM on a host whose koi-setup lacks the newest hidden commands. */
+export const EARLIER_RELEASE = 'an earlier koi';
 
 const adapted = remembering((text: string, name: string) =>
   textForNode({ file: CONFIG_FILE, text, config: parseConfig(text, CONFIG_FILE, name) }, name),
@@ -197,6 +203,14 @@ export const FILE_ACTIONS: Twins = {
   },
   'remove-note'(shell) {
     shell.effect('removing the note', () => shell.machine.disk.remove(UNFINISHED));
+  },
+  'check-times'({ machine }) {
+    if (machine.disk.read(PROGRAM) === EARLIER_RELEASE) throw misused('unknown command');
+  },
+  'write-times'(shell, { wanted }) {
+    const { disk } = shell.machine;
+    const { text } = timed(disk.read(CONFIG_FILE), wanted, CONFIG_FILE);
+    shell.effect('writing the times', () => disk.store(CONFIG_FILE, text));
   },
   'write-electors'(shell, { list }) {
     const { disk } = shell.machine;

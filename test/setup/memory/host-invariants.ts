@@ -1,10 +1,12 @@
 // What must hold for hosts in memory: at every moment of a command, and when it is complete.
 import assert from 'node:assert/strict';
+import { timesDigest } from '@koi/lib/config/config-digest';
+import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import type { List } from '../../../services/setup/src/hosts/cluster-survey.ts';
 import { UNFINISHED } from '../../../services/setup/src/hosts/host-facts.ts';
 import { AUTHORITY_FILES } from './file-actions.ts';
-import { digestOf, listOf, type MemoryCluster, namesIn } from './memory-cluster.ts';
+import { digestOf, listOf, type MemoryCluster, namesIn, timesOf } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { DATABASE, flawIn, servicesIn } from './service-files.ts';
 
@@ -117,6 +119,26 @@ export function requireMembers(world: MemoryCluster, electors: string, runners: 
     );
   }
   wholeServices(world);
+}
+
+/** The first master stays promoted, and no service stops. Only a power cut may change that. */
+export const servicesUntouched: Invariant = ({ hosts, master, hadPowerCut }) => {
+  if (hadPowerCut) return;
+  assert(master === hosts[0], 'the master has lost its role');
+  for (const { name, enabled, servesSince } of hosts)
+    assert(!enabled.has('runner') || servesSince !== undefined, `the services of ${name} are down`);
+};
+
+/** All daemons run with these times, and would start with them after a power cut. */
+export function requireTimes(world: MemoryCluster, times: ProtocolTimes): void {
+  const digest = timesDigest(times);
+  for (const host of remaining(world)) {
+    host.disk.cutPower();
+    const { name, config, running } = host;
+    assert(config && timesDigest(config.timing) === digest, `koi.yaml on ${name} has other times`);
+    for (const daemon of running.keys())
+      assert(timesOf(host, daemon) === digest, `the ${daemon} of ${name} runs with other times`);
+  }
 }
 
 /** A command takes a host away only while all others work, with all data. */

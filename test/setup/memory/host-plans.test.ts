@@ -5,5 +5,6 @@ import './copy-services-stories.ts';
 import './init-stories.ts';
 import './reboot-stories.ts';
 import './remove-host-stories.ts';
+import './set-times-stories.ts';
 import './spoiled-plans.ts';
 import './workstation-stories.ts';

@@ -9,14 +9,14 @@ import {
 } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
-import { digestOf, listOf, type MemoryCluster } from './memory-cluster.ts';
+import { agree, listOf, type MemoryCluster } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { remembering } from './remembering.ts';
 import { crashingOn, DATABASE, servicesIn } from './service-files.ts';
 
 /** The leader, if the elector of this host follows it. */
 export function leaderOf({ leader }: MemoryCluster, host: MemoryHost): MemoryHost | undefined {
-  return leader && digestOf(listOf(host)) === digestOf(listOf(leader)) ? leader : undefined;
+  return leader && agree(host, leader) ? leader : undefined;
 }
 
 export function requireLeader(world: MemoryCluster, host: MemoryHost): MemoryHost {
@@ -34,7 +34,7 @@ export function viewFrom(world: MemoryCluster, host: MemoryHost): Cluster | unde
   const electors = listOf(viewer).map((entry) => {
     const other = world.host(entry.name);
     const heard = other === viewer || world.hears(viewer, other, 'elector');
-    const differs = heard && digestOf(listOf(other)) !== digestOf(listOf(viewer));
+    const differs = heard && !agree(other, viewer);
     const problem = differs ? 'its elector list or protocol times differ' : '';
     return { ...entry, heard, problem, charter: other.record.charter !== undefined };
   });
@@ -55,7 +55,8 @@ function runnerView(world: MemoryCluster, viewer: MemoryHost, host: MemoryHost):
     ? stateOf(world, host)
     : RunnerState.DISCONNECTED;
   const stopped = viewer.record.charter?.stopped.includes(name) === true;
-  return runnerOf(name, state, stopped, servicesIn(host), crashingOn(host));
+  const { maintenance } = world.charter;
+  return runnerOf(name, state, stopped, maintenance, servicesIn(host), crashingOn(host));
 }
 
 function stateOf(world: MemoryCluster, host: MemoryHost): RunnerState {
@@ -69,6 +70,7 @@ const runnerOf = remembering(
     name: string,
     state: RunnerState,
     stopped: boolean,
+    maintenance: boolean,
     services: readonly string[],
     crashing: readonly string[],
   ) =>
@@ -78,6 +80,7 @@ const runnerOf = remembering(
       mode: RunnerMode.ACTIVE,
       state,
       stopped,
+      maintenance,
       rejected: state >= RunnerState.STANDBY ? '' : 'it is no standby',
       services: services.map((service) => ({
         name: service,

@@ -1,7 +1,8 @@
 // What the daemons of hosts in memory do by themselves: they elect a leader and a master, and replicate one database.
 // This is only as much of the protocol as koi-setup can notice. The simulator tests the protocol itself.
 import type { Duration } from '@koi/lib/base/time';
-import { clusterDigest } from '@koi/lib/config/config-digest';
+import type { Config } from '@koi/lib/config/config';
+import { clusterDigest, timesDigest } from '@koi/lib/config/config-digest';
 import { majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
 import { charterOf } from '../../../services/elector/src/core/elector-core.fixture.ts';
 import { type Charter, newer } from '../../../services/elector/src/core/facts/charter.ts';
@@ -41,6 +42,22 @@ export function namesIn(list: readonly { readonly name: string }[]): readonly st
 /** The list with which a daemon runs. Empty: it does not run. */
 export function listOf(host: MemoryHost, daemon: 'elector' | 'runner' = 'elector'): List {
   return host.running.get(daemon)?.config.electors ?? NO_LIST;
+}
+
+const TIMES = new WeakMap<Config, string>();
+
+/** P1: the digest of the times with which a daemon runs. Empty: it does not run. */
+export function timesOf(host: MemoryHost, daemon: 'elector' | 'runner' = 'elector'): string {
+  const config = host.running.get(daemon)?.config;
+  if (config === undefined) return '';
+  const digest = TIMES.get(config) ?? timesDigest(config.timing);
+  TIMES.set(config, digest);
+  return digest;
+}
+
+/** P1: whether the electors of two hosts run with the same list and times. */
+export function agree(one: MemoryHost, other: MemoryHost): boolean {
+  return digestOf(listOf(one)) === digestOf(listOf(other)) && timesOf(one) === timesOf(other);
 }
 
 function newestCharterOf(hosts: readonly MemoryHost[]): Charter {
@@ -104,11 +121,10 @@ export class MemoryCluster {
   majorityFor(host: MemoryHost): readonly MemoryHost[] | undefined {
     if (!host.running.has('elector')) return undefined;
     const list = listOf(host);
-    const digest = digestOf(list);
     const voters = this.hosts.filter(
       (one) =>
         (one.running.get('elector')?.since ?? Infinity) <= this.now - ABSTAINS_FOR &&
-        digestOf(listOf(one)) === digest &&
+        agree(one, host) &&
         this.#mayGrant(one),
     );
     return voters.includes(host) && voters.length >= majorityOf(list.length) ? voters : undefined;
@@ -202,7 +218,10 @@ export class MemoryCluster {
       if (!this.charter.runners.includes(name))
         this.commit({ runners: [...this.charter.runners, name].toSorted() });
     const { maintenance, maintenanceChange, maintenanceAcknowledged, stopped } = this.charter;
-    const holder = heard.find(({ name }) => name === this.charter.master);
+    // P1, M8: a runner with other times gets no lease, and acknowledges nothing.
+    const holder = heard.find(
+      (host) => host.name === this.charter.master && timesOf(host, 'runner') === timesOf(leader),
+    );
     if (holder !== undefined) this.#leasedAt = this.now;
     const isAcknowledged = maintenanceAcknowledged === maintenanceChange;
     if (!isAcknowledged && (holder !== undefined || this.charter.master === undefined))

@@ -70,6 +70,11 @@ export function executorOn(world: MemoryCluster): Executor {
     },
     knowsName: async () => true,
     addresses: async () => ({ login: '', own: [] }),
+    machine: async (host) =>
+      askOrFail(host, ({ isVirtual, disk }) => ({
+        isVirtual,
+        hasTiming: /^timing:/m.test(disk.read(CONFIG_FILE)),
+      })),
     async status(host) {
       const leader = ask(host, (machine) => viewFrom(world, machine))?.leader;
       const out = leader ? `READY: ${leader} leads` : 'UNKNOWN: nobody leads';

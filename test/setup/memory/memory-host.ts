@@ -44,6 +44,7 @@ export class MemoryHost {
   reboots = 0;
   boots = 0;
   hasSsh = true;
+  isVirtual = false;
   /** Since when its services run. Undefined: they do not. */
   servesSince: Duration | undefined;
   isPromoted = false;

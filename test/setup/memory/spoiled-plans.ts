@@ -1,15 +1,23 @@
 // Tests that the invariants of hosts in memory can fail: each plan here is spoiled on purpose, and must be found out.
+import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
 import { prepare as addHost } from '../../../services/setup/src/commands/add-host.ts';
 import { prepare as continueWithout } from '../../../services/setup/src/commands/continue-without.ts';
 import { prepare as copyServices } from '../../../services/setup/src/commands/copy-services.ts';
 import { prepare as reboot } from '../../../services/setup/src/commands/reboot.ts';
 import { prepare as removeHost } from '../../../services/setup/src/commands/remove-host.ts';
+import { prepare as setTimes } from '../../../services/setup/src/commands/set-times.ts';
 import type { Prepare } from '../../../services/setup/src/hosts/host-interpreter.ts';
 import type { Step } from '../../../services/setup/src/hosts/host-work.ts';
 import type { StepOptions } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { nodeAt } from './file-actions.ts';
-import { dataKept, oneAwayAtMost, requireMembers } from './host-invariants.ts';
+import {
+  dataKept,
+  oneAwayAtMost,
+  requireMembers,
+  requireTimes,
+  servicesUntouched,
+} from './host-invariants.ts';
 import { KILL } from './interruptions.ts';
 import { DATABASE, INVALID, LOCAL, putService } from './service-files.ts';
 import { allowing, command, findingsOf, type HostStory, lose, settle } from './story-runner.ts';
@@ -115,6 +123,34 @@ finds('a host reboots before the last one is in sync', /b,c are away together/, 
   typedOn: 'a',
   type: spoiled(reboot, without('await-all-ready'), ['b', 'c'], {}),
   always: [oneAwayAtMost],
+});
+
+finds('the times change outside maintenance', /no majority, and maintenance is off/, {
+  type: spoiled(setTimes, without('maintenance'), ['patient'], {}),
+});
+
+finds('the runners keep the old times', /the master has lost its role/, {
+  type: spoiled(
+    setTimes,
+    (steps) => steps.filter((one) => one.kind !== 'try-restart' || one.daemon !== 'runner'),
+    ['patient'],
+    {},
+  ),
+  always: [servicesUntouched],
+});
+
+finds('the witness keeps the old times', /the elector of c runs with other times/, {
+  runners: 'ab',
+  type: spoiled(
+    setTimes,
+    (steps) =>
+      without('await-votes')(steps).filter(
+        (one) => one.kind !== 'try-restart' || one.host.name !== 'c',
+      ),
+    ['patient'],
+    {},
+  ),
+  atEnd: (world) => requireTimes(world, PRESETS.patient),
 });
 
 // Undisturbed, this plan works.

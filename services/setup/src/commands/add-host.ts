@@ -27,8 +27,10 @@ import {
   changeList,
   dropNotes,
   endMaintenance,
+  requireSameTimes,
   restart,
   writeList,
+  writeTimes,
 } from '../hosts/elector-list.ts';
 import { type Facts, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
@@ -38,9 +40,11 @@ import { installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
 import { meetHost, nodeByLogin } from '../hosts/new-host.ts';
 import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
+import { remark } from '../hosts/setup-steps.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
+import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
 import { isOwnAddress } from '../pki/pki-config.ts';
 
@@ -60,6 +64,8 @@ interface ReachedHost extends Host {
 interface Newcomer extends ReachedHost {
   /** Whether it lacks the cluster's configuration or its certificate. */
   readonly isBlank: boolean;
+  /** Whether it keeps a koi.yaml whose protocol times are not the cluster's. */
+  readonly hasOtherTimes: boolean;
   readonly votes: boolean;
   readonly runsServices: boolean;
 }
@@ -106,6 +112,7 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
     options.vote === true || options.voteOnly === true,
   );
   const host = inspectHost(reached, wanted, seen, options);
+  if (host.isBlank || host.hasOtherTimes) requireSameTimes(seen);
   const authority = await findAuthority(executor, host, seen);
   const copy = await findServices(executor, host, seen, withoutIn(options));
   const steps = planAddition({ seen, host, wanted, unfinished, authority, copy }, written, options);
@@ -149,7 +156,9 @@ function planAddition(
   return [
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
+    ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),
+    ...copyFence(host, seen, authority),
     ...ownHttp(host, via, written.includes('=')),
     ...(copy === undefined ? [] : copyServices(copy, seen, options)),
     ...(changesList
@@ -255,7 +264,8 @@ function inspectHost(
     !runs(facts, 'runner') &&
     !cluster?.runners.some((one) => one.name === name);
   const runsServices = !options.voteOnly && (options.vote === true || !isWitness);
-  return { ...host, isBlank, votes: listed !== undefined, runsServices };
+  const hasOtherTimes = !isBlank && differingKeys(config.timing, via.config.timing).length > 0;
+  return { ...host, isBlank, hasOtherTimes, votes: listed !== undefined, runsServices };
 }
 
 function mayVote(certificate: string, cluster: string): boolean {
@@ -405,6 +415,30 @@ function copyReceivers(host: Newcomer, { via, members }: Survey): readonly Step[
   }));
 }
 
+/** A new koi.yaml is a copy of the one next to the CA, so it names that host's self-fence hook. */
+function copyFence(
+  host: Newcomer,
+  seen: Survey,
+  authority: Authority | undefined,
+): readonly Step[] {
+  const from = modelHost(seen);
+  if (!host.runsServices || runs(host.facts, 'runner') || from === undefined) return [];
+  const holder = seen.members.find(({ name }) => name === authority?.holder.name);
+  const file = (host.isBlank ? holder?.config : host.facts.config)?.runner.fence;
+  const { fence } = from.config.runner;
+  if (file === undefined && fence === undefined) return [];
+  if (file === undefined)
+    return [
+      remark(
+        `warning: ${from.name} has a self-fence hook, and ${host.name} none: set runner.fence there`,
+      ),
+    ];
+  if (!file.startsWith('/etc/koi/') || file !== fence)
+    return [remark(`note: koi does not copy the self-fence hook ${file}: ${host.name} needs it`)];
+  const title = `copies the self-fence hook ${file} to ${host.name}, unless it is there: check that it fits that host`;
+  return [{ kind: 'copy-program', host, from, file, title }];
+}
+
 /** A bundle cannot know a new host's address, and a host that has moved still has its old one. */
 function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Step[] {
   const { name, facts, isBlank, votes } = host;
@@ -421,12 +455,13 @@ function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Ste
 /** The list of the other hosts stays as it is. */
 function join(host: Newcomer, wanted: List): readonly Step[] {
   const { facts, name, votes } = host;
-  const isCurrent = facts.config !== undefined && isSameList(facts.config.electors, wanted);
+  const hasList = facts.config !== undefined && isSameList(facts.config.electors, wanted);
+  const isCurrent = hasList && !host.hasOtherTimes;
   const start = enable(host, 'elector');
   const title = `stops koi-elector on ${name}, which has no vote`;
   const stop: Step = { kind: 'disable', host, daemon: 'elector', title };
   return [
-    ...(isCurrent ? [] : [writeList(host, wanted)]),
+    ...(hasList ? [] : [writeList(host, wanted)]),
     ...(!votes && runs(facts, 'elector') ? [stop] : []),
     ...(votes ? [runs(facts, 'elector') && !isCurrent ? restart(host, 'elector') : start] : []),
     ...(runs(facts, 'runner') && !isCurrent ? [restart(host, 'runner')] : []),

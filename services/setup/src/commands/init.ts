@@ -1,8 +1,10 @@
 // `koi-setup init`: sets up a cluster over ssh. Steps that are already done have no effect.
+import type { PresetName } from '@koi/lib/config/timing-rules';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { identityOf, optionFor } from '../hosts/cluster-entrance.ts';
-import { adviceOn } from '../hosts/elector-list.ts';
+import { adviceOn, writeTimes } from '../hosts/elector-list.ts';
+import { chooseTimes } from '../hosts/first-times.ts';
 import { type Facts, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { interpreterOn } from '../hosts/host-interpreter.ts';
 import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
@@ -18,6 +20,7 @@ import { requireName, type WantedNode } from '../pki/node-address.ts';
 interface InitOptions extends StepOptions {
   readonly cluster?: string;
   readonly package?: string;
+  readonly times?: PresetName;
   readonly user?: string;
   readonly witness?: readonly string[];
 }
@@ -56,13 +59,16 @@ export async function init(
   for (const host of hosts) requireNoOtherCluster(host, first);
   for (const host of hosts) requireFit(host, first);
   const nodes = await Promise.all(hosts.map((host) => nodeOf(executor, host, first)));
+  const { preset, advice } = await chooseTimes(executor, session, hosts, options);
+  const timesAdvice = advice === undefined ? [] : [remark(advice)];
   const take = (steps: readonly Step[]) =>
     takeSteps(session, interpreterOn(executor), steps, options);
-  await take(stepsFor(hosts, first, nodes, options));
-  if (options.dryRun) return undefined;
+  await take(stepsFor(hosts, first, nodes, preset, options));
+  if (options.dryRun) return await take(timesAdvice);
   const option = await remember(executor, session, hosts, first);
   return await take([
     ...adviceOn(nodes),
+    ...timesAdvice,
     remark(`keep a backup of ${PKI} on ${first.name}: its keys can impersonate every host`),
     remark(
       `next: \`koi-setup add-service postgresql${option}\`, or another agent. ` +
@@ -120,8 +126,11 @@ function stepsFor(
   hosts: readonly Founder[],
   first: Founder,
   nodes: readonly WantedNode[],
+  preset: PresetName | undefined,
   { cluster, package: file }: InitOptions,
 ): readonly Step[] {
+  // The other hosts get the times with their first koi.yaml.
+  const timed = hosts.filter((host) => host === first || host.facts.certificate !== '');
   return [
     ...hosts.map((host) => installation(host, file)),
     {
@@ -131,6 +140,7 @@ function stepsFor(
       nodes,
       title: `makes certificates and koi.yaml on ${first.name}`,
     },
+    ...(preset === undefined ? [] : timed.map((host) => writeTimes(host, { preset }))),
     // The first host has its files by now, unless the step before was cut short.
     ...hosts.map(
       (host): Step => ({

@@ -51,6 +51,11 @@ export async function showStatus(
   else if (out.includes('{')) session.terminal.out(out.slice(out.indexOf('{')));
   else session.terminal.err(out);
   if (errors !== '') session.terminal.err(`${errors}\n`);
+  const [command] = view.member.facts.unfinished.split('\n');
+  if (command)
+    session.terminal.err(
+      `warning: a change is not complete, and may have left maintenance on: type \`${command}\` again\n`,
+    );
   return view.verdict;
 }
 

@@ -3,6 +3,9 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { Survey } from './cluster-survey.ts';
 import { UNFINISHED } from './host-facts.ts';
 
+/** The `hosts` of a change that is about no single host. */
+export const ALL_HOSTS = 'all hosts';
+
 /** What a command has noted when it began a change. */
 export interface Unfinished {
   /** The hosts that it is about. */
@@ -24,7 +27,9 @@ export function unfinishedChange({ members }: Survey, hosts: string): Unfinished
   throw refused(
     `another change is not complete: ${command}`,
     `type that command again first. ${UNFINISHED} on ${holder.name} notes it`,
-    `if ${about} is gone for good, \`koi-setup remove-host ${about}\` ends the change`,
+    ...(about === ALL_HOSTS
+      ? []
+      : [`if ${about} is gone for good, \`koi-setup remove-host ${about}\` ends the change`]),
   );
 }
 

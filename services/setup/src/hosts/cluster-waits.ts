@@ -1,5 +1,6 @@
 // Judges the waits of a plan by the leader's view.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
@@ -30,6 +31,10 @@ export function whyStillWaiting(
       return whyOldList(cluster, wait.list, wait.voters) ?? whyNotAllVote(cluster, wait.voters);
     case 'await-votes':
       return whyNotAllVote(cluster, wait.voters);
+    case 'await-maintenance':
+      return whyNotInMaintenance(cluster, wait.runners);
+    case 'await-holders':
+      return whyNoHolder(cluster);
     case 'await-newcomer':
       return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
     case 'await-unneeded':
@@ -55,6 +60,26 @@ function whyOldList({ electors, leader }: Cluster, wanted: List, voters: readonl
 
 function whyNotAllVote(cluster: Cluster, voters: readonly string[]): string | undefined {
   return voters.map((name) => whyNoVote(cluster, name)).find(Boolean);
+}
+
+function whyNotInMaintenance(cluster: Cluster, names: readonly string[]): string | undefined {
+  const silent = names.find((name) => !isHeard(cluster, name, 'runner'));
+  if (silent !== undefined) return `the runner of ${silent} is not heard`;
+  const late = groupsIn(cluster)
+    .flatMap(({ runners }) => runners)
+    .filter(({ state }) => state !== RunnerState.DISCONNECTED)
+    .find(({ name, maintenance }) => names.includes(name) && cluster.maintenance && !maintenance);
+  return late && `${late.name} has not confirmed maintenance`;
+}
+
+/** M8: a master that has died in maintenance is never counted out by the clock. */
+function whyNoHolder(cluster: Cluster): string | undefined {
+  const group = groupsIn(cluster).find(
+    ({ master }) => master && !isHeard(cluster, master, 'runner'),
+  );
+  if (group === undefined) return undefined;
+  const command = ['koi-admin', 'confirm-down', group.master, ...group.option].join(' ');
+  return `the master ${group.master} is not heard, and no host takes over: if it is off, type \`${command}\``;
 }
 
 function whyNotServing(cluster: Cluster, name: string): string | undefined {

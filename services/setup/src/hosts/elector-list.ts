@@ -2,9 +2,9 @@
 // maintenance, where that ends no lease.
 
 import type { Duration } from '@koi/lib/base/time';
-import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
-import { majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
+import { majorityOf } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { differingKeys, type WantedTimes } from '../own-host/wanted-times.ts';
 import type { Unfinished } from './change-note.ts';
 import type { List, Member, Survey } from './cluster-survey.ts';
 import { runs, UNFINISHED } from './host-facts.ts';
@@ -29,6 +29,10 @@ export function dropNotes({ members, via }: Survey): readonly Step[] {
 
 export function writeList(host: Host, list: List): Step {
   return { kind: 'write-electors', host, list, title: `writes the elector list on ${host.name}` };
+}
+
+export function writeTimes(host: Host, wanted: WantedTimes): Step {
+  return { kind: 'write-times', host, wanted, title: `writes the times on ${host.name}` };
 }
 
 export function restart(host: Host, daemon: Daemon): Step {
@@ -60,7 +64,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     .filter(votes)
     .toSorted((a, b) => Number(a.name === cluster?.leader) - Number(b.name === cluster?.leader));
   const joining = subject && votes(subject.host) ? [subject.host] : [];
-  requireSameTimes(via, members);
+  requireSameTimes(seen);
   requireSafe(members, wanted, voters.length + joining.length);
   const runners = [
     ...members.filter(({ facts }) => runs(facts, 'runner')),
@@ -95,7 +99,7 @@ export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished
   return turnMaintenance(via, false);
 }
 
-function turnMaintenance(host: Host, isOn: boolean): Step {
+export function turnMaintenance(host: Host, isOn: boolean): Step {
   return { kind: 'maintenance', host, isOn, title: `turns maintenance ${isOn ? 'on' : 'off'}` };
 }
 
@@ -113,14 +117,13 @@ function startElector(host: Host): readonly Step[] {
 }
 
 /** The restarts would put an edited file in force, and electors with other times do not vote for each other. */
-function requireSameTimes(via: Member, members: readonly Member[]): void {
-  const keys = Object.keys(PRESETS.default) as (keyof ProtocolTimes)[];
+export function requireSameTimes({ via, members }: Survey): void {
   for (const { name, config } of members) {
-    const key = keys.find((one) => config.timing[one] !== via.config.timing[one]);
+    const [key] = differingKeys(config.timing, via.config.timing);
     if (key === undefined) continue;
     throw refused(
       `timing.${key} in koi.yaml differs between ${via.name} and ${name}`,
-      'make it the same on all hosts first',
+      'make it the same on all hosts first, with `koi-setup set-times`',
     );
   }
 }

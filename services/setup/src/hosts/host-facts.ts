@@ -14,7 +14,7 @@ export const THIS_HOST = 'this host';
 
 export const PKI = '/etc/koi/pki';
 
-/** Exists on the host that began a change of the elector list, until that is complete. */
+/** Exists until a change is complete: of the elector list on the host that began it, of the times on all hosts. */
 export const UNFINISHED = '/etc/koi/unfinished-change';
 
 /** Exists on a host that has taken services, until they have been seen to work there. */

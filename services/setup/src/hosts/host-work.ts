@@ -1,6 +1,7 @@
 // The kinds of steps that change the hosts of a cluster, and what an executor must be able to do for them.
 import type { GeneralOptions } from '@koi/lib/terminal/terminal';
 import type { ServiceTree } from '../own-host/service-tree.ts';
+import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
 import type { Unfinished } from './change-note.ts';
 import type { List, Surveyor } from './cluster-survey.ts';
@@ -60,6 +61,9 @@ type ListAction =
   | On<'write-note', { note: Unfinished }>
   | On<'remove-note'>
   | On<'write-electors', { list: List }>
+  /** Changes nothing. It prints the keys that `write-times` would remove. */
+  | On<'check-times', { wanted: WantedTimes }>
+  | On<'write-times', { wanted: WantedTimes }>
   /** Changes the record of a stopped elector (P12). */
   | On<'continue-with', { survivors: Names }>
   /** Disables the elector, and removes its record. */
@@ -72,6 +76,8 @@ type DaemonAction =
   | On<'enable', { daemons: readonly Daemon[] }>
   | On<'disable', { daemon: Daemon }>
   | On<'restart', { daemon: Daemon }>
+  /** Does nothing if the daemon does not run. */
+  | On<'try-restart', { daemon: Daemon }>
   | On<'enable-and-restart-elector'>
   | On<'stop-elector'>
   | On<'mark-for-reboot', { mark: RebootMark }>
@@ -108,6 +114,10 @@ export type Action =
 export type ClusterWait =
   | On<'await-list', { list: List; voters: Names }>
   | On<'await-votes', { voters: Names }>
+  /** These runners are heard. If the cluster is in maintenance, they know it in all groups. */
+  | On<'await-maintenance', { runners: Names }>
+  /** The master of each group that has one is heard. */
+  | On<'await-holders'>
   | On<'await-newcomer', { name: string; runsServices: boolean }>
   | On<'await-unneeded', { name: string }>
   | On<'await-all-ready', { names: Names }>
@@ -135,6 +145,8 @@ export interface Executor extends Surveyor {
   knowsName(host: Host, name: string): Promise<boolean>;
   /** `login`: the address on which the host receives ssh. Empty: unknown. `own`: all of its addresses. */
   addresses(host: Host): Promise<{ readonly login: string; readonly own: Names }>;
+  /** `hasTiming`: its koi.yaml has that key, even if the file is not complete yet. */
+  machine(host: Host): Promise<{ readonly isVirtual: boolean; readonly hasTiming: boolean }>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
   status(host: Host, format: GeneralOptions['output']): Promise<Said>;
   /** The live services of a host, without their secrets. */

@@ -2,6 +2,7 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { PYTHON_CACHE } from '@koi/lib/settings/local-agent';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { wordsOf } from '../own-host/wanted-times.ts';
 import { linesOfNote } from './change-note.ts';
 import { PKI, REBOOT_DUE, UNFINISHED, UNWATCHED } from './host-facts.ts';
 import type { Action, PackageFormat } from './host-work.ts';
@@ -161,6 +162,8 @@ const LINES: Lines = {
     const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
     return setup(host, 'write-electors', ...entries);
   },
+  'check-times': ({ host, wanted }) => setup(host, 'write-times', '--check', ...wordsOf(wanted)),
+  'write-times': ({ host, wanted }) => setup(host, 'write-times', ...wordsOf(wanted)),
   'continue-with': ({ host, survivors }) =>
     on(host, words('koi-elector', 'continue-with', ...survivors)),
   'remove-vote': ({ host, record }) => on(host, removeVote(record)),
@@ -175,6 +178,7 @@ const LINES: Lines = {
     on(host, `systemctl enable --now ${daemons.map((one) => `koi-${one}`).join(' ')}`),
   disable: ({ host, daemon }) => on(host, `systemctl disable --now koi-${daemon}`),
   restart: ({ host, daemon }) => on(host, `systemctl restart koi-${daemon}`),
+  'try-restart': ({ host, daemon }) => on(host, `systemctl try-restart koi-${daemon}`),
   'enable-and-restart-elector': ({ host }) =>
     on(host, 'systemctl enable koi-elector && systemctl restart koi-elector'),
   'stop-elector': ({ host }) => on(host, 'systemctl stop koi-elector'),

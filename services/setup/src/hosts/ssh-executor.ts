@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
 import { PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
@@ -29,6 +30,15 @@ export const SSH: Executor = {
       login: /^\S+ \d+ (?:::ffff:)?(\S+) \d+$/m.exec(out)?.[1] ?? '',
       own: [...listed.matchAll(/ inet6? ([^\s/]+)/g)].map(([, address = '']) => address),
     };
+  },
+  async machine(host) {
+    const line = [
+      'systemd-detect-virt --vm --quiet 2>/dev/null && echo virtual',
+      `${words('grep', '-qs', '^[^#]*\\btiming\\W*:', CONFIG_FILE)} && echo timing`,
+      'true',
+    ];
+    const out = await answerOf(host, line.join('; '));
+    return { isVirtual: /^virtual$/m.test(out), hasTiming: /^timing$/m.test(out) };
   },
   async status(host, format) {
     const show = words('koi-admin', 'get-cluster', '-o', format);

@@ -6,10 +6,15 @@ import { configFailure, configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { rewriteFile } from '../pki/pki-directory.ts';
 
-export function rewriteConfig(
-  session: CommandRun,
-  change: (text: string, file: string) => string,
-): void {
+type Change = (text: string, file: string) => string;
+
+export function rewriteConfig(session: CommandRun, change: Change): void {
+  const { file, text } = changedConfig(session, change);
+  rewriteFile(file, text);
+}
+
+/** What a change would write. Throws if that is not valid. */
+export function changedConfig(session: CommandRun, change: Change) {
   const file = realpathSync(configFile(session));
   const text = change(readFileSync(file, 'utf8'), file);
   try {
@@ -17,5 +22,5 @@ export function rewriteConfig(
   } catch (error) {
     throw configFailure(file, error);
   }
-  rewriteFile(file, text);
+  return { file, text };
 }

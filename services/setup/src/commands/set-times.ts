@@ -1,0 +1,289 @@
+// `koi-setup set-times`: changes the protocol times of a running cluster. Daemons with different times do not work
+// together (P1), so all of them restart in maintenance, where the end of a lease demotes nobody (M8).
+import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Duration } from '@koi/lib/base/time';
+import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
+import { failover, majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
+import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { ALL_HOSTS, type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
+import {
+  groupsIn,
+  isHeard,
+  isSameList,
+  ledCluster,
+  type Member,
+  requireReach,
+  type Survey,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
+import { endMaintenance, turnMaintenance, writeTimes } from '../hosts/elector-list.ts';
+import { runs } from '../hosts/host-facts.ts';
+import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
+import { remark } from '../hosts/setup-steps.ts';
+import { words } from '../hosts/shell-host.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
+import { failoverTime } from '../hosts/times-text.ts';
+import {
+  differingKeys,
+  readTimes,
+  resolveTimes,
+  spellTimes,
+  type WantedTimes,
+  wordsOf,
+  writeTime,
+} from '../own-host/wanted-times.ts';
+
+/** There is no failover during the waits, so they end long before the usual limit. */
+const ANSWERS_WITHIN: Duration = 30_000;
+
+interface TimesChange {
+  readonly seen: Survey;
+  readonly cluster: Cluster;
+  readonly wanted: WantedTimes;
+  readonly times: ProtocolTimes;
+  readonly note: Unfinished;
+}
+
+export const prepare: Prepare<SurveyOptions> = async (executor, session, args, options) => {
+  const wanted = readTimes(args);
+  const seen = await throughLeader(executor, await survey(session, executor, options));
+  const times = resolveTimes(wanted, seen.via.config.electors.length);
+  const earlier = unfinishedChange(seen, ALL_HOSTS);
+  // Half of the electors may have the new times, and then nobody leads.
+  const cluster =
+    earlier && seen.cluster && (seen.cluster.maintenance || haveMixedTimes(seen))
+      ? seen.cluster
+      : ledCluster(seen);
+  const continues = earlier !== undefined && mayBeOurs(seen, cluster);
+  requireReach(seen);
+  requireElectors(seen);
+  if (!continues) requireCalm(cluster);
+  requireMargins(seen, wanted);
+  const note = {
+    command: words('koi-setup', 'set-times', ...wordsOf(wanted)),
+    hosts: ALL_HOSTS,
+    destination: '',
+    wasInMaintenance: continues ? earlier.wasInMaintenance : cluster.maintenance,
+  };
+  const removals = await Promise.all(seen.members.map((host) => tryOn(executor, host, wanted)));
+  const change = { seen, cluster, wanted, times, note };
+  return [...describe(change), ...removals.flat(), ...stepsOf(change), ...warnings(change)];
+};
+
+export const run = commandOn(SSH, prepare);
+
+function votersIn({ members, via }: Survey): readonly Member[] {
+  return members.filter(({ name }) => via.config.electors.some((one) => one.name === name));
+}
+
+/** An elector with other times than the majority knows no leader, so this asks the others. */
+async function throughLeader(executor: Executor, seen: Survey): Promise<Survey> {
+  if (seen.cluster === undefined || seen.cluster.leader !== '') return seen;
+  for (const via of votersIn(seen)) {
+    const cluster = await executor.cluster(via);
+    if (!cluster?.leader) continue;
+    const missed = cluster.runners.find(
+      ({ name }) => !seen.absent.has(name) && !seen.members.some((one) => one.name === name),
+    );
+    if (missed === undefined) return { ...seen, via, cluster };
+    throw refused(`${seen.via.name} does not know ${missed.name}`, `add --via ${via.name}`);
+  }
+  return seen;
+}
+
+function haveMixedTimes({ members, via }: Survey): boolean {
+  return members.some(({ config }) => differingKeys(config.timing, via.config.timing).length > 0);
+}
+
+/**
+ * Whether an interrupted command may have left maintenance on. A majority has its note for as long. So a note that
+ * a majority lacks is left over on a host that was down, and says nothing about today's maintenance.
+ */
+function mayBeOurs(seen: Survey, { maintenance, leader }: Cluster): boolean {
+  const without = votersIn(seen).filter(({ facts }) => facts.unfinished === '');
+  const isLeftOver = without.length >= majorityOf(seen.via.config.electors.length);
+  return !isLeftOver && (maintenance || leader === '');
+}
+
+function requireElectors(seen: Survey): void {
+  const { electors } = seen.via.config;
+  // The restarts would put an edited list in force.
+  const other = seen.members.find(({ config }) => !isSameList(config.electors, electors));
+  if (other !== undefined)
+    throw refused(
+      `${other.name} has another elector list than ${seen.via.name}`,
+      `\`koi-setup add-host ${other.name}\` gives it the list of the others`,
+    );
+  const { length } = votersIn(seen).filter(({ facts }) => runs(facts, 'elector'));
+  if (length >= majorityOf(electors.length)) return;
+  throw refused(
+    `only ${length} of the ${electors.length} electors would work, which is no majority`,
+    ...seen.absent.values(),
+    'repair the others first',
+  );
+}
+
+/** Maintenance would stop these changes halfway. */
+function requireCalm(cluster: Cluster): void {
+  if (cluster.restart !== undefined && cluster.restart.step !== RestartStep.OVER)
+    throw refused(
+      'a rolling restart runs',
+      'wait for its end, or type `koi-admin restart --cancel`',
+    );
+  if (cluster.maintenance) return;
+  for (const { master, target } of groupsIn(cluster)) {
+    if (target !== '') throw refused(`a switchover to ${target} is under way`, 'wait for its end');
+    if (master !== '' && !isHeard(cluster, master, 'runner'))
+      throw refused(
+        `the master ${master} is not heard, and maintenance would prevent a failover`,
+        'wait until there is a master: `koi-admin why` shows what koi waits for',
+      );
+  }
+}
+
+/** People raise these two for a slow script or a bad clock, and no preset makes up for that. */
+function requireMargins({ members }: Survey, wanted: WantedTimes): void {
+  for (const key of ['demoteGrace', 'drift'] as const) {
+    const usual = Math.max(...Object.values(PRESETS).map((preset) => preset[key]));
+    const host = members.find(({ config }) => config.timing[key] > usual);
+    if (host === undefined || key in wanted) continue;
+    const value = writeTime(host.config.timing, key);
+    throw refused(
+      `timing.${key} is ${value} on ${host.name}, and the preset would lower it`,
+      `add ${key}=${value} to keep it, or name another value`,
+    );
+  }
+}
+
+/** Throws unless the host can take the times. Returns remarks on the keys that its file loses. */
+async function tryOn(executor: Executor, host: Member, wanted: WantedTimes) {
+  const { succeeded, code, out, errors } = await executor.act({
+    kind: 'check-times',
+    host,
+    wanted,
+  });
+  if (code === EXIT.USAGE)
+    throw refused(
+      `${host.name} has an earlier release of koi, which cannot take these times`,
+      'upgrade it first',
+    );
+  if (!succeeded) throw refused(`${host.name} cannot take the times\n${errors}`);
+  const removed = out.match(/(?<=^removes )timing\..*/gm);
+  return removed === null
+    ? []
+    : [
+        remark(
+          `note: koi.yaml on ${host.name} loses what would override the preset: ${removed.join(', ')}`,
+        ),
+      ];
+}
+
+function describe({ seen: { members }, wanted, times }: TimesChange): readonly Step[] {
+  const spell = ({ config }: Member) =>
+    `${wordsOf(spellTimes(config.timing)).join(' ')}, with a failover in ${failoverTime(config.timing)}`;
+  return [
+    ...[...Map.groupBy(members, spell)].map(([text, hosts]) =>
+      remark(`before, on ${hosts.map(({ name }) => name).join(', ')}: ${text}`),
+    ),
+    remark(`after: ${wordsOf(wanted).join(' ')}, with a failover in ${failoverTime(times)}`),
+  ];
+}
+
+/** No step is left out for a host whose file is right already: its daemons may have started before it was. */
+function stepsOf(change: TimesChange): readonly Step[] {
+  const { seen, cluster, note } = change;
+  const { members, via } = seen;
+  const leaves = note.wasInMaintenance
+    ? `the hosts may have different times: leave maintenance on until \`${note.command}\` is complete`
+    : `maintenance may be on, so there is no failover until \`${note.command}\` is complete`;
+  const turnOn = {
+    ...turnMaintenance(via, true),
+    title: `turns maintenance on: there is no failover until \`${note.command}\` is complete`,
+  };
+  const inMaintenance = [
+    ...(cluster.maintenance || cluster.leader === '' ? [] : [turnOn]),
+    ...replaceTimes(change),
+    endMaintenance(seen, note),
+  ];
+  const title = 'checks that the master is heard';
+  const awaitMaster: Step = { kind: 'await-holders', host: via, limit: ANSWERS_WITHIN, title };
+  return [
+    // Any host may die meanwhile, so each gets the note.
+    ...members.map(
+      (host): Step => ({
+        kind: 'write-note',
+        host,
+        note,
+        title: `notes the change on ${host.name}`,
+      }),
+    ),
+    ...inMaintenance.map((step) => ({ ...step, leaves })),
+    ...members.map(
+      (host): Step => ({ kind: 'remove-note', host, title: `removes the note on ${host.name}` }),
+    ),
+    ...(note.wasInMaintenance ? [] : [awaitMaster]),
+  ];
+}
+
+function replaceTimes({ seen, cluster, wanted, times }: TimesChange): readonly Step[] {
+  const { members, via } = seen;
+  const running = (daemon: Daemon) =>
+    members.filter(({ facts }) => runs(facts, daemon)).map(({ name }) => name);
+  const masters = groupsIn(cluster).map(({ master }) => master);
+  const runners = running('runner').filter(
+    (name) => masters.includes(name) || isHeard(cluster, name, 'runner'),
+  );
+  const voters = votersIn(seen);
+  // P3: after its start, an elector abstains for the longer of its old and its new lease.
+  const leases = [times, ...members.map(({ config }) => config.timing)].map(
+    (one) => one.leaderLease,
+  );
+  const wait = { host: via, limit: ANSWERS_WITHIN + 2 * Math.max(...leases) };
+  const awaitRunners = (title: string): Step => ({
+    kind: 'await-maintenance',
+    ...wait,
+    runners,
+    title,
+  });
+  return [
+    // `koi-admin maintenance on` does not wait for a busy master that is not heard in that moment.
+    ...(cluster.leader === '' ? [] : [awaitRunners('waits until all runners are in maintenance')]),
+    ...members.map((host) => writeTimes(host, wanted)),
+    // The runners come first, so the next leader has no report from a runner with the old times.
+    ...members
+      .filter(({ facts }) => `${facts.units} ${facts.enabled}`.includes('runner'))
+      .map((host) => restartIfRunning(host, 'runner')),
+    ...voters.map((host) => restartIfRunning(host, 'elector')),
+    { kind: 'await-votes', ...wait, voters: running('elector'), title: 'waits for a leader' },
+    awaitRunners('waits until it hears all runners'),
+  ];
+}
+
+/** A daemon that somebody has stopped stays so. One that has started since the survey has the old times. */
+function restartIfRunning(host: Member, daemon: Daemon): Step {
+  const services = daemon === 'runner' ? ', whose services go on' : '';
+  const title = `restarts koi-${daemon} on ${host.name}${runs(host.facts, daemon) ? services : ' if it runs'}`;
+  return { kind: 'try-restart', host, daemon, title };
+}
+
+function warnings({ seen: { members, absent }, times, note }: TimesChange): readonly Step[] {
+  const { masterDies } = failover(times, 1);
+  const limited = members.filter(
+    ({ config }) => (config.timing.takeoverLimit ?? Infinity) <= masterDies,
+  );
+  return [
+    ...limited.map(({ name }) =>
+      remark(
+        `warning: timing.takeoverLimit on ${name} is below the failover time: raise it, or koi is never READY`,
+      ),
+    ),
+    ...[...absent].map(([name, why]) =>
+      remark(
+        `warning: ${name} is left out, and with other times it can neither vote nor become master. ` +
+          `When it is back, type \`${note.command}\` again (${why})`,
+      ),
+    ),
+  ];
+}

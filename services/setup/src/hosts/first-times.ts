@@ -1,0 +1,63 @@
+// Chooses the protocol times of a new cluster: those of --times, or the preset that `init` offers on virtual machines.
+import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+import { refused } from '@koi/lib/terminal/command-failure';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
+import { differingKeys } from '../own-host/wanted-times.ts';
+import type { Facts } from './host-facts.ts';
+import type { Executor } from './host-work.ts';
+import type { Host } from './shell-host.ts';
+import { failoverTime } from './times-text.ts';
+
+type Founder = Host & { readonly facts: Facts };
+
+export interface FirstTimes {
+  /** Undefined: the files keep their times. */
+  readonly preset?: PresetName;
+  readonly advice?: string;
+}
+
+const OFFER =
+  `the preset patient holds pauses of up to ${pauseHeld(PRESETS.patient) / 1_000} s, and a failover ` +
+  `then takes ${failoverTime(PRESETS.patient)} instead of ${failoverTime(PRESETS.default)}`;
+
+export async function chooseTimes(
+  executor: Executor,
+  session: CommandRun,
+  hosts: readonly Founder[],
+  { times, dryRun }: { readonly times?: PresetName; readonly dryRun?: boolean },
+): Promise<FirstTimes> {
+  const hasStarted = hosts.some(({ facts }) => facts.units + facts.enabled !== '');
+  if (times !== undefined) {
+    if (!hasStarted) return { preset: times };
+    requireTimes(hosts, times);
+    return {};
+  }
+  const machines = await Promise.all(hosts.map((host) => executor.machine(host)));
+  const virtual = hosts.filter((_, index) => machines[index]?.isVirtual).map(({ name }) => name);
+  if (virtual.length === 0 || machines.some(({ hasTiming }) => hasTiming)) return {};
+  const are = virtual.length === 1 ? 'is a virtual machine' : 'are virtual machines';
+  const risk = `${virtual.join(', ')} ${are}, and with the default times a short pause causes a failover`;
+  const { ask } = session.terminal;
+  if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
+    return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times patient\` changes to it` };
+  const answer = (await ask(`${risk}\n${OFFER}\nUse the preset patient? Type yes or no:`)).trim();
+  if (/^y(es)?$/i.test(answer)) return { preset: 'patient' };
+  if (/^no?$/i.test(answer)) return {};
+  // Ctrl-C is an empty answer.
+  throw refused(
+    'nothing was changed',
+    'answer yes or no, or add --times patient or --times default',
+  );
+}
+
+/** Daemons that run would not read a changed file. */
+function requireTimes(hosts: readonly Founder[], preset: PresetName): void {
+  const other = hosts.find(
+    ({ facts: { config } }) => config && differingKeys(config.timing, PRESETS[preset]).length > 0,
+  );
+  if (other === undefined) return;
+  throw refused(
+    `the cluster has started, and ${other.name} has other times than ${preset}`,
+    `leave out --times, and type \`koi-setup set-times ${preset}\` afterwards`,
+  );
+}
