@@ -7,6 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { recommendedProxy, recommendedUrl } from '../applications/applications-page.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
+import { chosenDebian, DEBIANS } from './debian-release.ts';
 import { missingForGuests } from './guest-base.ts';
 import { PostgresGuests } from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
@@ -15,11 +16,12 @@ import { DESK, otherThan, PAIR, Workstation } from './workstation.ts';
 const here = skipIfMissing(test.serial, missingForGuests());
 const page = new MarkedPage('guides/postgresql.md', PAIR);
 const HOSTS = ['a.acme.test', 'b.acme.test', 'c.acme.test'];
-const DATA = '/var/lib/postgresql/15/main';
+const VERSION = DEBIANS[chosenDebian()].postgresql;
+const DATA = `/var/lib/postgresql/${VERSION}/main`;
 
 const OWN_SERVER = `set -e
-apt-get install -y --no-install-recommends postgresql postgresql-15-cron
-cd /etc/postgresql/15/main
+apt-get install -y --no-install-recommends postgresql postgresql-${VERSION}-cron
+cd /etc/postgresql/${VERSION}/main
 cat >>postgresql.conf <<'END'
 listen_addresses = '*'
 max_connections = 150
@@ -27,7 +29,7 @@ shared_preload_libraries = 'pg_stat_statements,pg_cron'
 cron.database_name = 'shop'
 END
 echo 'host shop shop samenet scram-sha-256' >>pg_hba.conf
-systemctl restart postgresql@15-main`;
+systemctl restart postgresql@${VERSION}-main`;
 
 /** A server takes a row only if it has loaded both extensions. */
 const OWN_SCHEMA = `create role shop login password 'secret';
@@ -79,7 +81,7 @@ async function assertNoLoss(t: ExecutionContext, hosts = PAIR): Promise<void> {
 
 test.before('boot, and give a its database', async (t) => {
   t.timeout(900_000);
-  const packages = ['postgresql', 'postgresql-15-cron', 'haproxy', 'redis-server'];
+  const packages = ['postgresql', `postgresql-${VERSION}-cron`, 'haproxy', 'redis-server'];
   desk = await Workstation.open(trialPackage(), HOSTS, packages);
   database = new PostgresGuests(desk.guests);
   await desk.host('a').type(OWN_SERVER);
@@ -185,7 +187,7 @@ here('clients that know one address only come to the primary as well', async (t)
 here('a standby that was stopped by hand is started again by koi', async (t) => {
   t.timeout(600_000);
   const master = await desk.untilReady();
-  const stop = `runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl stop -D ${DATA}`;
+  const stop = `runuser -u postgres -- /usr/lib/postgresql/${VERSION}/bin/pg_ctl stop -D ${DATA}`;
   await desk.host(otherThan(master)).type(stop);
   await assertNoLoss(t);
   t.is(await desk.untilReady(), master);

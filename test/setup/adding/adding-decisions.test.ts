@@ -172,6 +172,12 @@ const PLANS: readonly Row[] = [
     omits: /adds|password|checks/,
   },
   {
+    title: 'a service that names no cluster brings the version in use to a further host',
+    a: { ...RUNNING, ...withServers(server({ ...SHOP, key: '17/main', isMarked: true })) },
+    says: /installs postgresql-17 on b/,
+    omits: /postgresql-15/,
+  },
+  {
     title: 'a host for applications gets no database',
     a: mariadb(SHOP),
     b: mariadb(),

@@ -1,6 +1,7 @@
 // The recipe for PostgreSQL, MariaDB, MySQL and Redis.
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
+import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';
@@ -17,14 +18,17 @@ const OF_ANOTHER_SERVER = ['cluster', 'configuration', 'data'];
 const ALL_ADDRESSES = ['*', '0.0.0.0', '::'];
 
 /** The key of the server that the settings name. Empty: they name none. */
-function wantedKey({ draft: { agent, settings, existing }, usual }: Situation): string {
+function wantedKey({ draft: { agent, settings, existing }, usual, targets }: Situation): string {
   if (agent.name === 'redis') return basename(textIn(settings, 'program'));
   if (agent.name !== 'postgresql') return '';
   const cluster = textIn(settings, 'cluster');
   if (usual.inventory.installer !== 'apt-get') return cluster.replace(/\/.*/, '');
   if (cluster !== '' && !/^\d+\/\w[\w.-]*$/.test(cluster))
     throw misused(`cluster: must be a version and a name like 17/main, not ${cluster}`);
-  return existing === undefined ? cluster : textInForce(agent, settings, 'cluster');
+  if (existing === undefined) return cluster;
+  const holders = leavesClusterOpen(settings) ? targets.filter(({ hasService }) => hasService) : [];
+  const keys = holders.flatMap(({ inventory }) => inventory.servers ?? []).map(({ key }) => key);
+  return oldestMain(keys) ?? textInForce(agent, settings, 'cluster');
 }
 
 function choose(situation: Situation, key: string): Choice {

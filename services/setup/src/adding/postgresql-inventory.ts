@@ -1,6 +1,7 @@
 // Finds this host's PostgreSQL servers in the places of Debian, of Red Hat's family, and of postgresql.org's packages.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { oldestMain } from '@koi/lib/settings/usual-cluster';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { becomeUser, call } from '../own-host/local-programs.ts';
 import {
@@ -237,7 +238,8 @@ export function postgresqlFindings(written: Written): Findings {
 /** The layout of the server that a service has. */
 function layoutOfService(written: Written): Layout | undefined {
   const layouts = layoutsFor(written);
-  const cluster = textIn(written, 'cluster') || '15/main';
+  const cluster =
+    textIn(written, 'cluster') || oldestMain(layouts.map(({ key }) => key)) || '15/main';
   const named = layouts.find(({ key }) => key === cluster || cluster.startsWith(`${key}/`));
   return named ?? layouts[0];
 }
