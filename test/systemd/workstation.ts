@@ -3,6 +3,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { quotePath } from '@koi/lib/config/path-safety';
 import { MarkedPage, type TypedLine, WORKSTATION, withoutQuestion } from '../man/marked-page.ts';
+import { chosenDebian } from './debian-release.ts';
 import type { Guest, Spoken } from './guest.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
@@ -50,8 +51,9 @@ export class Workstation {
     deb: string,
     hosts: readonly string[],
     packages: readonly string[],
+    debian = chosenDebian(),
   ): Promise<Workstation> {
-    const guests = await GuestCluster.open(deb, [...hosts, DESK]);
+    const guests = await GuestCluster.open(deb, [...hosts, DESK], debian);
     guests.untilMax = 180_000;
     try {
       await fetchPackages(guests, 'sudo', ...packages);

@@ -48,7 +48,7 @@ const PLANS: readonly Row[] = [
     title: 'the host with the data becomes master, and the other copies it',
     a: EMPTY,
     b: FILLED,
-    says: /restarts once.*first-host: b\n.*makes b master\n.*25% of 40 MiB.*READY: postgresql runs on b, and a /s,
+    says: /restarts once.*first-host: b\n.*makes b master\n.*25% of 40\.0 MiB.*READY: postgresql runs on b, and a /s,
   },
   {
     title: 'the last line is the connection string, without the witness',
@@ -312,7 +312,7 @@ const REFUSALS: readonly Row[] = [
     title: 'two hosts with data, even if one is stopped',
     a: FILLED,
     b: withServers(server({ ...SHOP, contents: ['2 databases'], isRunning: false })),
-    says: /a has the database shop in \S+ \(40 MiB\).*b has 2 databases .* is stopped.*first-host=HOST/s,
+    says: /a has the database shop in \S+ \(40\.0 MiB\).*b has 2 databases .* is stopped.*first-host=HOST/s,
   },
   {
     title: "first-host with another host's data",
@@ -388,7 +388,7 @@ const REFUSALS: readonly Row[] = [
     title: 'a full disk',
     a: FILLED,
     b: withServers(server({ freeBytes: 50 * MIB })),
-    says: /b has 50 MiB free.*needs 104 MiB/,
+    says: /b has 50\.0 MiB free.*needs 104\.0 MiB/,
   },
   {
     title: 'a port of another program',

@@ -7,7 +7,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
 import type { AddingWait } from './adding-work.ts';
-import { writeSize } from './byte-size.ts';
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 
 /** Until then the leader's view may be from before the last step. */
 const VIEW_AGE_MAX: Duration = 5_000;
@@ -57,8 +57,8 @@ function progressOn(group: Group, host: string, service: string): readonly strin
   const { text, doneBytes, totalBytes } = progress;
   if (doneBytes === undefined) return [`${host} ${text}`];
   const part = totalBytes
-    ? `${(100n * doneBytes) / totalBytes}% of ${writeSize(Number(totalBytes))}`
-    : writeSize(Number(doneBytes));
+    ? `${(100n * doneBytes) / totalBytes}% of ${writeBytes(totalBytes)}`
+    : writeBytes(doneBytes);
   return [`${host} ${text}: ${part}`];
 }
 

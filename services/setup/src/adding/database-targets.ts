@@ -1,7 +1,7 @@
 // Judges whether a host can get a database's service, and plans the packages and the cluster that it lacks.
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
-import { writeSize } from './byte-size.ts';
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 import type { DatabaseKind } from './database-kinds.ts';
 import { type Choice, describeData, moveAway } from './first-server.ts';
 import { type Server, textIn } from './host-inventory.ts';
@@ -88,9 +88,9 @@ function requireSameVersion(host: Target, goal: Goal): void {
 /** Returns a remark if there is room for one copy only. */
 function judgeRoom(host: Target, server: Server, { first, model }: Goal): readonly string[] {
   if (host === first || model?.data !== 'own' || server.data === 'standby') return [];
-  const room = `${host.name} has ${writeSize(server.freeBytes)} free for ${server.directory}`;
+  const room = `${host.name} has ${writeBytes(server.freeBytes)} free for ${server.directory}`;
   if (server.freeBytes < model.bytes + ROOM_MARGIN) {
-    const needed = writeSize(model.bytes + ROOM_MARGIN);
+    const needed = writeBytes(model.bytes + ROOM_MARGIN);
     throw refused(`${room}, and a copy of ${first.name} needs ${needed}`, 'make room there');
   }
   const isTight = server.freeBytes < 2 * model.bytes;

@@ -1,6 +1,6 @@
 // Finds the server whose data all hosts get. koi never chooses between two that have data, and replaces neither.
 import { refused } from '@koi/lib/terminal/command-failure';
-import { writeSize } from './byte-size.ts';
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 import type { Server } from './host-inventory.ts';
 import type { Target } from './service-recipe.ts';
 
@@ -23,7 +23,7 @@ export function describeData({ host, server }: Placed): string {
   const shown = [...contents.slice(0, CONTENTS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])];
   const what = data === 'standby' ? 'a standby' : shown.join(', ');
   const state = isRunning ? `runs on port ${server.port}` : 'is stopped';
-  return `${host.name} has ${what} in ${directory} (${writeSize(bytes)}), and its server ${state}`;
+  return `${host.name} has ${what} in ${directory} (${writeBytes(bytes)}), and its server ${state}`;
 }
 
 /** The remedy for data that are not needed. The agents take a missing directory for an empty one. */

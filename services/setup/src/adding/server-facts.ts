@@ -27,11 +27,17 @@ export function textOf(file: string): string {
 export function sizesOf(directory: string, uncopied: readonly string[] = []) {
   const options = uncopied.map((pattern) => `--exclude=${pattern}`);
   // It fails if a file is removed meanwhile, and still prints the sum.
-  const { out } = call(['du', '-skx', ...options, '--', `${directory}/`]);
+  const { out, errors } = call(['du', '-skx', ...options, '--', `${directory}/`]);
+  const kibibytes = existsSync(directory) ? Number.parseInt(out, 10) : 0;
+  if (Number.isNaN(kibibytes))
+    throw refused(
+      `koi cannot measure ${directory}: ${errors || 'du has printed nothing'}`,
+      `\`du -skx ${directory}/\` must work on this host`,
+    );
   let place = directory;
   while (!existsSync(place)) place = dirname(place);
   const { bavail, bsize } = statfsSync(place);
-  return { bytes: (Number.parseInt(out, 10) || 0) * 1_024, freeBytes: bavail * bsize };
+  return { bytes: kibibytes * 1_024, freeBytes: bavail * bsize };
 }
 
 /** The first of these programs that runs. */
