@@ -3,11 +3,11 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
 import type { AddingWait } from './adding-work.ts';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
 
 /** Until then the leader's view may be from before the last step. */
 const VIEW_AGE_MAX: Duration = 5_000;

@@ -1,7 +1,8 @@
 // Judges whether a host can get a database's service, and plans the packages and the cluster that it lacks.
+
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
 import type { DatabaseKind } from './database-kinds.ts';
 import { type Choice, describeData, moveAway } from './first-server.ts';
 import { type Server, textIn } from './host-inventory.ts';

@@ -1,6 +1,7 @@
 // Finds the server whose data all hosts get. koi never chooses between two that have data, and replaces neither.
-import { refused } from '@koi/lib/terminal/command-failure';
+
 import { writeBytes } from '@koi/lib/terminal/byte-size';
+import { refused } from '@koi/lib/terminal/command-failure';
 import type { Server } from './host-inventory.ts';
 import type { Target } from './service-recipe.ts';
 
