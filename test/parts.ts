@@ -47,10 +47,19 @@ const TIMED: Lane = { name: 'timed', command: ['ava', '--concurrency=1', '--time
 
 const BOOTING: Lane = { name: 'booting', command: ['ava', '--concurrency=2', '--timeout=15m'] };
 
+const BOOTING_DEBIAN_13: Lane = {
+  name: 'booting Debian 13',
+  command: ['env', 'KOI_TEST_DEBIAN=trixie', ...BOOTING.command],
+};
+
 /** Lanes run one after the other: tests that need much CPU time would delay those that depend on time. */
-const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, TIMED, BOOTING];
+const LANES = [COMPUTING, WAITING, WAITING_ON_NEWEST, TIMED, BOOTING, BOOTING_DEBIAN_13];
 
 const FOR_GUESTS = 'root, systemd-nspawn, a Debian mirror and the git history';
+
+/** The guides' tests. The takeovers are not among them, since their guide is written for Debian 12's Patroni. */
+const GUIDES =
+  'three-commands|mariadb-page|service-pages|backup-pages|replicas-page|changing-hosts';
 
 export const PARTS: readonly Part[] = [
   {
@@ -207,8 +216,16 @@ export const PARTS: readonly Part[] = [
     name: 'systemd',
     gate: 'release',
     lane: BOOTING,
-    paths: ['test/systemd'],
-    tests: 'the guides, takeovers from other managers and the packages, on booted hosts',
+    paths: [`test/systemd/!(${GUIDES}).test.ts`],
+    tests: 'takeovers from other managers, upgrades and the packages, on booted hosts',
+    needs: FOR_GUESTS,
+  },
+  {
+    name: 'guides',
+    gate: 'release',
+    lane: BOOTING_DEBIAN_13,
+    paths: [`test/systemd/@(${GUIDES}).test.ts`],
+    tests: "the guides' commands, on booted hosts with Debian 13",
     needs: FOR_GUESTS,
   },
 ];
