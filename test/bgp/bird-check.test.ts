@@ -1,0 +1,114 @@
+// Tests what the agent `virtual-ip` reports about a real BIRD with each fault, on a standby and on the master.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import { ON_MASTER, type Settings, TrialService } from '../agents/trial-service.ts';
+import { ADDRESSES, missingBird, ROUTER, RoutedSite } from './routed-site.ts';
+
+const test = skipIfMissing(anyTest.serial, missingBird());
+
+let site: RoutedSite;
+let service: TrialService;
+
+anyTest.before('start', async () => {
+  site = await RoutedSite.open(['a']);
+  const settings = {
+    interface: 'lo',
+    addresses: ADDRESSES,
+    'bgp-sessions': ['uplink4', 'uplink6'],
+    'bird-socket': site.socketOf('a'),
+  };
+  service = new TrialService({ agent: 'virtual-ip', settings, enter: site.network.enter('a') });
+});
+
+anyTest.after.always('remove', () => {
+  service?.remove();
+  site?.close();
+});
+
+/** The exit code of a status, and its checks. */
+function status(changes: Readonly<Record<string, string>> = {}, settings: Settings = {}): string {
+  const file = join(service.tell, 'health');
+  writeFileSync(file, '');
+  const { code, said } = service.with(settings).run('status', changes);
+  return `${code} ${readFileSync(file, 'utf8').trim()}${said}`;
+}
+
+async function untilStatus(expected: RegExp, changes?: Readonly<Record<string, string>>) {
+  await site
+    .until(`${expected}`, () => expected.test(status(changes)))
+    .catch((cause) => {
+      throw new Error(`the last status was ${status(changes)}`, { cause });
+    });
+}
+
+const PASSES = /^0 check serves-same-clients passed 0$/;
+
+test('a standby names each mistake in its settings', async (t) => {
+  await untilStatus(PASSES);
+  for (const [settings, expected] of [
+    [{ addresses: '2001:DB8:1:0::10/128', 'bgp-sessions': 'uplink6' }, PASSES],
+    [
+      { 'bgp-sessions': ['uplink4', 'uplink6', 'spare'] },
+      /warning 0 BIRD has no BGP protocol spare$/,
+    ],
+    [
+      { 'bgp-sessions': 'uplink4' },
+      /failed 0 2001:\S+ cannot be announced: uplink4 has no channel ipv6/,
+    ],
+    [{ 'bgp-sessions': 'device1' }, /failed .* BIRD has no BGP protocol device1/],
+    [{ 'bgp-sessions': 'up link' }, /failed 0 "up link" cannot be the name of a protocol/],
+    [{ addresses: '198.51.100.11/32' }, /failed .* it is not in KOI_IPV4/],
+    [{ addresses: '198.51.100.10/24' }, /failed .* whole network: write 198\.51\.100\.10\/32$/],
+    [{ 'bird-socket': site.socketOf('nobody') }, /^0 .* failed 0 BIRD is not reachable on /],
+    [{ 'bgp-sessions': [] }, /^0 $/],
+  ] as const)
+    t.regex(status({}, settings), expected);
+});
+
+test("a standby names each mistake in BIRD's configuration", async (t) => {
+  for (const [old, changed, expected] of [
+    ['export where net ~ KOI_IPV6', 'export none', /failed .* uplink6 has "export none" for ipv6/],
+    ['direct { ipv4; ipv6;', 'direct { ipv4;', /failed .* no running protocol direct for ipv6/],
+    ['direct {', 'direct { disabled;', /failed .* no running protocol direct for ipv4/],
+    ['KOI_IPV4', 'MINE', PASSES],
+  ] as const) {
+    site.configure('a', (text) => text.replaceAll(old, changed));
+    await untilStatus(expected);
+  }
+  site.configure('a');
+  t.pass();
+});
+
+test('a standby notices a session that the router has ended', async (t) => {
+  site.birdc(ROUTER, 'disable a6');
+  await untilStatus(/^0 .* failed 0 2001:\S+ cannot be announced: uplink6 is down \(\w+, .+\)/);
+  site.birdc(ROUTER, 'enable a6');
+  await untilStatus(PASSES);
+  t.pass();
+});
+
+test('a master whose route is not exported says so, and stays', async (t) => {
+  const changes = { ...ON_MASTER, KOI_HEALTHY_STANDBYS: 'b' };
+  t.deepEqual(service.runPromoted('promote'), { code: 0, said: '' });
+  await untilStatus(/^90 check bgp passed 0$/, changes);
+  site.configure('a', (text) => text.replace('interface "lo"', 'interface "dummy0"'));
+  await untilStatus(/^90 check bgp failed 0 BIRD does not export 198\S+ to uplink4: /, changes);
+  // As if that had been so since the boot.
+  writeFileSync(`${service.memory}.bgp`, '0\n');
+  t.regex(status(changes), /^90 check bgp failed/);
+  site.configure('a');
+});
+
+test('a master whose BIRD hangs fails only if a standby has been healthy for a while', async (t) => {
+  const changes = { ...ON_MASTER, KOI_HEALTHY_STANDBYS: 'b' };
+  site.signalBird('a', 'SIGSTOP');
+  t.regex(status(changes), /^90 check bgp failed 0 BIRD does not answer on \S+ within 2 s/);
+  await site.killBird('a');
+  writeFileSync(`${service.memory}.bgp`, '0\n');
+  t.regex(status(changes), /^1 .* gives up its role, since the check passes on b$/);
+  t.regex(status(ON_MASTER), /^90 check bgp failed 0 BIRD is not reachable/);
+  t.regex(status(changes), /^90 /, 'the time starts again');
+});
