@@ -166,7 +166,9 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
   bulletin: fc.option(
     fc.record({
       number: count,
-      members: fc.array(fc.record({ name, address })),
+      members: fc.array(
+        fc.record({ name, address, healthyStandby: fc.constantFrom(true, undefined) }),
+      ),
       values,
       inSync: fc.array(anyInSyncSet, { maxLength: 2 }),
       proven: fc.array(name, { maxLength: 2 }),

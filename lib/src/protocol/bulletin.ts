@@ -8,6 +8,8 @@ export interface Member {
   readonly name: string;
   /** An IP address; empty: unknown. */
   readonly address: string;
+  /** Only for a master with a failed check: this runner could take over, and none of its checks has failed. */
+  readonly healthyStandby?: boolean | undefined;
 }
 
 /** A text that a service on the master has stored for all hosts; it survives failovers. */

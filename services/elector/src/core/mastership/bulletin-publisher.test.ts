@@ -1,7 +1,7 @@
 // Tests the choice by data, services that decline a promotion, and the values that the leader passes between services.
 import { bulletinOf } from '@koi/lib/protocol/bulletin';
 import type { Report, ServiceReport } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { DATA_WAIT } from '../choice/data-question.ts';
 import { type Driver, LED_AT, TIMES } from '../elector-core.fixture.ts';
@@ -167,3 +167,29 @@ test('a standby cannot store values in the cluster', (t) => {
   reporting(driver, LED_AT + 50, LED_AT + 500, { r: HOLDING, s: { values, bulletin: 0 } });
   t.deepEqual(driver.disk.charter?.values ?? [], []);
 });
+
+function checked(result: 'passed' | 'failed', change: Partial<Report> = {}): Partial<Report> {
+  const checks = [{ name: 'bgp', result, text: '' }];
+  return { services: [serviceReportOf('address', { checks })], bulletin: 0, ...change };
+}
+
+for (const [title, own, other, expected] of [
+  ['a standby whose check passes', 'failed', checked('passed'), ['s']],
+  ['no standby while its own check passes', 'passed', checked('passed'), []],
+  ['no standby whose check fails too', 'failed', checked('failed'), []],
+  ['no standby that lacks the service', 'failed', having('1'), []],
+  ['no standby that cannot be elected', 'failed', checked('passed', { mode: 'passive' }), []],
+] as const) {
+  test(`the master's bulletin marks as healthy ${title}`, (t) => {
+    const driver = led();
+    attachAll(driver);
+    reporting(driver, LED_AT + 50, LED_AT + 500, { r: checked(own, HOLDING), s: other });
+    const healthyFor = (runner: string) =>
+      driver
+        .assigned(runner)
+        ?.bulletin?.members.flatMap(({ name, healthyStandby }) => (healthyStandby ? [name] : []));
+    t.deepEqual(healthyFor('s'), []);
+    reporting(driver, LED_AT + 550, LED_AT + 550, { r: checked(own, HOLDING) });
+    t.deepEqual(healthyFor('r'), [...expected]);
+  });
+}

@@ -3,6 +3,8 @@
 import type { Instant } from '@koi/lib/base/time';
 import { type Bulletin, bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulletin';
 import { isEstablished } from '@koi/lib/protocol/report';
+import { rejection } from '../choice/eligibility.ts';
+import { failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
@@ -18,15 +20,16 @@ export class BulletinPublisher {
    * The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. One that has not
    * reported yet gets it, too: its services start at once, and would take the cluster for a new one.
    */
-  bulletinFor(
-    { report }: RosterEntry,
-    { runners, values, inSync, master }: Charter,
-  ): Bulletin | undefined {
+  bulletinFor(entry: RosterEntry, charter: Charter): Bulletin | undefined {
+    const { report } = entry;
+    const { runners, values, inSync, master } = charter;
     if (report !== undefined && report.bulletin === undefined) return undefined;
     const { roster } = this.#dependencies;
+    const healthy = entry.name === master ? this.#healthyStandbys(entry, charter) : [];
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
+      ...(healthy.includes(name) && { healthyStandby: true }),
     }));
     const tried = (report?.services ?? [])
       .filter(({ onProbation }) => onProbation)
@@ -38,6 +41,24 @@ export class BulletinPublisher {
     );
     const bulletin = bulletinOf(members, values, inSync, proven);
     return report?.bulletin === bulletin.number ? undefined : bulletin;
+  }
+
+  /**
+   * The runners that would do better than a master with a failed check, at the time of its last report. By them a
+   * service distinguishes a fault of its host from one of all hosts.
+   */
+  #healthyStandbys({ report, heardAt }: RosterEntry, charter: Charter): readonly string[] {
+    if (report === undefined || !hasFailedCheck(report)) return [];
+    const { roster, options } = this.#dependencies;
+    const troubled = failedChecks(report).map(({ service }) => service);
+    return charter.runners.filter((name) => {
+      const other = roster.get(name);
+      if (other?.report === undefined || hasFailedCheck(other.report)) return false;
+      // A host without the service has no failed check either.
+      const services = other.report.services.filter(isEstablished).map((one) => one.name);
+      if (!troubled.every((service) => services.includes(service))) return false;
+      return rejection(other, { charter, roster, options, now: heardAt }) === undefined;
+    });
   }
 
   /** Stores the values that the master's services report. After the commit, every runner gets them. */

@@ -181,6 +181,7 @@ function scriptAt(place: ServicePlace, action: Action, workingDirectory: string)
 export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, string>> {
   const { promoted, state, epoch, master, masterEpoch, reason, members = [] } = told;
   const { time, isTimeSet = false, value = '', kept = false, seal = false, inSync } = told;
+  const healthy = members.filter(({ healthyStandby }) => healthyStandby).map(({ name }) => name);
   return {
     KOI_IS_PROMOTED: promoted ? '1' : '0',
     KOI_STATE: state,
@@ -190,6 +191,7 @@ export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, strin
     KOI_MASTER_EPOCH: String(masterEpoch ?? ''),
     ...(told.masterPromoted && { KOI_MASTER_PROMOTED: told.masterPromoted.join('\n') }),
     KOI_MEMBERS: members.map(({ name, address }) => `${name}=${address}`).join(' '),
+    ...(healthy.length > 0 && { KOI_HEALTHY_STANDBYS: healthy.join(' ') }),
     KOI_REASON: reason ?? '',
     KOI_SUCCESSOR: told.successor ?? '',
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),

@@ -158,7 +158,7 @@ test('a service may have any name that a file can have', async (t) => {
 test('scripts get a clean environment', async (t) => {
   const stage = await Stage.open(t);
   const members = [
-    { name: 'a', address: '192.0.2.1' },
+    { name: 'a', address: '192.0.2.1', healthyStandby: true },
     { name: "a'b", address: '2001:db8::2' },
   ];
   const known = {
@@ -183,6 +183,7 @@ test('scripts get a clean environment', async (t) => {
     'KOI_DATA_NEEDED=',
     'KOI_ELECTORS=',
     'KOI_EPOCH=7',
+    'KOI_HEALTHY_STANDBYS=a',
     'KOI_IN_SYNC=',
     'KOI_IN_SYNC_COMMITS=',
     'KOI_IN_SYNC_NEXT=',
