@@ -13,6 +13,9 @@ description: |
   On `lo` or a dummy interface, koi neither asks nor informs neighbours. To route such an address by BGP, see
   guides/bgp.md in the manual.
 
+  If a hoster's API has to move the addresses, name a program for that in `provider`: see guides/hosters.md. koi then does
+  not ask the network whether an address is in use.
+
   If you change the list, the master adds and removes these addresses, and leaves the others alone. If it cannot have
   one of the new ones, it changes nothing, and its check `addresses` fails.
 
@@ -51,6 +54,22 @@ settings:
   bird-socket:
     summary: BIRD's control socket; by default /run/bird/bird.ctl
     type: path
+  provider:
+    summary: at a hoster, the program that has the provider route the addresses to this host
+    type: path
+    example: /etc/koi/hetzner-floating-ip
+  environment-file:
+    summary: a file with lines NAME=value for that program, such as its credentials; the same on all hosts
+    type: path
+    example: /etc/koi/hetzner.env
+  provider-interval:
+    summary: how often the master asks the provider who has the addresses; all hosts run `check` a quarter as often
+    type: duration
+    default: 30s
+  provider-timeout:
+    summary: the time limit of one call of that program
+    type: duration
+    default: 30s
 example: |
   agent: virtual-ip
   interface: eth0

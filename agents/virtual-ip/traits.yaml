@@ -1,2 +1,5 @@
-# Nothing runs on a standby, whatever the settings are.
+# Nothing keeps running on a standby, with any settings.
 idle-standby: {}
+names: { provider: file, environment-file: password }
+refuses:
+  - { settings: [provider, bgp-sessions], why: either a provider or BGP routes the addresses }
