@@ -98,8 +98,9 @@ function requireStart({ draft, cluster, first, newcomers }: Work): void {
       `\`${command}\` ends that`,
     );
   }
-  // The agent would take the first host's data for those of a stray server.
-  if (draft.existing === undefined && first.inventory.remembered.includes(draft.name)) {
+  // The agent would take the first host's data for those of a stray server. An address stores only a time.
+  const mayHaveData = draft.existing === undefined && draft.agent.name !== 'virtual-ip';
+  if (mayHaveData && first.inventory.remembered.includes(draft.name)) {
     throw refused(
       `koi remembers the data of an earlier service ${draft.name}`,
       `if that one is gone for good, type on a host: koi-admin forget-service ${draft.name}`,

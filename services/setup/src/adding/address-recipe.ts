@@ -58,13 +58,35 @@ function requireUnused(host: Target, addresses: readonly string[]): void {
   );
 }
 
+/** koi-setup would otherwise make up a password, as it does for a database. */
+function requireCredentials({ draft: { settings }, targets }: Situation): void {
+  const file = textIn(settings, 'environment-file');
+  if (file === '' || targets.some(({ inventory }) => file in inventory.passwords)) return;
+  throw refused(
+    `${file} is missing or empty on all hosts`,
+    "write the provider's credentials into it on one host, with mode 600",
+  );
+}
+
+/** BIRD announces the network of each address on its interface. */
+function requireSingleAddresses(networks: readonly string[]): void {
+  const wide = networks.find((one) => !one.endsWith(isIPv4(withoutPrefix(one)) ? '/32' : '/128'));
+  if (wide !== undefined)
+    throw refused(`${wide} would announce a whole network`, 'write /32, or /128 for IPv6');
+}
+
 export function addressRecipe(situation: Situation): Recipe {
   const { agent, settings } = situation.draft;
-  const addresses = textInForce(agent, settings, 'addresses').split('\n').map(withoutPrefix);
+  const networks = textInForce(agent, settings, 'addresses').split('\n');
+  const addresses = networks.map(withoutPrefix);
   const [address = ''] = addresses;
   if (address === '') throw missingSetting(agent, 'addresses');
-  const name = textIn(settings, 'interface') || findInterface(situation.targets, address);
+  const usesBgp = textInForce(agent, settings, 'bgp-sessions') !== '';
+  if (usesBgp) requireSingleAddresses(networks);
+  const name =
+    textIn(settings, 'interface') || (usesBgp ? 'lo' : findInterface(situation.targets, address));
   const newcomers = newcomersOf(situation);
+  if (newcomers.length > 0) requireCredentials(situation);
   for (const host of newcomers) {
     requireUnused(host, addresses);
     if (!interfacesOf(host).some(([one]) => one === name))

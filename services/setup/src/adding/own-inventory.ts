@@ -32,6 +32,7 @@ import { digestOfPassword } from './new-password.ts';
 import { installerHere, unfinishedPackages } from './package-installer.ts';
 import { poolerIn } from './pooler-setup.ts';
 import { pooledServers, postgresqlFindings } from './postgresql-inventory.ts';
+import { providerObstacle } from './provider-inventory.ts';
 import { redisFindings } from './redis-inventory.ts';
 import { listeningPorts, namesIn, textOf } from './server-facts.ts';
 
@@ -86,13 +87,14 @@ function poolerFindings({ settings, database = {} }: InventoryQuestion): Finding
   };
 }
 
-function addressFindings(): Findings {
+function addressFindings({ settings }: InventoryQuestion): Findings {
   const addresses = networkInterfaces();
   // That list lacks the interfaces without an address.
   const names = new Set([...Object.keys(addresses), ...namesIn('/sys/class/net')]);
   const networksOf = (name: string) => addresses[name]?.flatMap(({ cidr }) => cidr ?? []) ?? [];
   const isApt = installerHere() === 'apt-get';
   return {
+    obstacle: providerObstacle(textIn(settings, 'provider')),
     interfaces: Object.fromEntries([...names].map((name) => [name, networksOf(name)])),
     packages: [
       ...(findProgram('ip') ? [] : [isApt ? 'iproute2' : 'iproute']),

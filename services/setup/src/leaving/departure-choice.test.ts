@@ -163,6 +163,15 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     },
     /could lose data/,
   ],
+  [
+    {
+      onA: {
+        state: ServiceState.PROMOTED,
+        checks: [{ name: 'provider-routes', result: CheckResult.FAILED }],
+      },
+    },
+    /the provider may not route db to a/,
+  ],
 ];
 
 for (const [given, message] of REFUSED) {

@@ -262,6 +262,13 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
       `wait until \`koi-admin why ${host}\` shows that it does, or leave out --keep-standbys`,
     );
   }
+  // After the hand-back nobody would ask the provider again.
+  const unrouted = failing(['provider-routes']);
+  if (unrouted !== undefined)
+    throw refused(
+      `the provider may not route ${service} to ${host}: ${unrouted.text}`,
+      'wait until `koi-admin why` shows no such check, or remove the setting provider',
+    );
   const check = failing(DISK_CHECKS);
   if (check !== undefined)
     throw refused(`a restart of ${service} on ${host} could lose data: ${check.text}`);
