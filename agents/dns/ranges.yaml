@@ -1,0 +1,2 @@
+# The limits of the settings that are numbers.
+port: { from: 1, to: 65535 }
