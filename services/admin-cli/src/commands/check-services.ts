@@ -10,6 +10,7 @@ import { createFolderReader } from '@koi/lib/services/services-folder';
 import { type AgentFolders, agentNameOf } from '@koi/lib/settings/agent-folders';
 import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settings';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { checkDns } from './check-dns.ts';
 import { checkNamedFiles } from './check-named-files.ts';
 import { checkInterface, checkVirtualAddresses } from './check-virtual-ip.ts';
 
@@ -86,6 +87,7 @@ async function mistakesIn(
       ...hosts.errors,
       ...(await checkInterface(file, settings, warn)),
       ...(await checkVirtualAddresses(file, settings, config.electors)),
+      ...(await checkDns(file, settings, config.name)),
       ...(await checkNamedFiles(file, settings, warn)),
     ];
   } catch (error) {

@@ -1,0 +1,110 @@
+// Checks the settings of the agent dns, before the agent runs. It does not ask the name server: `try --dry-run` does.
+import { isIP } from 'node:net';
+import { isLoopbackHost, printedHost } from '@koi/lib/config/config-address';
+import { readConfigText } from '@koi/lib/config/config-file';
+import { ConfigSource } from '@koi/lib/config/config-source';
+import { GuardedPath } from '@koi/lib/config/guarded-path';
+import { agentNameOf } from '@koi/lib/settings/agent-folders';
+import type { ServiceSettings } from '@koi/lib/settings/service-file';
+import { variableOf } from '@koi/lib/settings/setting';
+
+interface Mistake {
+  readonly setting: string;
+  /** Of the entry in a list. */
+  readonly index?: number;
+  readonly text: string;
+}
+
+const LABEL = /^[a-z0-9_][a-z0-9_-]{0,62}$/;
+/** The marker's name is five characters longer, and may have 253. */
+const NAME_LENGTH_MAX = 248;
+const TTL_MAX = 86_400_000;
+const INTERVAL_MIN = 1_000;
+
+function plain(name: string): string {
+  return name.toLowerCase().replace(/\.$/, '');
+}
+
+function isName(name: string): boolean {
+  return name.length <= NAME_LENGTH_MAX && name.split('.').every((label) => LABEL.test(label));
+}
+
+function nameMistakes(name: string, zone: string): readonly Mistake[] {
+  if (!isName(name) || !name.includes('.') || isIP(name) !== 0) {
+    const text = 'must be a full name of letters, digits, hyphens and dots, like db.example.com';
+    return [{ setting: 'name', text }];
+  }
+  if (zone === '' || `.${name}`.endsWith(`.${zone}`)) return [];
+  const text = `must be the end of ${name}, like ${name.replace(/^[^.]*\./, '')}`;
+  return [{ setting: 'zone', text }];
+}
+
+/** The agent compares addresses as texts with those that dig prints. */
+function faultOfEntry(entry: string): string | undefined {
+  const [, address = ''] = /^[A-Za-z0-9][\w.-]*=([^%]*)$/.exec(entry) ?? [];
+  if (isIP(address) === 0) return 'must be HOST=ADDRESS without a prefix length, like a=192.0.2.1';
+  if (isLoopbackHost(address)) return `clients cannot reach ${address}: write the host's address`;
+  const printed = printedHost(address);
+  return printed === address ? undefined : `write ${address} in its short form: ${printed}`;
+}
+
+function addressMistakes(list: string, host: string): readonly Mistake[] {
+  if (list === '') return [];
+  const entries = list.split('\n');
+  const mistakes = entries.flatMap((entry, index) => {
+    const text = faultOfEntry(entry);
+    return text === undefined ? [] : [{ setting: 'addresses', index, text }];
+  });
+  if (mistakes.length > 0 || entries.some((entry) => entry.startsWith(`${host}=`))) return mistakes;
+  return [{ setting: 'addresses', text: `has none for this host: add ${host}=ADDRESS` }];
+}
+
+/** Undefined: it cannot be read, which `checkNamedFiles` reports. */
+function contentOf(path: string): string | undefined {
+  try {
+    using place = new GuardedPath(path);
+    return place.read().bytes.toString();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The refusal does not quote the file, which has the secret. */
+function keyMistakes(path: string): readonly Mistake[] {
+  const content = contentOf(path) ?? '';
+  const parts = [/\bkey\s+\S+\s*\{/, /\balgorithm\s+"?hmac-/i, /\bsecret\s+"?[\w+/=\s]+"?\s*;/];
+  if (content.trim() === '' || parts.every((part) => part.test(content))) return [];
+  const text = `${path} is not a TSIG key: write it as tsig-keygen prints it, see guides/dns.md`;
+  return [{ setting: 'key-file', text }];
+}
+
+/** `host`: the name of this host. */
+export async function checkDns(file: string, settings: ServiceSettings, host: string) {
+  if (agentNameOf(settings) !== 'dns') return [];
+  const value = (name: string) => settings.variables[variableOf({ name })] ?? '';
+  const demand = (setting: string, holds: boolean, text: string) =>
+    holds ? [] : [{ setting, text }];
+  const [ttl, holder] = [Number(value('ttl')), value('take-over')];
+  const mistakes: readonly Mistake[] = [
+    ...nameMistakes(plain(value('name')), plain(value('zone'))),
+    ...demand('server', !value('server').includes('%'), 'must not be a link-local address'),
+    ...keyMistakes(value('key-file')),
+    ...addressMistakes(value('addresses'), host),
+    ...demand(
+      'ttl',
+      ttl % 1_000 === 0 && ttl <= TTL_MAX,
+      'must be whole seconds up to a day, like 5s',
+    ),
+    ...demand('interval', Number(value('interval')) >= INTERVAL_MIN, 'must be at least 1s'),
+    ...demand(
+      'take-over',
+      holder === '' || /^[\w:-]*[.:-][\w.:-]*$/.test(holder),
+      'must be the address, the CNAME target or the owner that the check dns-name shows',
+    ),
+  ];
+  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  return mistakes.map(({ setting, index, text }) => {
+    const isEntry = index !== undefined && source.has([setting, index]);
+    return source.atValue(isEntry ? [setting, index] : [setting], text);
+  });
+}
