@@ -13,14 +13,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const PERIOD_MICROSECONDS = 100_000;
 
+type Files = Readonly<Record<string, string>>;
+
 /** What differs between the two versions of cgroups. */
 interface Controller {
   readonly root: string;
   /** Finds a process's cgroup in /proc/self/cgroup. */
   readonly own: RegExp;
-  /** The files to write for a quota in microseconds, and for a weight far above the usual one. */
-  limit(quota: number): Readonly<Record<string, string>>;
-  readonly heavy: Readonly<Record<string, string>>;
+  /** What to write for a quota in microseconds or none, for a cgroup with parts, and for a very high weight. */
+  limit(quota: number | undefined): Files;
+  readonly parent: Files;
+  readonly heavy: Files;
 }
 
 const VERSION_1: Controller = {
@@ -28,54 +31,61 @@ const VERSION_1: Controller = {
   own: /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)$/m,
   limit: (quota) => ({
     'cpu.cfs_period_us': `${PERIOD_MICROSECONDS}`,
-    'cpu.cfs_quota_us': `${quota}`,
+    'cpu.cfs_quota_us': `${quota ?? -1}`,
   }),
+  parent: {},
   heavy: { 'cpu.shares': '102400' },
 };
 
 const VERSION_2: Controller = {
   root: '/sys/fs/cgroup',
   own: /^0::(.*)$/m,
-  limit: (quota) => ({
-    'cpu.max': `${quota} ${PERIOD_MICROSECONDS}`,
-    'cgroup.subtree_control': '+cpu',
-  }),
+  limit: (quota) => ({ 'cpu.max': `${quota ?? 'max'} ${PERIOD_MICROSECONDS}` }),
+  parent: { 'cgroup.subtree_control': '+cpu' },
   heavy: { 'cpu.weight': '10000' },
 };
 
-/** The parts that share the quota. The observer goes first, so that the load does not stretch what it times. */
-type Part = 'observer' | 'observed';
+/** The parts that share the quota. A real-time priority would evade it, so a high weight stands in for that. */
+type Part = 'favoured' | 'ordinary';
 
 export class CpuQuota {
+  readonly #controller: Controller;
   readonly #directory: string;
   /** The cgroup from which this process came. */
   readonly #home: string;
 
-  /** `share`: 1 is a whole processor. */
-  constructor(share: number) {
+  /** There is no limit at first. */
+  constructor() {
     const isVersion1 = existsSync(join(VERSION_1.root, 'cpu.cfs_quota_us'));
-    const { root, own, limit, heavy } = isVersion1 ? VERSION_1 : VERSION_2;
+    this.#controller = isVersion1 ? VERSION_1 : VERSION_2;
+    const { root, own, parent, heavy } = this.#controller;
     this.#home = join(root, own.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '');
     this.#directory = join(root, `koi-bench-${process.pid}`);
     try {
-      if (!isVersion1) writeFileSync(join(root, 'cgroup.subtree_control'), '+cpu');
-      create(this.#directory, limit(Math.round(share * PERIOD_MICROSECONDS)));
-      create(join(this.#directory, 'observer'), heavy);
-      create(join(this.#directory, 'observed'), {});
+      write(root, parent);
+      create(this.#directory, parent);
+      create(join(this.#directory, 'favoured'), heavy);
+      create(join(this.#directory, 'ordinary'), {});
     } catch (cause) {
       if (existsSync(this.#directory)) removeTree(this.#directory);
       throw new Error('no CPU quota here: it needs root and the cpu controller', { cause });
     }
   }
 
-  /** Moves this process. What it starts from now on stays in that part. */
-  enter(part: Part): void {
-    moveTo(join(this.#directory, part));
+  /** `share`: 1 is a whole processor, and undefined lifts the limit. */
+  limit(share: number | undefined): void {
+    const quota = share === undefined ? undefined : Math.round(share * PERIOD_MICROSECONDS);
+    write(this.#directory, this.#controller.limit(quota));
+  }
+
+  /** Moves a process. What it starts from now on stays in that part. */
+  enter(part: Part, id = process.pid): void {
+    moveTo(join(this.#directory, part), id);
   }
 
   /** Leaves the quota, and removes it when its other processes have ended. */
   async close(): Promise<void> {
-    moveTo(this.#home);
+    moveTo(this.#home, process.pid);
     for (let attempts = 100; ; attempts -= 1) {
       try {
         return removeTree(this.#directory);
@@ -87,13 +97,17 @@ export class CpuQuota {
   }
 }
 
-function create(directory: string, files: Readonly<Record<string, string>>): void {
+function create(directory: string, files: Files): void {
   mkdirSync(directory);
+  write(directory, files);
+}
+
+function write(directory: string, files: Files): void {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
 }
 
-function moveTo(directory: string): void {
-  writeFileSync(join(directory, 'cgroup.procs'), `${process.pid}`);
+function moveTo(directory: string, id: number): void {
+  writeFileSync(join(directory, 'cgroup.procs'), `${id}`);
 }
 
 function removeTree(directory: string): void {

@@ -4,8 +4,10 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { durationMs } from '@bufbuild/protobuf/wkt';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+import { readText } from '../../services/runner/src/io/process/text-file.ts';
 import { startBusyLoops } from '../cluster/busy-loops.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
@@ -30,17 +32,28 @@ const GAP_MAX: Duration = 20_000;
 
 const MINUTES_WITH_DEFAULT = 2;
 
+/** They have a real-time priority on a real host. */
+const DAEMONS = ['koi-elector', 'koi-runner'];
+
+/** How long a view of the overloaded cluster may take. */
+const ANSWER_MAX: Duration = 10_000;
+
 /** What happened in one minute. */
 interface Minute {
   readonly pauses: readonly Duration[];
-  readonly failovers: number;
-  readonly terms: number;
   readonly rows: number;
   readonly withoutRow: Duration;
 }
 
-interface Outcome {
+/** A time under load, with the same roles at its start. */
+interface Stretch {
   readonly minutes: readonly Minute[];
+  readonly failovers: number;
+  readonly terms: number;
+}
+
+interface Outcome {
+  readonly stretches: readonly Stretch[];
   /** The least that was left of a master's lease. */
   readonly leaseLeft: Duration;
 }
@@ -50,6 +63,8 @@ interface Stage {
   readonly network: TestNetwork;
   readonly servers: KoiPostgres;
   readonly random: Random;
+  /** Takes a line about each minute. */
+  readonly note: (text: string) => void;
 }
 
 export const overloadFigure: Figure = {
@@ -57,14 +72,14 @@ export const overloadFigure: Figure = {
   rounds: 60,
   minutes: true,
   async measure(minutes, note) {
-    const quota = new CpuQuota(QUOTA);
+    const quota = new CpuQuota();
     try {
-      const short = Math.min(minutes, MINUTES_WITH_DEFAULT);
-      const usual = await withCluster(quota, 'default', (stage) =>
-        endure(stage, short, (minute) => console.log(`  default times: ${describe(minute)}`)),
-      );
-      const patient = await withCluster(quota, 'patient', (stage) =>
-        endureBothWays(stage, minutes, note),
+      const aside = (text: string) => console.log(`  default times: ${text}`);
+      const usual = await withCluster({ quota, note: aside }, 'default', async (stage) => [
+        await endure(stage, Math.min(minutes, MINUTES_WITH_DEFAULT), 'goes-on'),
+      ]);
+      const patient = await withCluster({ quota, note }, 'patient', (stage) =>
+        endureBothWays(stage, minutes),
       );
       return [...resultsOf('default', usual), ...resultsOf('patient', patient)];
     } finally {
@@ -74,11 +89,11 @@ export const overloadFigure: Figure = {
 };
 
 async function withCluster(
-  quota: CpuQuota,
+  { quota, note }: Pick<Stage, 'quota' | 'note'>,
   preset: PresetName,
-  play: (stage: Stage) => Promise<readonly Minute[]>,
+  play: (stage: Stage) => Promise<readonly Stretch[]>,
 ): Promise<Outcome> {
-  quota.enter('observed');
+  quota.enter('ordinary');
   const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
   let servers: KoiPostgres | undefined;
   try {
@@ -90,15 +105,15 @@ async function withCluster(
       // The quota keeps this cluster from disturbing others.
       beside: true,
     });
-    servers.sql(
-      await servers.untilReady(),
-      'create table row (text text); grant all on row to app',
-    );
-    const minutes = await play({ quota, network, servers, random: new Random(SEED, 'pauses') });
-    const { leader } = await servers.cluster.until('somebody leads', () => true);
+    servers.sql(await servers.untilReady(), 'create table row (text text); grant all on row to app');
+    for (const id of SERVER_HOSTS.flatMap((host) => network.processesOf(host)).filter(isDaemon))
+      quota.enter('favoured', id);
+    const random = new Random(SEED, 'pauses');
+    const stretches = await play({ quota, network, servers, random, note });
+    const { leader } = await untilLed(servers);
     const { leaseReserve } = await servers.cluster.admin.of(leader).explain({});
     if (leaseReserve?.left === undefined) throw new Error('no runner has had a lease');
-    return { minutes, leaseLeft: durationMs(leaseReserve.left) };
+    return { stretches, leaseLeft: durationMs(leaseReserve.left) };
   } finally {
     try {
       await servers?.close();
@@ -114,79 +129,86 @@ function launcherWithoutPriorities(): string {
   return launcher.replaceAll(/'koi-\w+' => \d/g, '');
 }
 
+function isDaemon(id: number): boolean {
+  return DAEMONS.includes(readText(`/proc/${id}/comm`).trim());
+}
+
+function untilLed({ cluster }: KoiPostgres): Promise<Cluster> {
+  return cluster.until('somebody leads', () => true);
+}
+
 /** The leader's host is master for half of the time, and another one for the rest. Ends at the first failover. */
-async function endureBothWays(
-  stage: Stage,
-  minutes: number,
-  note: (text: string) => void,
-): Promise<readonly Minute[]> {
+async function endureBothWays(stage: Stage, minutes: number): Promise<readonly Stretch[]> {
   const { servers } = stage;
-  const all: Minute[] = [];
+  const stretches: Stretch[] = [];
   for (const [isTogether, length] of [
     [true, Math.ceil(minutes / 2)],
     [false, Math.floor(minutes / 2)],
   ] as const) {
-    if (length === 0 || all.some(({ failovers }) => failovers > 0)) break;
-    const { leader, master } = await servers.cluster.until('somebody leads', () => true);
+    if (length === 0 || stretches.some(({ failovers }) => failovers > 0)) break;
+    const master = await servers.untilReady();
+    const { leader } = await untilLed(servers);
     const wanted = SERVER_HOSTS.find((host) => (host === leader) === isTogether) ?? master;
-    await servers.untilReady();
     if (wanted !== master) await servers.switchOver(master, wanted);
     await servers.cluster.until(`${wanted} is master`, (cluster) => cluster.master === wanted);
-    const tell = (minute: Minute): 'stop' | undefined => {
-      note(`leader ${leader}, master ${wanted}: ${describe(minute)}`);
-      if (minute.failovers === 0) return undefined;
-      console.error(servers.cluster.tell());
-      return 'stop';
-    };
-    all.push(...(await endure(stage, length, tell)));
+    stretches.push(await endure(stage, length, 'ends'));
   }
-  return all;
+  return stretches;
 }
 
-/** Applies the load and the pauses. `tell` gets each minute, and may end the trial. */
+/** Applies the quota, the load and the pauses. */
 async function endure(
   stage: Stage,
-  minutes: number,
-  tell: (minute: Minute) => unknown,
-): Promise<readonly Minute[]> {
-  const { quota, network, servers } = stage;
-  const look = () => servers.cluster.until('somebody leads', () => true);
+  length: number,
+  afterFailover: 'ends' | 'goes-on',
+): Promise<Stretch> {
+  const { quota, network, servers, note } = stage;
   const primary = await servers.untilReady();
-  let before = await look();
-  quota.enter('observed');
-  const application = new Application(network, primary, `e${before.epoch}`);
+  const first = await untilLed(servers);
+  quota.limit(QUOTA);
+  quota.enter('ordinary');
+  const application = new Application(network, primary, `e${first.epoch}`);
   const endLoops = startBusyLoops(LOOPS);
-  quota.enter('observer');
+  // The load must not stretch the pauses.
+  quota.enter('favoured');
   const start = performance.now();
-  let lastRowAt = start;
-  const all: Minute[] = [];
+  const minutes: Minute[] = [];
+  let [seen, lastRowAt] = [first, start];
   try {
-    for (let number = 1; number <= minutes; number += 1) {
+    while (minutes.length < length) {
       const pauses: Duration[] = [];
-      while (performance.now() < start + number * 60_000)
-        pauses.push(await pauseOne(stage, before));
-      const after = await look();
+      const end = start + (minutes.length + 1) * 60_000;
+      while (performance.now() < end) pauses.push(await pauseOne(stage, seen));
       const rows = application.confirmed.splice(0);
-      const minute = {
-        pauses,
-        failovers: Number(after.epoch - before.epoch),
-        terms: Number(after.term - before.term),
-        rows: rows.length,
-        withoutRow: Math.max(
-          longestPause(rows, lastRowAt),
-          performance.now() - (rows.at(-1)?.at ?? lastRowAt),
-        ),
-      };
-      all.push(minute);
-      if (tell(minute) === 'stop') break;
-      before = after;
+      const between = longestPause(rows, lastRowAt);
       lastRowAt = rows.at(-1)?.at ?? lastRowAt;
+      const withoutRow = Math.max(between, performance.now() - lastRowAt);
+      const minute = { pauses, rows: rows.length, withoutRow };
+      minutes.push(minute);
+      const view = await askOnce(servers, seen.leader);
+      note(describe(minute, view));
+      seen = view ?? seen;
+      if (afterFailover === 'ends' && (seen.epoch > first.epoch || seen.master === '')) break;
     }
-    return all;
   } finally {
     endLoops();
     application.end();
+    quota.limit(undefined);
   }
+  const last = await servers.cluster.until('there is a master', ({ master }) => master !== '');
+  const failovers = Number(last.epoch - first.epoch);
+  if (afterFailover === 'ends' && failovers > 0) console.error(servers.cluster.tell());
+  return { minutes, failovers, terms: Number(last.term - first.term) };
+}
+
+/** Asking again and again, as tests do, would be a load of its own. Undefined: no leader has answered. */
+async function askOnce({ cluster }: KoiPostgres, elector: string): Promise<Cluster | undefined> {
+  const signal = AbortSignal.timeout(ANSWER_MAX);
+  const answer = await cluster.admin
+    .of(elector)
+    .getCluster({}, { signal })
+    .catch(() => undefined);
+  return answer?.cluster?.leader ? answer.cluster : undefined;
 }
 
 /** Pauses a host, most often one with a role, and waits for the gap after it. Returns how long the pause took. */
@@ -212,20 +234,24 @@ async function pauseOne(
   return took;
 }
 
-function describe({ pauses, failovers, terms, rows, withoutRow }: Minute): string {
-  return [
-    `${pauses.length} pauses of up to ${worst(pauses).toFixed(0)} ms`,
-    `${failovers} failovers`,
-    `${terms} new terms`,
-    `${rows} rows`,
-    `none for ${withoutRow.toFixed(0)} ms`,
-  ].join(', ');
+function describe({ pauses, rows, withoutRow }: Minute, view: Cluster | undefined): string {
+  const roles =
+    view === undefined
+      ? 'no leader answers'
+      : `${view.leader} leads term ${view.term}, ${view.master || 'nobody'} is master in epoch ${view.epoch}`;
+  return `${describePauses(pauses)}; ${rows} rows, none for ${withoutRow.toFixed(0)} ms; ${roles}`;
 }
 
-function resultsOf(preset: PresetName, { minutes, leaseLeft }: Outcome): readonly Result[] {
-  const sum = (count: (minute: Minute) => number) =>
-    minutes.reduce((total, minute) => total + count(minute), 0);
-  const pauses = minutes.flatMap((minute) => minute.pauses);
+function describePauses(pauses: readonly Duration[]): string {
+  return `${pauses.length} pauses of up to ${worst(pauses).toFixed(0)} ms`;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+function resultsOf(preset: PresetName, { stretches, leaseLeft }: Outcome): readonly Result[] {
+  const minutes = stretches.flatMap((stretch) => stretch.minutes);
   const result = (what: string, value: number, more: Partial<Result> = {}): Result => ({
     what: `overload with ${preset} times, ${what}`,
     value,
@@ -233,21 +259,17 @@ function resultsOf(preset: PresetName, { minutes, leaseLeft }: Outcome): readonl
     remark: '',
     ...more,
   });
-  const failovers = sum((minute) => minute.failovers);
-  const terms = sum((minute) => minute.terms);
-  const idle = minutes.filter(({ rows }) => rows === 0).length;
-  const strict = preset === 'patient' ? { bound: 0 } : {};
+  const count = { unit: '', ...(preset === 'patient' && { bound: 0 }) };
   return [
-    result('failovers', failovers, {
-      unit: '',
-      remark: `${minutes.length} minutes, ${pauses.length} pauses of up to ${worst(pauses).toFixed(0)} ms`,
-      ...strict,
+    result('failovers', sum(stretches.map(({ failovers }) => failovers)), {
+      ...count,
+      remark: `${minutes.length} minutes, ${describePauses(minutes.flatMap(({ pauses }) => pauses))}`,
     }),
-    result('new terms', terms, { unit: '' }),
+    result('new terms', sum(stretches.map(({ terms }) => terms)), { unit: '' }),
     result('least lease left', leaseLeft),
     result('longest time without a row', worst(minutes.map(({ withoutRow }) => withoutRow)), {
-      remark: `${sum(({ rows }) => rows)} rows`,
+      remark: `${sum(minutes.map(({ rows }) => rows))} rows`,
     }),
-    result('minutes without a row', idle, { unit: '', ...strict }),
+    result('minutes without a row', minutes.filter(({ rows }) => rows === 0).length, count),
   ];
 }
