@@ -20,8 +20,8 @@ interface Controller {
   readonly root: string;
   /** Finds a process's cgroup in /proc/self/cgroup. */
   readonly own: RegExp;
-  /** What to write for a quota in microseconds or none, for a cgroup with parts, and for a very high weight. */
-  limit(quota: number | undefined): Files;
+  /** What to write for a quota in microseconds, for a cgroup with parts, and for a very high weight. */
+  limit(quota: number): Files;
   readonly parent: Files;
   readonly heavy: Files;
 }
@@ -31,7 +31,7 @@ const VERSION_1: Controller = {
   own: /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)$/m,
   limit: (quota) => ({
     'cpu.cfs_period_us': `${PERIOD_MICROSECONDS}`,
-    'cpu.cfs_quota_us': `${quota ?? -1}`,
+    'cpu.cfs_quota_us': `${quota}`,
   }),
   parent: {},
   heavy: { 'cpu.shares': '102400' },
@@ -40,7 +40,7 @@ const VERSION_1: Controller = {
 const VERSION_2: Controller = {
   root: '/sys/fs/cgroup',
   own: /^0::(.*)$/m,
-  limit: (quota) => ({ 'cpu.max': `${quota ?? 'max'} ${PERIOD_MICROSECONDS}` }),
+  limit: (quota) => ({ 'cpu.max': `${quota} ${PERIOD_MICROSECONDS}` }),
   parent: { 'cgroup.subtree_control': '+cpu' },
   heavy: { 'cpu.weight': '10000' },
 };
@@ -63,7 +63,8 @@ export class CpuQuota {
     this.#directory = join(root, `koi-bench-${process.pid}`);
     try {
       write(root, parent);
-      create(this.#directory, parent);
+      // Other work on this machine must not take the quota away.
+      create(this.#directory, { ...parent, ...heavy });
       create(join(this.#directory, 'favoured'), heavy);
       create(join(this.#directory, 'ordinary'), {});
     } catch (cause) {
@@ -72,9 +73,9 @@ export class CpuQuota {
     }
   }
 
-  /** `share`: 1 is a whole processor, and undefined lifts the limit. */
-  limit(share: number | undefined): void {
-    const quota = share === undefined ? undefined : Math.round(share * PERIOD_MICROSECONDS);
+  /** `share`: 1 is a whole processor. */
+  limit(share: number): void {
+    const quota = Math.round(share * PERIOD_MICROSECONDS);
     write(this.#directory, this.#controller.limit(quota));
   }
 

@@ -23,7 +23,7 @@ import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
 import { mysqlAccidentFigures } from './mysql-accidents.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
-import { overloadFigure } from './overload.ts';
+import { overloadFigures } from './overload.ts';
 import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
@@ -52,7 +52,7 @@ const figures: readonly Figure[] = [
   busyFigure('default'),
   busyFigure('fast'),
   busyCalmFigure,
-  overloadFigure,
+  ...overloadFigures,
   restartFigure,
   electorRestartFigure,
   manyServicesFigure,

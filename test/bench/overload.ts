@@ -22,6 +22,9 @@ import { SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 const QUOTA = 0.4;
 const LOOPS = 8;
 
+/** The same without the loops, while a cluster starts or changes its master. */
+const CALM_QUOTA = 1;
+
 const SEED = 1;
 const PAUSE_MIN: Duration = 500;
 const PAUSE_MAX = pauseHeld(PRESETS.patient);
@@ -33,7 +36,7 @@ const GAP_MAX: Duration = 20_000;
 const MINUTES_WITH_DEFAULT = 2;
 
 /** They have a real-time priority on a real host. */
-const DAEMONS = ['koi-elector', 'koi-runner'];
+const DAEMONS = ['koi-elector', 'koi-runner', 'koi-deadman'];
 
 /** How long a view of the overloaded cluster may take. */
 const ANSWER_MAX: Duration = 10_000;
@@ -67,26 +70,33 @@ interface Stage {
   readonly note: (text: string) => void;
 }
 
-export const overloadFigure: Figure = {
-  name: 'overload',
-  rounds: 60,
-  minutes: true,
-  async measure(minutes, note) {
-    const quota = new CpuQuota();
-    try {
-      const aside = (text: string) => console.log(`  default times: ${text}`);
-      const usual = await withCluster({ quota, note: aside }, 'default', async (stage) => [
-        await endure(stage, Math.min(minutes, MINUTES_WITH_DEFAULT), 'goes-on'),
-      ]);
-      const patient = await withCluster({ quota, note }, 'patient', (stage) =>
-        endureBothWays(stage, minutes),
-      );
-      return [...resultsOf('default', usual), ...resultsOf('patient', patient)];
-    } finally {
-      await quota.close();
-    }
-  },
-};
+export const overloadFigures: readonly Figure[] = [
+  figureOf('patient', endureBothWays),
+  figureOf('default', async (stage, minutes) => [
+    await endure(stage, Math.min(minutes, MINUTES_WITH_DEFAULT), 'goes-on'),
+  ]),
+];
+
+function figureOf(
+  preset: PresetName,
+  play: (stage: Stage, minutes: number) => Promise<readonly Stretch[]>,
+): Figure {
+  return {
+    name: `overload-${preset}`,
+    rounds: 60,
+    minutes: true,
+    async measure(minutes, note) {
+      const quota = new CpuQuota();
+      try {
+        quota.limit(CALM_QUOTA);
+        const outcome = await withCluster({ quota, note }, preset, (stage) => play(stage, minutes));
+        return resultsOf(preset, outcome);
+      } finally {
+        await quota.close();
+      }
+    },
+  };
+}
 
 async function withCluster(
   { quota, note }: Pick<Stage, 'quota' | 'note'>,
@@ -105,7 +115,10 @@ async function withCluster(
       // The quota keeps this cluster from disturbing others.
       beside: true,
     });
-    servers.sql(await servers.untilReady(), 'create table row (text text); grant all on row to app');
+    servers.sql(
+      await servers.untilReady(),
+      'create table row (text text); grant all on row to app',
+    );
     for (const id of SERVER_HOSTS.flatMap((host) => network.processesOf(host)).filter(isDaemon))
       quota.enter('favoured', id);
     const random = new Random(SEED, 'pauses');
@@ -193,7 +206,7 @@ async function endure(
   } finally {
     endLoops();
     application.end();
-    quota.limit(undefined);
+    quota.limit(CALM_QUOTA);
   }
   const last = await servers.cluster.until('there is a master', ({ master }) => master !== '');
   const failovers = Number(last.epoch - first.epoch);
@@ -213,7 +226,7 @@ async function askOnce({ cluster }: KoiPostgres, elector: string): Promise<Clust
 
 /** Pauses a host, most often one with a role, and waits for the gap after it. Returns how long the pause took. */
 async function pauseOne(
-  { network, random }: Stage,
+  { network, servers, random }: Stage,
   { leader, master }: { readonly leader: string; readonly master: string },
 ): Promise<Duration> {
   const host = random.oneOf(leader, master || leader, ...SERVER_HOSTS);
@@ -231,6 +244,9 @@ async function pauseOne(
   signalAll('SIGCONT');
   const took = performance.now() - start;
   await sleep(gap);
+  // After a lost lease koi-deadman may kill a slow koi-runner, which systemd would start again.
+  for (const one of SERVER_HOSTS.map((name) => servers.cluster.host(name)))
+    if (!one.runs('runner')) one.startDaemon('runner');
   return took;
 }
 
