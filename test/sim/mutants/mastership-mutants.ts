@@ -8,6 +8,7 @@ const assumedLease = editorOf(`${CORE}/choice/assumed-lease.ts`);
 const leaseLengths = editorOf(`${CORE}/facts/lease-lengths.ts`);
 const maintenanceChanges = editorOf(`${CORE}/mastership/maintenance-changes.ts`);
 const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
+const vacantRole = editorOf(`${CORE}/choice/vacant-role.ts`);
 const publicRole = editorOf(`${CORE}/choice/public-role.ts`);
 const orders = editorOf(`${CORE}/mastership/assignments.ts`);
 const sentReports = editorOf('services/runner/src/core/lease/sent-reports.ts');
@@ -176,6 +177,37 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
       },
     ],
     story: 'all-disks-are-replaced',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a new leader waits although the role is vacant',
+    rule: 'M2',
+    edits: [selection('if (isVacant(this.ruleInput(now), term))', 'if (term < 0)')],
+    story: 'a-new-leader-finds-the-role-vacant',
+    promise: { mustHold: 'the gap is at most 3 s' },
+  },
+  {
+    name: 'the role is vacant whenever the charter names no master',
+    rule: 'M2',
+    edits: [
+      vacantRole('charter.epoch === 0', 'charter.epoch < 0'),
+      vacantRole('holdsNothing(roster.get(name), term))', 'true)'),
+    ],
+    story: 'all-disks-are-replaced',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'the role is vacant although electors were given up',
+    rule: 'M2',
+    edits: [vacantRole('charter.epoch >= SKIPPED_EPOCHS', 'charter.epoch < 0')],
+    story: 'a-survivor-knows-no-master',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a release ends the wait although electors were given up',
+    rule: 'M2',
+    edits: [assumedLease('mayLackMaster(charter) ? this.#unknownDownAt : LONG_AGO', 'LONG_AGO')],
+    story: 'a-survivor-knows-an-earlier-master',
     promise: 'at most one promoted runner',
   },
   {

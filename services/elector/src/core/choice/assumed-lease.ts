@@ -1,8 +1,10 @@
 // The leader's upper bound on how long the last master may still be promoted. Nobody else is elected before that time
 // (M1, M2, M8). A bound only moves forward.
 import { type Duration, type Instant, LONG_AGO, latest } from '@koi/lib/base/time';
+import type { Charter } from '../facts/charter.ts';
 import { downWithin, unknownDownWithin } from '../facts/lease-lengths.ts';
 import type { Times } from '../facts/options.ts';
+import { mayLackMaster } from './vacant-role.ts';
 
 /** After this many elections in a row without a lease, each further election waits for a masterLease. */
 export const ELECTIONS_IN_VAIN_MAX = 3;
@@ -15,6 +17,8 @@ export class AssumedLease {
    * leader may not know.
    */
   countedOutAt: Instant;
+  /** That first bound. */
+  readonly #unknownDownAt: Instant;
   /** The epoch that this leader has elected and not leased yet. 0 if there is none. */
   #unleased = 0;
   #inVain = 0;
@@ -27,6 +31,7 @@ export class AssumedLease {
   constructor(times: Times, residue: Duration, startedAt: Instant) {
     this.#times = times;
     this.countedOutAt = startedAt + unknownDownWithin(residue, times);
+    this.#unknownDownAt = this.countedOutAt;
   }
 
   /** M2: a renewal never shortens a bound. */
@@ -41,9 +46,9 @@ export class AssumedLease {
     this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(0, this.#times));
   }
 
-  /** The master was released or confirmed to be down, so there is nothing to wait for. */
-  freed(): void {
-    this.countedOutAt = LONG_AGO;
+  /** The last master of this charter is down, so there is nothing to wait for, unless there may be a later one. */
+  freed(charter: Charter): void {
+    this.countedOutAt = mayLackMaster(charter) ? this.#unknownDownAt : LONG_AGO;
   }
 
   /** M2: a master that this leader elected and never leased is counted out at once. */

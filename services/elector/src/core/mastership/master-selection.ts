@@ -27,6 +27,7 @@ import {
   setsAfterRelease,
   withAllSets,
 } from '../choice/sealed-data.ts';
+import { isVacant } from '../choice/vacant-role.ts';
 import { type Charter, newestEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
 import type { Waiting } from '../facts/view.ts';
@@ -195,7 +196,7 @@ export class MasterSelection {
 
   /** Ends the epoch of a master that is down, and elects the next one if possible. */
   #passOn(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
-    this.#assumedLease.freed();
+    this.#assumedLease.freed(this.#replication.draft);
     this.#gone.add(holder);
     const { draft } = this.#replication;
     const inSync = setsAfterRelease(this.#roster.get(holder), draft, this.#seal.number);
@@ -219,6 +220,8 @@ export class MasterSelection {
 
   /** Elects a master when there is none. */
   #fill(now: Instant): Waiting | undefined {
+    const { draft, term } = this.#replication;
+    if (isVacant(this.ruleInput(now), term)) this.#assumedLease.freed(draft);
     const input = this.#electionInput(now);
     const blocked = obstacle(input) ?? awaitedSeals(input);
     const loss = acceptedLoss(input, blocked);
@@ -285,7 +288,7 @@ export class MasterSelection {
     now: Instant,
     onCommit: (charter: Charter) => void,
   ): void {
-    this.#assumedLease.freed();
+    this.#assumedLease.freed(this.#replication.draft);
     this.#gone.add(holder);
     const text = signed(`${holder} is down: an administrator confirmed it`, orderedBy);
     const note: EventNote = { subject: holder, rule: 'confirmed-down', text };
