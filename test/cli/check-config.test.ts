@@ -131,3 +131,19 @@ test('check-config explains how to get missing credentials of a unit', async (t)
   t.is(exit, 1);
   t.regex(err, /:1:10: cluster: needs the credential "cluster", .*: write LoadCredential=cluster:/);
 });
+
+test("check-config warns of a long master's lease with a short leader's lease", async (t) => {
+  const warningsWith = async (timing: string) => {
+    const electors = 'electors: [{ name: a, address: "127.0.0.1:42012" }]';
+    const config = writeConfig(t, `cluster: shop\nname: a\n${electors}\ntiming: ${timing}\n`);
+    const { exit, err } = await koiAdmin(['check-config', config]);
+    t.is(exit, 0);
+    return err;
+  };
+  t.regex(
+    await warningsWith('{ masterLease: 10s }'),
+    /masterLease is 10 s, but timing.leaderLease only 800 ms: .*`timing: patient`/,
+  );
+  for (const timing of ['patient', '{ heartbeat: 500ms, leaderLease: 3s, masterLease: 10s }'])
+    t.notRegex(await warningsWith(timing), /timing/);
+});

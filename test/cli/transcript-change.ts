@@ -32,6 +32,14 @@ const CHANGES: readonly (readonly [pattern: RegExp, change: Change])[] = [
   ],
   [/^crash ([a-z])$/, (cluster, name) => cluster.host(name).crash()],
   [/^boot ([a-z])$/, (cluster, name) => cluster.host(name).boot()],
+  [
+    /^pause ([a-z]) for (\d+) s$/,
+    async (cluster, name, seconds) => {
+      cluster.host(name).suspend(() => {});
+      await cluster.run(Number(seconds) * 1_000);
+      cluster.host(name).resume();
+    },
+  ],
   [/^kill elector ([a-z])$/, (cluster, name) => cluster.host(name).elector?.crash()],
   [/^kill runner ([a-z])$/, (cluster, name) => cluster.host(name).runner?.crash()],
   [

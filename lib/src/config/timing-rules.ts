@@ -54,6 +54,9 @@ const ELECTION_HEARTBEATS = 2.5;
  */
 const WAKING_HEARTBEATS = 6;
 
+/** A master's lease that is longer than this many of the leader's was raised alone. */
+const LEASES_RATIO_MAX = 4;
+
 /** The two leases are measured by two clocks, each off by at most this much. */
 const CLOCK_ERROR = 0.01;
 
@@ -86,6 +89,16 @@ export function masterLeaseMin(times: ProtocolTimes, electors: number): Duration
 /** The longest pause of any one whole host that costs neither the leader nor the master its lease. */
 export function pauseHeld({ leaderLease, heartbeat }: ProtocolTimes): Duration {
   return Math.max(0, leaderLease - WAKING_HEARTBEATS * heartbeat);
+}
+
+/** Times that are safe, but do not do what people expect of them. */
+export function timesWarnings({ leaderLease, masterLease }: ProtocolTimes): readonly string[] {
+  if (masterLease <= LEASES_RATIO_MAX * leaderLease) return [];
+  const [long, short] = [masterLease, leaderLease].map(writeDuration);
+  const cause = `timing.masterLease is ${long}, but timing.leaderLease only ${short}`;
+  const effect =
+    'busy hosts keep replacing their leader, and the master can lose even the long lease';
+  return [`${cause}: ${effect}. \`timing: patient\` raises both: \`koi-setup set-times patient\``];
 }
 
 /** All rules that these times break. */

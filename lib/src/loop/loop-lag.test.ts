@@ -35,7 +35,7 @@ test('a quarter of the time that the lease can spare causes a warning, with figu
   watch(150, 1_200);
   t.deepEqual(said, [
     'its loop was 150 ms late, and timing.leaderLease (800 ms) can spare 600 ms, so a longer delay may cost a lease: ' +
-      'look for a lack of CPU, swapping, a slow disk or a paused virtual machine, or raise that time',
+      'look for a lack of CPU, swapping, a slow disk or a paused virtual machine, or raise both leases',
   ]);
   watch(600, 2_000);
   t.regex(said[1] ?? '', /^its loop was 600 ms late, .* so it may have cost a lease: /);

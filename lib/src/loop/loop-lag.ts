@@ -50,7 +50,7 @@ export function createLagWatch({ lease, heartbeat, log }: LagWatchOptions): LagW
     const effect = lag < spare ? 'a longer delay may cost a lease' : 'it may have cost a lease';
     log.warn(
       `its loop was ${describeDuration(lag)} late, and ${what} can spare ${describeDuration(spare)}, ` +
-        `so ${effect}: look for a lack of CPU, swapping, a slow disk or a paused virtual machine, or raise that time`,
+        `so ${effect}: look for a lack of CPU, swapping, a slow disk or a paused virtual machine, or raise both leases`,
     );
   };
 }

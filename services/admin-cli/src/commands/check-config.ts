@@ -17,7 +17,13 @@ import { loadConfig, readConfigText } from '@koi/lib/config/config-file';
 import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
-import { failover, majorityOf, percent, tolerated } from '@koi/lib/config/timing-rules';
+import {
+  failover,
+  majorityOf,
+  percent,
+  timesWarnings,
+  tolerated,
+} from '@koi/lib/config/timing-rules';
 import { findOwnAddress } from '@koi/lib/daemon/own-address';
 import { localAgentsOf, shippedAgents } from '@koi/lib/settings/agent-folders';
 import { printAnswer } from '@koi/lib/terminal/answer';
@@ -118,7 +124,7 @@ async function loadChecked(file: string, warnings: string[]): Promise<Config> {
     else problems.push(problemWith(file, error.message, 'tls'));
   }
   if (problems.length > 0) throw new ConfigError(problems);
-  warnings.push(...configWarnings(config));
+  warnings.push(...configWarnings(config), ...timesWarnings(config.timing));
   // Whether this host's name resolves to a misleading address. A name that does not resolve is ignored.
   const own =
     elector.listen && (await findOwnAddress(config, elector.listen).catch(() => undefined));

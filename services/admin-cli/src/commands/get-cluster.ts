@@ -47,7 +47,8 @@ async function getCluster(session: CommandRun): Promise<ExitCode> {
 function leaderlessHints(electors: readonly Elector[], asked: string): readonly string[] {
   const silent = electors.filter(({ heard }) => !heard).map(({ name }) => name);
   if (silent.length > 0 && silent.length * 2 >= electors.length) {
-    const remedy = 'start koi-elector there, or repair the network';
+    const remedy =
+      'start koi-elector there. If it runs, check the network and the load of the hosts';
     return [`${asked} does not hear ${silent.join(' and ')}: ${remedy}`, LOST_FOR_GOOD];
   }
   const heard = silent.length === 0 ? 'all electors' : 'a majority of the electors';

@@ -33,6 +33,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ...section('other events in that epoch', past || wide ? events.map(eventRow) : []),
     ...replicatedLines(response),
     leaseReserve && span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
+    response.advice !== '' && span(`advice: ${response.advice}`, 'warning'),
     ...response.warnings.map((warning) => span(`warning: ${warning}`, 'warning')),
     waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),

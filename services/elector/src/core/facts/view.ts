@@ -210,6 +210,8 @@ export interface ExplainView
   /** For the present epoch only: the master first, then the others by rank. */
   readonly candidates: readonly CandidateView[];
   readonly leaseReserve?: LeaseReserve | undefined;
+  /** Why other times would suit this cluster better. Empty or absent: there is no sign of that. */
+  readonly advice?: string;
   readonly replicated: readonly ReplicatedService[];
   readonly text: string;
 }

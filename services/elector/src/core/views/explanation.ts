@@ -15,6 +15,7 @@ import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
 import { leaseReserve } from './lease-reserve.ts';
+import { timesAdvice } from './times-advice.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** Explains the present (epoch 0 or the current one) or an earlier epoch. */
@@ -60,8 +61,15 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     replicated,
     warnings,
     leaseReserve: leaseReserve(source),
+    advice: timesAdvice({ ...source, events: decisions, leaders: leadersOf(source) }),
   };
   return { kind: 'explained', ...present, decision, events, candidates, text };
+}
+
+/** The timeline of a group has no leaders, so they are taken from the whole charter. */
+function leadersOf({ voter }: ViewSource): readonly WallTime[] {
+  const { decisions = [] } = voter.charter ?? {};
+  return decisions.filter(({ rule }) => rule === 'leader').map(({ at }) => at);
 }
 
 function explainPast(charter: Charter, epoch: number): ExplainView | ExplainRefusal {

@@ -1,13 +1,15 @@
 // Says how near this cluster has come to a failover for a master that was only slow, so that an administrator can judge
 // whether its times are too short.
-import { describeDuration } from '@koi/lib/base/time';
+import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { LeaseReserve } from '../facts/view.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** The share of a lease below which its reserve counts as tight. */
 const TIGHT_SHARE = 0.25;
 
-const ADVICE = 'if no host or network had failed then, choose a longer timing.masterLease';
+export function isTight(left: Duration, lease: Duration): boolean {
+  return left < TIGHT_SHARE * lease;
+}
 
 export function leaseReserve({
   roster,
@@ -21,8 +23,7 @@ export function leaseReserve({
   if (lowest === undefined) return undefined;
   const { runner, left, lowTime } = lowest;
   const lease = options.times.masterLease;
-  const tight = left < TIGHT_SHARE * lease;
   const amount = `${left === 0 ? 'nothing' : describeDuration(left)} of ${describeDuration(lease)}`;
-  const fact = `at worst ${amount} was left, on ${runner} ${describeDuration(Math.max(0, wall - lowTime))} ago`;
-  return { ...lowest, lease, tight, text: tight ? `${fact}: ${ADVICE}` : fact };
+  const text = `at worst ${amount} was left, on ${runner} ${describeDuration(Math.max(0, wall - lowTime))} ago`;
+  return { ...lowest, lease, tight: isTight(left, lease), text };
 }
