@@ -1,4 +1,4 @@
-// Limits this process and all that it starts to a share of one processor, as a hypervisor throttles a guest. It uses
+// Limits this process and its children to a share of one processor, as a hypervisor throttles a guest. It uses
 // the cpu controller of cgroup v2 or v1, and needs root.
 import {
   existsSync,
@@ -79,7 +79,7 @@ export class CpuQuota {
     write(this.#directory, this.#controller.limit(quota));
   }
 
-  /** Moves a process. What it starts from now on stays in that part. */
+  /** Moves a process. Its later children stay in that part. */
   enter(part: Part, id = process.pid): void {
     moveTo(join(this.#directory, part), id);
   }
