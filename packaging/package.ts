@@ -59,7 +59,7 @@ const FILES: readonly (readonly [string, string])[] = [
     (name) => [`docs/${name}`, `doc/docs/${name}`] as const,
   ),
   ['dist/third-party-licenses.txt', 'doc/'],
-  ...['ansible', 'forking-daemon', 'monitoring', 'notify', 'website'].map(
+  ...['ansible', 'forking-daemon', 'hosters', 'monitoring', 'notify', 'website'].map(
     (name) => [`examples/${name}`, `examples/${name}`] as const,
   ),
 ];

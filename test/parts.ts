@@ -196,6 +196,14 @@ export const PARTS: readonly Part[] = [
     needs: 'root, PostgreSQL, PgBouncer, MySQL and the git history',
   },
   {
+    name: 'addresses',
+    gate: 'release',
+    lane: WAITING,
+    paths: ['test/bgp', 'test/dns', 'test/hosters'],
+    tests: "the master's address by BGP, by DNS, and through stand-ins for hosters",
+    needs: 'root, BIRD, BIND, Knot, hcloud, aws and moto',
+  },
+  {
     name: 'applications',
     gate: 'release',
     lane: WAITING,
