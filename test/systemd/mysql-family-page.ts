@@ -138,4 +138,20 @@ export function testMysqlPage(
       t.notRegex(await guest.journal('koi-runner', since), /copies all data/);
     }
   });
+
+  // From 11.4 on, a standby of MariaDB checks the primary's certificate by default.
+  if (agent !== 'mariadb') return;
+  here('after a hand-back the standbys follow under systemd', async (t) => {
+    t.timeout(600_000);
+    const master = await untilReady();
+    await cluster.guest('a').type('koi-setup hand-back mariadb --keep-standbys --yes');
+    await cluster.guest(master).type('mariadb -e "insert into shop.deed values (5)"');
+    for (const guest of cluster.others()) {
+      t.is(await guest.property('mariadb', 'ActiveState'), 'active');
+      await cluster.untilTrue(`${guest.name} follows`, async () => {
+        const { out } = await guest.attempt('mariadb -N -e "select max(number) from shop.deed"');
+        return out.trim() === '5' || undefined;
+      });
+    }
+  });
 }
