@@ -10,6 +10,10 @@ description: |
   the program needs a minute to stop, write `demote: { timeout: 2m }` in koi-service.yaml. Its start may take any time,
   since koi does not wait for it.
 
+  The program must not start a container on the master, as `podman run`, `docker run` and `docker compose up` do: the
+  container outlives the kill. `koi-setup add-service` refuses such a command, and the check `container-under-control`
+  warns of an existing one. guides/containers.md in the manual has the safe way.
+
   The program gets koi's variables for scripts, such as KOI_EPOCH, and those in `environment-file`. That file may
   contain secrets, since only root needs to read it.
 settings:

@@ -14,8 +14,11 @@ description: |
 
   The unit must be a service that works only through its own processes. That includes the units of init scripts, but not
   Type=oneshot, whose effect outlasts its processes; timers, sockets and targets, whose units continue without them; and
-  units whose program runs elsewhere, as in a container or after `su -`. The unit must be disabled, or systemd also
+  units whose program runs elsewhere, as under Docker or after `su -`. The unit must be disabled, or systemd also
   starts it at boot.
+
+  A container must stay inside its unit, as with podman's Quadlet: see guides/containers.md in the manual. The check
+  `container-under-control` warns if it does not, and `image-present` fails on a standby that lacks the image.
 settings:
   unit:
     summary: the service that is active only on the master
