@@ -13,6 +13,9 @@ import { replaceFile } from '../pki/pki-directory.ts';
 import type { NewService, Request } from './adding-work.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
+/** They have no data to ask about, but their dry run refuses a container that koi could not control. */
+const CONTAINER_AGENTS = ['command', 'systemd-unit'];
+
 /** koi-runner reads only what no other user can change, and a database's user has to enter the directory. */
 function makeDirectory(path: string): void {
   if (existsSync(path)) return;
@@ -62,7 +65,7 @@ export function checkService(
     const settings = admin('check-config', '--services', stage);
     if (!settings.succeeded) throw refused(settings.errors);
     say(settings.errors);
-    if (data === 'unasked') return;
+    if (data === 'unasked' && !CONTAINER_AGENTS.includes(request.agent)) return;
     const group = groupOfFolder(dirname(path));
     const trial = admin(
       'try',
@@ -75,7 +78,7 @@ export function checkService(
       const remedy = 'to accept that, add the service in maintenance: koi-admin maintenance on';
       throw refused(`${trial.out}\nkoi would not keep the data of this host as they are`, remedy);
     }
-    say(`${trial.out}\n${trial.errors}`.trim());
+    if (data !== 'unasked') say(`${trial.out}\n${trial.errors}`.trim());
   });
 }
 

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { demand } from '../own-host/local-programs.ts';
+import { enableQuadlet, quadletFileOf, requireNoBootStart } from './quadlet-units.ts';
 import type { Leaver, Release } from './service-release.ts';
 import {
   enableUnit,
@@ -17,6 +18,7 @@ export const SYSTEMD_UNIT: Release = {
   inspect({ role, setting }) {
     const names = { primary: ['base-unit', 'unit'], follower: ['base-unit'], parked: [] }[role];
     const units = names.map(setting).filter(Boolean);
+    if (role !== 'primary') requireNoBootStart(setting('unit'));
     return { units: units.map((unit) => usableUnit([unit], unit)), places: {}, settings: {} };
   },
   async release({ role, setting }, { units }) {
@@ -30,11 +32,14 @@ export const SYSTEMD_UNIT: Release = {
     // koi has only warned of an enabled unit, and has stopped it after each boot.
     if (role !== 'primary' && propertyOf(unit, 'UnitFileState') === 'enabled')
       demand(['systemctl', 'disable', '--', unit]);
+    const notes: string[] = [];
     for (const one of units) {
-      enableUnit(one);
+      const file = quadletFileOf(one);
+      if (file === undefined) enableUnit(one);
+      else notes.push(...enableQuadlet(one, file));
       await startUnit(one);
     }
-    return [];
+    return notes;
   },
 };
 

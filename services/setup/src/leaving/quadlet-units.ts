@@ -1,0 +1,46 @@
+// Gives systemd a unit that podman's Quadlet generates. systemctl can neither enable nor disable such a unit: only a
+// section [Install] in its source does that.
+import { mkdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { demand } from '../own-host/local-programs.ts';
+import { replaceFile } from '../pki/pki-directory.ts';
+import { propertyOf } from './systemd-units.ts';
+
+const QUADLETS = '/etc/containers/systemd';
+
+/** The file from which Quadlet generates the unit. Undefined for other units. */
+export function quadletFileOf(unit: string): string | undefined {
+  const source = propertyOf(unit, 'SourcePath');
+  return /\.(container|pod|kube)$/.test(source) ? source : undefined;
+}
+
+function startsAtBoot(unit: string): boolean {
+  return ['WantedBy', 'RequiredBy'].some((name) => /\.target\b/.test(propertyOf(unit, name)));
+}
+
+/** On a host that must not run the unit after the hand-back. */
+export function requireNoBootStart(unit: string): void {
+  const file = quadletFileOf(unit);
+  if (file === undefined || !startsAtBoot(unit)) return;
+  throw refused(
+    `${unit} would start at each boot, also on a host that is not the master`,
+    `remove the section [Install] from ${file}, and type \`systemctl daemon-reload\``,
+  );
+}
+
+/** Returns sentences for people. */
+export function enableQuadlet(unit: string, file: string): readonly string[] {
+  if (startsAtBoot(unit)) return [];
+  const directory = join(QUADLETS, `${basename(file)}.d`);
+  const lines = ['# Written by koi-setup hand-back.', '[Install]', 'WantedBy=multi-user.target'];
+  mkdirSync(directory, { recursive: true });
+  replaceFile(join(directory, 'after-koi.conf'), `${lines.join('\n')}\n`, 0o644);
+  demand(['sync', '-f', directory]);
+  demand(['systemctl', 'daemon-reload']);
+  // Early versions of Quadlet read no drop-ins.
+  if (startsAtBoot(unit)) return [];
+  return [
+    `${unit} does not start at boot yet: add [Install] WantedBy=multi-user.target to ${file}`,
+  ];
+}
