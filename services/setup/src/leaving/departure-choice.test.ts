@@ -10,6 +10,7 @@ import {
 import type { Handover, HostService } from '@koi/lib/services/hand-back';
 import test from 'ava';
 import { chooseDepartures } from './departure-choice.ts';
+import { describeDeparture, stepsOf } from './hand-back-plan.ts';
 
 type Reported = Omit<MessageInitShape<typeof ServiceSchema>, '$typeName'>;
 
@@ -42,6 +43,12 @@ function noted(
   stage: 'noted' | 'released' | 'closed' = 'noted',
 ): readonly HostService[] {
   return [{ ...DB, isInstalled, note: { handover: HANDOVER, stage } }];
+}
+
+/** A service of this agent, with a failed check on the master. */
+function failing(agent: string, name: string): Case {
+  const onA = { state: ServiceState.PROMOTED, checks: [{ name, result: CheckResult.FAILED }] };
+  return { a: [{ ...DB, agent }], b: [{ ...DB, agent }], onA };
 }
 
 function choose({
@@ -163,15 +170,8 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     },
     /could lose data/,
   ],
-  [
-    {
-      onA: {
-        state: ServiceState.PROMOTED,
-        checks: [{ name: 'provider-routes', result: CheckResult.FAILED }],
-      },
-    },
-    /the provider may not route db to a/,
-  ],
+  [failing('virtual-ip', 'provider-routes'), /the provider may not route db to a/],
+  [failing('dns', 'dns-name'), /the name of db may not point to a/],
 ];
 
 for (const [given, message] of REFUSED) {
@@ -190,4 +190,16 @@ test('without names, a service with scripts stays, and a finished one needs noth
     staying: [{ name: 'web' }],
     hasMaintenance: false,
   });
+});
+
+test('a DNS name stays on the master, and nothing is started for it', (t) => {
+  const name = [{ ...DB, agent: 'dns' }];
+  const choice = choose({ a: name, b: name, keepsStandbys: true });
+  t.regex(
+    choice.departures.flatMap(describeDeparture).join('\n'),
+    /^db: the name stays on a[^\n]*$/,
+  );
+  const titles = stepsOf(choice).map(({ title }) => title);
+  t.true(titles.includes('leaves db stopped on a'));
+  t.notRegex(titles.join('\n'), /systemd|follows/);
 });

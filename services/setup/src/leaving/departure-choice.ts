@@ -20,6 +20,7 @@ export const AGENTS = [
   'redis',
   'systemd-unit',
   'pgbouncer',
+  'dns',
 ] as const;
 
 export type LeavingAgent = (typeof AGENTS)[number];
@@ -182,7 +183,9 @@ function departureOf(copies: readonly Copy[], situation: Situation): Departure {
   if (decided !== undefined) requireNoRival(departure, situation.cluster);
   for (const { host, isInstalled, note } of unreleased) {
     const isNoted = note !== undefined && isSameHandover(note.handover, handover);
-    if (isInstalled && !isNoted && isDatabase(agent)) requireFit(host, handover, situation.cluster);
+    if (!isInstalled || isNoted) continue;
+    if (isDatabase(agent)) requireFit(host, handover, situation.cluster);
+    else if (host === handover.primary) requireReachable(handover, situation.cluster);
   }
   return departure;
 }
@@ -245,6 +248,22 @@ function requireNoRival({ handover, installed }: Departure, cluster: Cluster): v
   );
 }
 
+/** After the hand-back nobody would ask the provider or the name server again. */
+function requireReachable({ service, primary }: Handover, cluster: Cluster): void {
+  const checks = reportedOn(primary, service, cluster)?.checks ?? [];
+  const wait = 'wait until `koi-admin why` shows no such check';
+  for (const { name, result, text } of checks) {
+    if (name === 'provider-routes' && result !== CheckResult.PASSED)
+      throw refused(
+        `the provider may not route ${service} to ${primary}: ${text}`,
+        `${wait}, or remove the setting provider`,
+      );
+    // Its warning is only about the key's file.
+    if (name === 'dns-name' && result === CheckResult.FAILED)
+      throw refused(`the name of ${service} may not point to ${primary}: ${text}`, wait);
+  }
+}
+
 function requireFit(host: string, handover: Handover, cluster: Cluster): void {
   const { service, primary, keepsStandbys } = handover;
   const reported = reportedOn(host, service, cluster);
@@ -262,13 +281,6 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
       `wait until \`koi-admin why ${host}\` shows that it does, or leave out --keep-standbys`,
     );
   }
-  // After the hand-back nobody would ask the provider again.
-  const unrouted = failing(['provider-routes']);
-  if (unrouted !== undefined)
-    throw refused(
-      `the provider may not route ${service} to ${host}: ${unrouted.text}`,
-      'wait until `koi-admin why` shows no such check, or remove the setting provider',
-    );
   const check = failing(DISK_CHECKS);
   if (check !== undefined)
     throw refused(`a restart of ${service} on ${host} could lose data: ${check.text}`);

@@ -108,6 +108,7 @@ function releasing(share: Share): Step {
 }
 
 function runsOn(host: string, { agent, handover }: Departure): boolean {
+  if (agent === 'dns') return false;
   if (host === handover.primary || agent === 'pgbouncer') return true;
   return handover.keepsStandbys && agent !== 'virtual-ip';
 }
@@ -156,6 +157,7 @@ export function describeDeparture(departure: Departure): readonly string[] {
     return [
       `${service}: the addresses stay on ${primary}, where a new systemd unit adds them at each boot`,
     ];
+  if (agent === 'dns') return [`${service}: the name stays on ${primary}, and no longer moves`];
   const restart = `${service}: restarts on ${primary} under systemd. Clients have to connect again`;
   if (others === '') return [restart];
   if (agent === 'systemd-unit')
@@ -172,7 +174,7 @@ export function describeDeparture(departure: Departure): readonly string[] {
 }
 
 export function describeStaying({ name, agent }: HostService): string {
-  if (agent === 'virtual-ip')
+  if (agent === 'virtual-ip' || agent === 'dns')
     return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;
   return `${name} stays with koi, and stops when you uninstall koi`;
 }

@@ -24,6 +24,7 @@ import { call, demand } from '../own-host/local-programs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
 import { replaceFile } from '../pki/pki-directory.ts';
 import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
+import { DNS } from './dns-release.ts';
 import { MARIADB, MYSQL } from './mysql-release.ts';
 import { PGBOUNCER } from './pgbouncer-release.ts';
 import { POSTGRESQL } from './postgresql-release.ts';
@@ -33,6 +34,7 @@ import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
   'virtual-ip': VIRTUAL_IP,
+  dns: DNS,
   postgresql: POSTGRESQL,
   mariadb: MARIADB,
   mysql: MYSQL,
