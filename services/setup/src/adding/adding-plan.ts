@@ -21,9 +21,10 @@ import {
 import { addressRecipe } from './address-recipe.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { databaseRecipe } from './database-recipe.ts';
+import { dnsRecipe } from './dns-recipe.ts';
 import type { Written } from './host-inventory.ts';
 import { poolerRecipe } from './pooler-recipe.ts';
-import { pathOf, serviceTextOf } from './service-draft.ts';
+import { ADDRESS_AGENTS, pathOf, serviceTextOf } from './service-draft.ts';
 import {
   installSteps,
   namesOf,
@@ -44,6 +45,7 @@ const ELECTORS_MIN = 3;
 const RECIPES: Readonly<Record<string, (situation: Situation) => Recipe>> = {
   pgbouncer: poolerRecipe,
   'virtual-ip': addressRecipe,
+  dns: dnsRecipe,
   'systemd-unit': unitRecipe,
 };
 
@@ -98,8 +100,8 @@ function requireStart({ draft, cluster, first, newcomers }: Work): void {
       `\`${command}\` ends that`,
     );
   }
-  // The agent would take the first host's data for those of a stray server. An address stores only a time.
-  const mayHaveData = draft.existing === undefined && draft.agent.name !== 'virtual-ip';
+  // The agent would take the first host's data for those of a stray server. An address or a name has no data.
+  const mayHaveData = draft.existing === undefined && !ADDRESS_AGENTS.includes(draft.agent.name);
   if (mayHaveData && first.inventory.remembered.includes(draft.name)) {
     throw refused(
       `koi remembers the data of an earlier service ${draft.name}`,
@@ -201,6 +203,7 @@ function blankHostsOf(
 }
 
 function dataCheckOn(host: Target, { recipe, draft, maintenance }: Work): DataCheck {
+  if (recipe.tried?.includes(host)) return 'accepted';
   if (recipe.database === undefined || draft.agent.name === 'redis') return 'unasked';
   // People then read the answer before anything starts, and the old manager may still run.
   if (maintenance || host.inventory.manager !== undefined) return 'shown';

@@ -6,6 +6,8 @@ import { guardedText, writeGuarded } from './guarded-file.ts';
 function newPassword(agent: string): string {
   const random = (bytes: number) => randomBytes(bytes).toString('hex');
   if (agent === 'postgresql') return `*:*:*:koi:${random(24)}`;
+  // Only a dry run makes such a key, in place of one that is not copied yet.
+  if (agent === 'dns') return `key "koi" { algorithm hmac-sha256; secret "${random(16)}"; };`;
   // MySQL allows 32 bytes, and the first four satisfy validate_password.
   return agent === 'mysql' ? `Ko1-${random(14)}` : random(24);
 }

@@ -103,6 +103,11 @@ function addressFindings({ settings }: InventoryQuestion): Findings {
   };
 }
 
+function dnsFindings(): Findings {
+  if (findProgram('dig') && findProgram('nsupdate')) return {};
+  return { packages: [installerHere() === 'apt-get' ? 'bind9-dnsutils' : 'bind-utils'] };
+}
+
 function unitFindings({ settings }: InventoryQuestion): Findings {
   const property = (unit: string, name: string) =>
     call(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
@@ -154,6 +159,7 @@ const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => Findings
   redis: ({ settings }) => redisFindings(settings),
   pgbouncer: poolerFindings,
   'virtual-ip': addressFindings,
+  dns: dnsFindings,
   'systemd-unit': unitFindings,
   command: commandFindings,
   ocf: ocfFindings,

@@ -21,6 +21,9 @@ const USUAL_PRIORITY = 50;
 const PRIORITY_STEP = 10;
 const PRIORITY_MAX = 99;
 
+/** These agents lead clients to the master. */
+export const ADDRESS_AGENTS: readonly string[] = ['virtual-ip', 'dns'];
+
 /** The setting after which a service of these agents is named. */
 const NAMED_AFTER: Readonly<Record<string, string>> = {
   'systemd-unit': 'unit',
@@ -73,13 +76,13 @@ function usualName(agent: AgentFacts, typed: Written): string {
     .replaceAll(/[^\w@-]|(?<=^\d{1,2})-/g, '_');
 }
 
-/** An address comes after the services that listen on it, and a pooler waits for nothing. */
+/** An address or a name comes after the services that clients reach by it, and a pooler waits for nothing. */
 function usualPriority(agent: string, neighbours: readonly InstalledService[]): number | undefined {
   if (agent === 'pgbouncer') return undefined;
-  const addresses = withAgent(neighbours, 'virtual-ip');
+  const addresses = ADDRESS_AGENTS.flatMap((one) => withAgent(neighbours, one));
   const prioritiesOf = (services: readonly InstalledService[]) =>
     services.flatMap(({ priority }) => priority ?? []);
-  if (agent !== 'virtual-ip') {
+  if (!ADDRESS_AGENTS.includes(agent)) {
     const before = prioritiesOf(addresses).map((priority) => priority - PRIORITY_STEP);
     return Math.max(0, Math.min(USUAL_PRIORITY, ...before));
   }

@@ -41,6 +41,8 @@ export interface Recipe {
   readonly blank?: { readonly source: Target; readonly hosts: readonly Target[] };
   /** These come after the checks. */
   readonly takeover?: readonly AddingStep[];
+  /** On these hosts the agent's dry run must succeed, although the service has no data. */
+  readonly tried?: readonly Target[];
   readonly database?: {
     /** The hosts reach each other there. */
     readonly port: number;
