@@ -135,6 +135,21 @@ test('questions and updates reach the view of the key', async (t) => {
   t.is(server.addresses(), '192.0.2.7');
 });
 
+test('a secondary follows, and is refused as the server', async (t) => {
+  const { server, a, b } = await open(t, 'bind');
+  a.promote(1);
+  t.is(await a.verdict(), '90 passed');
+  const primary = `primaries { ${server.settings.server} port ${server.settings.port}; };`;
+  const edit = () =>
+    `include "/etc/bind/koi.key"; zone "example.com" { type secondary; ${primary} };`;
+  const secondary = new NameServer(network, 'bind', { edit });
+  t.teardown(() => secondary.remove());
+  await secondary.start();
+  t.is(secondary.addresses(), '192.0.2.1');
+  b.set(secondary.settings);
+  t.regex(await b.verdict(), /^0 failed .*A secondary and a frozen zone refuse/);
+});
+
 test('a wrong clock is named', async (t) => {
   const { b } = await open(t, 'knot', { prefix: ['faketime', '-f', '+1h'] });
   t.regex(await b.verdict(), /^0 failed the clocks .*BADTIME/);
