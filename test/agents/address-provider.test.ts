@@ -276,7 +276,7 @@ test('in maintenance a move is finished, and nothing else is taken', async (t) =
 
 test('an API that fails is a failed check, and is asked ever less often', async (t) => {
   const host = new Host(t, { 'provider-interval': HOUR });
-  host.write('before', 'echo "503 try later" >&2; exit 7');
+  host.write('before', 'echo "$1" >>refused; echo "503 try later" >&2; exit 7');
   t.is(host.promote().code, 0);
   const { code } = await host.untilReport(
     /^check provider-routes failed .* has failed with 7: 503 try later$/m,
@@ -284,9 +284,8 @@ test('an API that fails is a failed check, and is asked ever less often', async 
   t.is(code, 90);
   await until('the second calls', () => {
     host.status(host.asMaster);
-    return host.calls('check').length >= 2 && host.calls('owner').length >= 1;
+    return [/check.*check/s, /owner/].every((calls) => calls.test(host.read('refused')));
   });
-  await sleep(quiet);
   rmSync(host.path('before'));
   await host.untilReport(/^check provider passed /m);
   await until('the address is here', () => host.owner === 'here');

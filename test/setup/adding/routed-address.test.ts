@@ -1,9 +1,12 @@
 // What `add-service` does for a virtual address that a provider or BGP routes, and what it refuses.
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseServiceFile } from '@koi/lib/settings/service-file';
 import test from 'ava';
+import { ROOT } from '../../../packaging/bundles.ts';
 import { inventoryOf } from '../../../services/setup/src/adding/own-inventory.ts';
+import { MarkedPage } from '../../man/marked-page.ts';
 import { tryAdding } from './memory-adding.ts';
 
 const FILE = '/etc/koi/hetzner.env';
@@ -16,6 +19,28 @@ test("add-service copies a provider's credentials from the host that has them", 
   t.is(failure, '');
   t.regex(said, /provider: \/etc\/koi\/move\n.*copies it to a\n.*READY/s);
   t.is(world.passwordsMade, 0);
+});
+
+for (const mark of ['hetzner', 'aws']) {
+  test(`the guide's commands for ${mark} install an example, and add a service with it`, async (t) => {
+    const page = new MarkedPage('guides/hosters.md', ['a']);
+    const [, install = '', add = ''] = page.lines(mark).map(({ line }) => line);
+    const [, program = ''] = /examples\/hosters\/(\S+) \/etc\/koi\/$/.exec(install) ?? [];
+    t.true(program !== '' && existsSync(join(ROOT, 'examples/hosters', program)), install);
+    const host = { interfaces: { eth0: [], ens5: [] } };
+    const hosts = { a: { ...host, passwords: { [`/etc/koi/${mark}.env`]: 'token' } }, b: host };
+    const words = add.replace('koi-setup add-service ', '').replace(/\\\s+/, '');
+    const { said, failure } = await tryAdding({ hosts }, words);
+    t.is(failure, '');
+    t.regex(said, new RegExp(`provider: /etc/koi/${program}\n.*READY`, 's'));
+  });
+}
+
+test('a service cannot have both a provider and BGP', async (t) => {
+  const text =
+    '{ agent: virtual-ip, interface: lo, addresses: 192.0.2.9/32, provider: move, bgp-sessions: up }';
+  const reading = parseServiceFile(text, '/x/koi-service.yaml', { shipped: join(ROOT, 'agents') });
+  await t.throwsAsync(reading, { message: /either a provider or BGP/ });
 });
 
 test('add-service makes up no credentials for a provider', async (t) => {
