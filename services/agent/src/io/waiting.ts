@@ -28,11 +28,19 @@ export class NoAnswer extends Error {
   }
 }
 
+/** A limit is counted in such parts. A pause of the whole host then costs one part, and makes no server look silent. */
+const partMax: Duration = 250;
+
 /** Rejects with `NoAnswer` after the limit. The work itself continues. */
 export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
     // After a pause of this process the timer is due first, although the answer may be waiting.
-    const timer = setTimeout(() => setImmediate(() => reject(new NoAnswer(limit))), limit);
+    const giveUp = () => setImmediate(() => reject(new NoAnswer(limit)));
+    let timer: NodeJS.Timeout;
+    const wait = (left: Duration): void => {
+      timer = left > partMax ? setTimeout(wait, partMax, left - partMax) : setTimeout(giveUp, left);
+    };
+    wait(limit);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
