@@ -45,6 +45,7 @@ import { LoggedWrites } from './steps/logged-writes.ts';
 import type { MysqlServer } from './steps/mysql-server.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import { setVariables, wantedVariables } from './steps/variables.ts';
+import { releaseReceived } from './steps/waiting-commits.ts';
 import { TableWatch } from './table-watch.ts';
 
 /** Accounts and events are read less often. */
@@ -297,7 +298,7 @@ export class MysqlUpkeep {
     });
     // A standby may have received a commit before it confirmed any. The primary would wait for that for ever.
     if (hasAll && connections.some(isStalled))
-      chores.set('releases-commits', () => server.releaseCommits(connections));
+      chores.set('releases-commits', () => releaseReceived(server, look, connections));
     const { running, deadEnds } = primary;
     if (deadEnds.length > 0 && running === undefined)
       chores.set('refuses-standbys-with-gaps', (task) => this.#disconnectStandbys(primary, task));

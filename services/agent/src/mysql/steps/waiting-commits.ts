@@ -1,5 +1,5 @@
-// With `strict`, commits may wait for the very standby that needs a copy, while the copy waits for them. So their
-// clients lose their connections, and then the commits end without a confirmation to anybody.
+// Ends commits that would wait for ever. With `strict`, they may wait for the very standby that needs a copy, while the
+// copy waits for them. So their clients lose their connections, and then the commits end without a confirmation.
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
@@ -10,6 +10,7 @@ import {
   connectionsOf,
   isConfirmer,
   isStalled,
+  type Look,
   waitsForStandby,
 } from '../server/server-look.ts';
 import { endClients } from './clients.ts';
@@ -19,6 +20,24 @@ const DAY: Duration = 86_400_000;
 
 export function waitsWithoutConfirmer(connections: readonly Connection[]): boolean {
   return !connections.some(isConfirmer) && connections.some(isStalled);
+}
+
+interface WaitingServer {
+  readonly instance: { look(): Promise<Pick<Look, 'logged'>> };
+  releaseCommits(connections: readonly Connection[]): Promise<void>;
+}
+
+/**
+ * Confirms the waiting commits, since a standby has the log of `received`. The connections were listed after that look,
+ * perhaps after a pause of the host. If the log has grown, they may wait with commits that no standby has.
+ */
+export async function releaseReceived(
+  server: WaitingServer,
+  received: Pick<Look, 'logged'>,
+  connections: readonly Connection[],
+): Promise<void> {
+  if ((await server.instance.look()).logged === received.logged)
+    await server.releaseCommits(connections);
 }
 
 /** Nobody can begin to write until `meanwhile` has ended, and no client that has begun gets an answer. */
