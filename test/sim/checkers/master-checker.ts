@@ -1,15 +1,21 @@
 // Checks that at most one runner has something promoted at any instant, by the simulated scripts, and that the epoch
-// rises whenever the role changes hands (M2, M3).
+// rises whenever the role changes hands (M2, M3). After a pause of a whole host, only the earlier epoch is excused.
+import type { Assignment, Report } from '@koi/lib/protocol/report';
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
 import type { Observer } from '../cluster/observer.ts';
+import type { SimElector } from '../hosts/sim-elector.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
 import type { Simulation } from '../simulation/simulation.ts';
+import { PauseExcuses } from './pause-excuses.ts';
 
 export class MasterChecker implements Observer {
   readonly #sim: Simulation;
   /** Whether this run has only faults that must not disturb a master. */
   readonly #gentle: boolean;
   readonly #promoted = new Set<SimRunner>();
+  /** The epoch of each runner's last promotion. */
+  readonly #epochs = new Map<SimRunner, number>();
+  readonly #excuses: PauseExcuses;
   #epoch = 0;
   #holder: string | undefined;
   #masterLost: number | undefined;
@@ -21,15 +27,30 @@ export class MasterChecker implements Observer {
   constructor(sim: Simulation, gentle: boolean) {
     this.#sim = sim;
     this.#gentle = gentle;
+    this.#excuses = new PauseExcuses(sim);
   }
 
   get epoch(): number {
     return this.#epoch;
   }
 
+  assigned(elector: SimElector, runner: string, assignment: Assignment): void {
+    this.#excuses.assigned(elector, runner, assignment);
+  }
+
+  runnerReports(runner: SimRunner, report: Report): void {
+    this.#excuses.runnerReports(runner, report);
+  }
+
   scriptBegins(runner: SimRunner, service: string, action: Action, epoch: number): void {
     if (action !== 'promote') return;
-    const rival = [...this.#promoted].find((one) => one !== runner && one.scripts.promoted);
+    this.#epochs.set(runner, epoch);
+    if (epoch < this.#epoch && this.#excuses.covers(runner)) return;
+    const isExcused = (one: SimRunner) =>
+      (this.#epochs.get(one) ?? 0) < epoch && this.#excuses.covers(one);
+    const rival = [...this.#promoted].find(
+      (one) => one !== runner && one.scripts.promoted && !isExcused(one),
+    );
     if (rival !== undefined) {
       const text = `${runner.name} promotes ${service} under epoch ${epoch} while ${rival.name} is promoted`;
       this.#sim.violate('at most one promoted runner', text);

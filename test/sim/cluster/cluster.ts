@@ -39,6 +39,8 @@ export class Cluster {
   frozen = 0;
   distant = 0;
   timesChanged = 0;
+  /** How often a whole host was paused with its services. */
+  halted = 0;
   /** How often all hosts lost their power at once. */
   powerCuts = 0;
   /** The databases of the service that replicates its data; absent if there is none. */
@@ -164,8 +166,8 @@ export class Cluster {
     return this.electors.filter(({ alive, leading }) => alive && leading);
   }
 
-  /** The runner that really has something promoted. */
+  /** The runner that really has something promoted. A halted one has that too, but serves nobody. */
   get master(): SimRunner | undefined {
-    return this.runners.find(({ scripts }) => scripts.promoted);
+    return this.runners.find(({ scripts, host }) => scripts.promoted && !host.scripts.isOn);
   }
 }

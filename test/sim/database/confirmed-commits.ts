@@ -1,7 +1,13 @@
-// Checks that every primary has the commits that earlier ones have confirmed (I10).
+// Checks that every primary has the commits that those of earlier epochs confirm, before its promotion or after it
+// (I10, I11).
 import type { Simulation } from '../simulation/simulation.ts';
 import type { RecordTree } from './record-tree.ts';
 import { SetBackDisks } from './set-back-disks.ts';
+
+interface Primary {
+  readonly name: string;
+  readonly epoch: number;
+}
 
 export class ConfirmedCommits {
   readonly setBack: SetBackDisks;
@@ -9,6 +15,8 @@ export class ConfirmedCommits {
   readonly #tree: RecordTree;
   /** The last confirmed record of each history that any primary had. */
   #last: number[] = [];
+  /** The primary with the highest epoch so far, and the last record that it had at its promotion. */
+  #newest = { name: '', epoch: 0, end: 0 };
 
   constructor(sim: Simulation, tree: RecordTree) {
     this.#sim = sim;
@@ -16,7 +24,12 @@ export class ConfirmedCommits {
     this.setBack = new SetBackDisks(tree);
   }
 
-  add(record: number): void {
+  add({ name, epoch }: Primary, record: number): void {
+    const newest = this.#newest;
+    if (epoch < newest.epoch && !this.#tree.has(newest.end, record)) {
+      const text = `${name} confirms ${this.#tree.describe(record)}, which ${newest.name} lacks`;
+      this.#sim.violate('no confirmed commit is lost', text);
+    }
     this.#last = [...this.#last.filter((one) => !this.#tree.has(record, one)), record];
   }
 
@@ -25,8 +38,10 @@ export class ConfirmedCommits {
     this.#last = this.#last.flatMap((record) => ends.map((end) => this.#tree.common(end, record)));
   }
 
-  /** A server begins to take writes after this record. */
-  check(name: string, end: number): void {
+  /** A server begins to take writes after this record. If a pause has made it too late, it must confirm none. */
+  check({ name, epoch }: Primary, end: number): void {
+    if (epoch < this.#newest.epoch) return;
+    this.#newest = { name, epoch, end };
     const tree = this.#tree;
     const lost = this.#last.find((record) => !tree.has(end, record));
     if (lost === undefined) return;

@@ -9,7 +9,7 @@ import { ConfirmedCommits } from './confirmed-commits.ts';
 import { RECORD_BYTES, RecordTree } from './record-tree.ts';
 import { SimDatabase } from './sim-database.ts';
 import { MysqlServer } from './sim-mysql-server.ts';
-import { type Servers, SimServer } from './sim-server.ts';
+import { type ServerHost, type Servers, SimServer } from './sim-server.ts';
 
 /** How often each server does something, in milliseconds on average. */
 const EVERY = 40;
@@ -88,7 +88,7 @@ export class ServerCluster implements Servers {
     this.sim.violate(promise, text);
   }
 
-  add(name: string, host: string, random: Random): SimDatabase {
+  add(name: string, host: ServerHost, random: Random): SimDatabase {
     const server = new (this.#isMysql ? MysqlServer : SimServer)(this, name, host, random);
     // A second runner of that name has an empty disk, and never gets data: see `reach`.
     const isSecond = this.#databases.has(name);
@@ -129,7 +129,7 @@ export class ServerCluster implements Servers {
   #live(server: SimServer): void {
     this.after(this.#random.exponential(EVERY), () => {
       this.#confirmed.setBack.look(server.name, server.data.last);
-      if (server.state !== 'stopped') server.work();
+      if (server.state !== 'stopped' && !server.isHalted) server.work();
       this.#live(server);
     });
   }
@@ -163,6 +163,7 @@ export class ServerCluster implements Servers {
   reach(from: SimServer, name: string | undefined): SimServer | undefined {
     const server = this.named(name)?.server;
     if (server === undefined || server.state === 'stopped' || server === from) return undefined;
+    if (server.isHalted) return undefined;
     // The protocol assumes that only one host of each name has the data.
     if (this.named(from.name)?.server !== from) return undefined;
     const isCut =
@@ -171,8 +172,9 @@ export class ServerCluster implements Servers {
   }
 
   travel(from: SimServer, to: SimServer, arrive: () => void): void {
-    if (this.#network.stops(from.host, to.host)) return;
-    this.sim.after(this.#network.delay(from.host, to.host), arrive);
+    if (from.isHalted || this.#network.stops(from.host, to.host)) return;
+    const delay = this.#network.delay(from.host, to.host);
+    this.sim.after(delay, () => to.machine.servers.whenOver(arrive));
   }
 
   /** Lets the connection of a runner's server hang for so many simulated milliseconds. */
@@ -254,13 +256,13 @@ export class ServerCluster implements Servers {
     const noticedBy = this.#tampered.get(server) ?? 0;
     const isNoticed = (this.named(server.name)?.agent.statuses ?? 0) >= noticedBy;
     if (isNoticed && server.configuration.settled !== undefined) this.#tampered.delete(server);
-    if (this.#policy !== 'off' && !this.#tampered.has(server)) this.#confirmed.add(record);
+    if (this.#policy !== 'off' && !this.#tampered.has(server)) this.#confirmed.add(server, record);
   }
 
   promoted(server: SimServer): void {
     this.promotions += 1;
     this.#tampered.delete(server);
     this.say(server, `takes writes after ${this.tree.describe(server.memory)}`);
-    this.#confirmed.check(server.name, server.memory);
+    this.#confirmed.check(server, server.memory);
   }
 }

@@ -36,7 +36,7 @@ export class ServerRepair {
   begin(master: string | undefined, findPrimary: () => SimServer | undefined): void {
     if (this.state !== undefined) return;
     this.state = { activity: `repairs its data from ${master}`, trouble: undefined };
-    this.#interrupt = runWork(this.#run(master, findPrimary), this.servers, () => {
+    this.#interrupt = runWork(this.#run(master, findPrimary), this.server, () => {
       this.state = undefined;
       this.#onEnd();
     });

@@ -23,6 +23,7 @@ import type { ScriptReport } from '../../../services/runner/src/core/facts/input
 import { describeError } from '../simulation/describe-error.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
+import type { Timers } from '../simulation/pausable-timers.ts';
 import { type AgentCall, type AgentSettings, invocationOf, reportOf } from './agent-words.ts';
 import { runWork, type Work } from './timed-work.ts';
 
@@ -65,6 +66,8 @@ export interface AgentIo<Snapshot, Step, Findings> {
 
 export interface AgentParts<Snapshot, Step extends AnyStep, Findings, Memory> {
   readonly sim: Simulation;
+  /** Those of its host, if it stands still with that. Its own clock counts every pause. */
+  readonly timers?: Timers;
   /** How many simulated milliseconds one of the agent's takes. */
   readonly scale: number;
   readonly random: Random;
@@ -112,7 +115,8 @@ export class SimAgent<Snapshot, Step extends AnyStep, Findings, Memory extends C
   }
 
   after(delay: Duration, run: () => void): () => void {
-    return this.#parts.sim.after(delay * this.#parts.scale, run);
+    const { sim, timers = sim, scale } = this.#parts;
+    return timers.after(delay * scale, run);
   }
 
   /** Passes a script's action to the agent. Returns a function that interrupts it. */

@@ -42,8 +42,6 @@ const CHANGES_OF_ROLE: ReadonlySet<string> = new Set([
 
 interface Surroundings extends Servers {
   readonly sim: Simulation;
-  /** How many simulated milliseconds one of the database's takes. */
-  readonly scale: number;
 }
 
 /** The part of a snapshot in which the databases differ. */
@@ -92,6 +90,7 @@ export class SimDatabase implements ServiceAgent {
     let probes = new ServerProbes(server, servers);
     return new SimAgent({
       sim: servers.sim,
+      timers: server.machine.scripts,
       scale: servers.scale,
       random: this.#random,
       settings: this.settings,
@@ -133,6 +132,7 @@ export class SimDatabase implements ServiceAgent {
       this.kill();
       return this.#servers.after(0, () => onEnd(EXIT.ok, {}));
     }
+    if (action === 'promote') this.server.epoch = environment.epoch;
     if (!this.#servers.isCalm && CHANGES_OF_ROLE.has(action)) this.#interruptByChance();
     // A simulated script cannot get more time.
     return this.agent.call({ ...order, environment: { ...environment, isTimeSet: true } }, onEnd);

@@ -4,6 +4,7 @@
 import type { Mark } from '../../../services/agent/src/core/facts/mark.ts';
 import type { PromiseName } from '../simulation/promises.ts';
 import type { Random } from '../simulation/random.ts';
+import type { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { RecordTree } from './record-tree.ts';
 import { ReplicationLink } from './replication-link.ts';
 import { NOBODY, ServerConfiguration } from './server-configuration.ts';
@@ -13,6 +14,8 @@ import type { HostTroubles, ProcessTroubles } from './server-troubles.ts';
 export interface Servers {
   readonly tree: RecordTree;
   readonly now: number;
+  /** How many simulated milliseconds one of these takes. */
+  readonly scale: number;
   /** No connection hangs and no server is busy by chance. */
   readonly isCalm: boolean;
   readonly areClientsPaused: boolean;
@@ -33,6 +36,13 @@ export interface Servers {
   setPassword(record: number, password: number): void;
   confirmed(server: SimServer, record: number): void;
   promoted(server: SimServer): void;
+}
+
+/** The host of a server. It may be halted, and its server may then wake before its scripts. */
+export interface ServerHost {
+  readonly name: string;
+  readonly scripts: PausableTimers;
+  readonly servers: PausableTimers;
 }
 
 /** What outlives a crash. */
@@ -88,6 +98,7 @@ const KEEPS = 500;
 export class SimServer {
   readonly name: string;
   readonly host: string;
+  readonly machine: ServerHost;
   readonly configuration: ServerConfiguration;
   data: DataDirectory = { ...EMPTY_DIRECTORY };
   /** The agent's file next to the data. */
@@ -129,20 +140,36 @@ export class SimServer {
   closedIn: number | undefined;
   /** The last record that it has confirmed, or that it had before its promotion. */
   answered = 0;
+  /** The epoch in which koi has last called `promote`. */
+  epoch = 0;
   protected readonly servers: Servers;
   protected readonly random: Random;
   #answersAt = 0;
 
-  constructor(servers: Servers, name: string, host: string, random: Random) {
+  constructor(servers: Servers, name: string, machine: ServerHost, random: Random) {
     this.servers = servers;
     this.name = name;
-    this.host = host;
+    this.host = machine.name;
+    this.machine = machine;
     this.random = random;
-    this.configuration = new ServerConfiguration(servers, random, () => {
+    this.configuration = new ServerConfiguration(this, random, () => {
       const { needed, hosts } = this.configuration.inForce.confirmers;
       const whom = needed === 0 ? 'nobody' : `${needed} of ${hosts.join(' ')}`;
       if (this.state === 'primary') servers.say(this, `waits for ${whom}`);
     });
+  }
+
+  get isCalm(): boolean {
+    return this.servers.isCalm;
+  }
+
+  get isHalted(): boolean {
+    return this.machine.servers.isOn;
+  }
+
+  /** A timer that stands still with the server. */
+  after(delay: number, run: () => void): () => void {
+    return this.machine.servers.after(delay * this.servers.scale, run);
   }
 
   get answers(): boolean {
@@ -305,14 +332,14 @@ export class SimServer {
     this.disconnect();
     const takes = this.#promotionTime();
     if (!isByHand) this.nextHistory = { history, from: this.servers.now + takes / 4 };
-    this.servers.after(takes, () => {
+    this.after(takes, () => {
       if (this.life !== life) return;
       this.nextHistory = undefined;
       this.state = 'primary';
       this.isPromotedByHand = isByHand;
       this.data.wereWritable = true;
       this.data.isPromotionUnfinished = true;
-      this.servers.after(CHECKPOINTS_AFTER, () => {
+      this.after(CHECKPOINTS_AFTER, () => {
         if (this.life === life) this.data.isPromotionUnfinished = false;
       });
       this.data.last = this.memory;

@@ -32,7 +32,7 @@ export function suspendHost(storm: Storm): void {
 }
 
 /** Cuts a host off from all others, in both directions. */
-function isolate({ cluster, felt }: Storm, host: SimHost): () => void {
+export function isolate({ cluster, felt }: Storm, host: SimHost): () => void {
   const { hosts, network } = cluster;
   const mends = hosts
     .filter((other) => other !== host)

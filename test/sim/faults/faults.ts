@@ -13,6 +13,7 @@ import { changeList } from './elector-list-change.ts';
 import type { LoneFailovers } from './lone-failovers.ts';
 import * as network from './network-faults.ts';
 import { OpenFaults } from './open-faults.ts';
+import { haltHost, haltInChange } from './pause-faults.ts';
 import * as processes from './process-faults.ts';
 import { changeTimes } from './protocol-times-change.ts';
 import { disturbRedis } from './redis-faults.ts';
@@ -42,6 +43,8 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'pause-runner': processes.pauseRunner,
   'pause-host': processes.pauseHost,
   'suspend-host': clocks.suspendHost,
+  'halt-host': haltHost,
+  'halt-in-change': haltInChange,
   'crash-elector': processes.crashElector,
   'crash-in-write': processes.crashInWrite,
   'crash-all-electors': processes.crashAllElectors,
@@ -118,6 +121,8 @@ const TARGETS: Readonly<Partial<Record<FaultKind, Target>>> = {
   'pause-runner': 'master',
   'pause-host': 'either',
   'suspend-host': 'either',
+  'halt-host': 'either',
+  'halt-in-change': 'master',
   'crash-elector': 'leader',
   'crash-in-write': 'leader',
   'crash-host': 'either',

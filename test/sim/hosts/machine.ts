@@ -7,6 +7,7 @@ import { HostClock } from '../simulation/host-clock.ts';
 import type { Random } from '../simulation/random.ts';
 import type { SimProcess } from '../simulation/sim-process.ts';
 import type { Simulation } from '../simulation/simulation.ts';
+import { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { SimKit } from './sim-kit.ts';
 
 /** A daemon on this machine, with its helper processes. */
@@ -23,6 +24,12 @@ export class Machine implements Station {
   times: Times;
   /** When the machine last continued after it was frozen together with its clocks. */
   thawedAt = Number.NEGATIVE_INFINITY;
+  /** Until when the whole machine was halted, and until when its clock stood still in such a pause. */
+  haltedUntil = Number.NEGATIVE_INFINITY;
+  clockHaltedUntil = Number.NEGATIVE_INFINITY;
+  /** The timers of its scripts and agents, and those of its database's server. */
+  readonly scripts: PausableTimers;
+  readonly servers: PausableTimers;
   readonly #sim: Simulation;
   readonly #random: Random;
   #residents: readonly Resident[] = [];
@@ -35,6 +42,8 @@ export class Machine implements Station {
   constructor({ plan, sim, draw }: SimKit, { name, rate, zero }: HostPlan) {
     this.name = name;
     this.clock = new HostClock(sim, rate, zero);
+    this.scripts = new PausableTimers(sim);
+    this.servers = new PausableTimers(sim);
     this.#sim = sim;
     this.#random = draw(name);
     this.times = plan.times;
@@ -82,6 +91,32 @@ export class Machine implements Station {
     this.resume();
   }
 
+  /** The hypervisor stops everything, also the services. `isCounted`: whether the clock shows that afterwards. */
+  halt(isCounted: boolean, felt: () => void): void {
+    if (isCounted) this.suspend(felt);
+    else this.freeze(felt);
+    this.scripts.begin(isCounted);
+    this.servers.begin(isCounted);
+    this.haltedUntil = Number.POSITIVE_INFINITY;
+    if (!isCounted) this.clockHaltedUntil = Number.POSITIVE_INFINITY;
+  }
+
+  /** Everything that is still halted continues. */
+  wake(): void {
+    if (!this.scripts.isOn) return;
+    const hasStoodStill = this.clockHaltedUntil > this.#sim.now;
+    this.#endHalt();
+    if (hasStoodStill) this.thaw();
+    else this.resume();
+  }
+
+  #endHalt(): void {
+    this.haltedUntil = Math.min(this.haltedUntil, this.#sim.now);
+    this.clockHaltedUntil = Math.min(this.clockHaltedUntil, this.#sim.now);
+    this.servers.end();
+    this.scripts.end();
+  }
+
   get suspended(): boolean {
     return this.#awaited !== undefined;
   }
@@ -105,6 +140,7 @@ export class Machine implements Station {
     this.#up = false;
     this.#awaited = undefined;
     this.clock.release();
+    this.#endHalt();
     for (const resident of this.#residents) resident.hostDies();
     this.#sim.say(this.name, 'is down');
   }

@@ -4,6 +4,7 @@ import type { ServiceDefinition } from '../../../services/runner/src/core/facts/
 import type { ServiceAgent } from '../database/sim-agent.ts';
 import { DATABASE } from '../database/sim-database.ts';
 import { type HostPlan, PROXY } from '../plan/plan.ts';
+import type { Machine } from './machine.ts';
 import { ServiceSpeech } from './service-speech.ts';
 import type { RunnerKit } from './sim-kit.ts';
 import { SimulatedScripts } from './simulated-scripts.ts';
@@ -13,7 +14,7 @@ interface DatabaseHost {
   readonly name: string;
   readonly goesBy: string;
   readonly group: string | undefined;
-  readonly host: { readonly name: string; readonly up: boolean };
+  readonly host: Pick<Machine, 'name' | 'up' | 'scripts' | 'servers'>;
   readonly services: readonly ServiceDefinition[];
 }
 
@@ -23,7 +24,7 @@ function agentsOf(
 ): ReadonlyMap<string, ServiceAgent> {
   const agents = new Map<string, ServiceAgent>();
   if (group !== undefined) return agents;
-  if (servers) agents.set(DATABASE, servers.add(goesBy, host.name, draw(`server ${name}`)));
+  if (servers) agents.set(DATABASE, servers.add(goesBy, host, draw(`server ${name}`)));
   if (redis) agents.set(DATABASE, redis.add(goesBy, host, draw(`server ${name}`)));
   if (poolers && services.some((service) => service.name === PROXY.name))
     agents.set(PROXY.name, poolers.add(goesBy, host, draw(`pooler ${name}`)));
@@ -92,7 +93,7 @@ export function scriptsOf<Runner extends DatabaseHost>(
   const { sim, observer, plan } = kit;
   const scale = plan.fast ? 0.25 : 1;
   return new SimulatedScripts(
-    sim,
+    runner.host.scripts,
     {
       random: kit.draw(`scripts ${name}`),
       speech: new ServiceSpeech(

@@ -11,7 +11,7 @@ import type { Action } from '../../../services/runner/src/core/facts/service-def
 import type { ServiceAgent } from '../database/sim-agent.ts';
 import { PROXY, type ScriptManners } from '../plan/plan.ts';
 import type { Random } from '../simulation/random.ts';
-import type { Simulation } from '../simulation/simulation.ts';
+import type { Timers } from '../simulation/pausable-timers.ts';
 import type { ScriptEvents, ScriptOrder } from './script-order.ts';
 import type { ServiceSpeech } from './service-speech.ts';
 import type { Standing, Truth } from './service-truth.ts';
@@ -41,7 +41,7 @@ interface Running {
 }
 
 export class SimulatedScripts {
-  readonly #sim: Simulation;
+  readonly #timers: Timers;
   readonly #random: Random;
   readonly speech: ServiceSpeech;
   readonly #agents: ReadonlyMap<string, ServiceAgent>;
@@ -61,13 +61,13 @@ export class SimulatedScripts {
   #life = 0;
 
   constructor(
-    sim: Simulation,
+    timers: Timers,
     { random, speech, agents }: ScriptParts,
     manners: ScriptManners,
     scale: number,
     events: ScriptEvents,
   ) {
-    this.#sim = sim;
+    this.#timers = timers;
     this.#random = random;
     this.speech = speech;
     this.#agents = agents;
@@ -145,7 +145,7 @@ export class SimulatedScripts {
 
   #tellIn(delay: number, input: Input): void {
     const life = this.#life;
-    this.#sim.after(delay, () => {
+    this.#timers.after(delay, () => {
       if (life !== this.#life || this.#events.tell(input)) return;
       if (input.kind === 'script-ended') this.#unseen.set(input.run, input.end);
     });
@@ -207,7 +207,7 @@ export class SimulatedScripts {
       ignoresTerm: random.chance(this.#manners.ignoresTerm),
       reason: undefined,
       isAnswering: false,
-      deadline: this.#sim.now + order.timeout,
+      deadline: this.#timers.now + order.timeout,
       callOff: () => {},
     };
     this.#running.set(order.run, running);
@@ -221,7 +221,8 @@ export class SimulatedScripts {
     const timeOut = { kind: 'timed-out', after: order.timeout } as const;
     const takes = this.#duration(order.action);
     if (takes < order.timeout) this.#endsBy(running, takes);
-    else running.callOff = this.#sim.after(order.timeout, () => this.#terminate(running, timeOut));
+    else
+      running.callOff = this.#timers.after(order.timeout, () => this.#terminate(running, timeOut));
   }
 
   #duration(action: Action): number {
@@ -240,7 +241,7 @@ export class SimulatedScripts {
   }
 
   #endsBy(running: Running, delay: number): void {
-    running.callOff = this.#sim.after(delay, () => this.#ends(running));
+    running.callOff = this.#timers.after(delay, () => this.#ends(running));
   }
 
   /** A script ends without being killed. */
@@ -261,7 +262,7 @@ export class SimulatedScripts {
     } else if (agent !== undefined && !isFailing) {
       this.#callAgent(agent, running);
     } else if (action === 'status') {
-      const spoken = this.hasAgent(service) ? {} : this.speech.inStatus(truth, this.#sim.now);
+      const spoken = this.hasAgent(service) ? {} : this.speech.inStatus(truth, this.#timers.now);
       this.#finish(running, { kind: 'exited', code: this.#statusCode(truth) }, spoken);
     } else {
       this.#exits(running, EXIT.ok);
@@ -276,7 +277,9 @@ export class SimulatedScripts {
     }
     running.isAnswering = true;
     const timeOut = { kind: 'timed-out', after: order.timeout } as const;
-    const callOffTimeout = this.#sim.at(deadline, () => this.#terminate(running, timeOut));
+    const callOffTimeout = this.#timers.after(deadline - this.#timers.now, () =>
+      this.#terminate(running, timeOut),
+    );
     const interrupt = agent.call(order, (code, reported) => {
       const truth = this.#truth(order.service);
       if (order.action === 'status' && code >= EXIT.promoted) {
@@ -353,7 +356,7 @@ export class SimulatedScripts {
       reason.kind === 'cut-short' && PROXY.extra?.some((one) => one === running.order.action);
     const takes = running.ignoresTerm && !isUrgent ? TERM_GRACE : this.#random.between(0.5, 10);
     const signal = running.ignoresTerm ? 'SIGKILL' : 'SIGTERM';
-    running.callOff = this.#sim.after(takes, () =>
+    running.callOff = this.#timers.after(takes, () =>
       this.#finish(running, { kind: 'signalled', signal }),
     );
   }
@@ -377,7 +380,7 @@ export class SimulatedScripts {
     const life = this.#life;
     truth.kills += 1;
     const scripts = [...this.#running.values()].filter(({ order }) => order.service === service);
-    this.#sim.after(this.#random.between(0.5, KILL_TAKES_MAX), () => {
+    this.#timers.after(this.#random.between(0.5, KILL_TAKES_MAX), () => {
       if (life !== this.#life) return;
       truth.kills -= 1;
       for (const running of scripts) {

@@ -11,6 +11,7 @@ import { GROUP_MUTANTS } from './group-mutants.ts';
 import { LOSS_MUTANTS } from './loss-mutants.ts';
 import { MASTERSHIP_MUTANTS } from './mastership-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { PAUSE_MUTANTS } from './pause-mutants.ts';
 import { POOLER_MUTANTS } from './pooler-mutants.ts';
 import { PROXY_MUTANTS } from './proxy-mutants.ts';
 import { RARITY_MUTANTS } from './rarity-mutants.ts';
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GROUP_MUTANTS,
   ...DATA_MUTANTS,
   ...LOSS_MUTANTS,
+  ...PAUSE_MUTANTS,
   ...AGENT_MUTANTS,
   ...REPAIR_MUTANTS,
   ...RUNNER_MUTANTS,

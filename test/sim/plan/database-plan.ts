@@ -86,6 +86,11 @@ const REPLICA_OF = 11;
 const REPLICA_REMAINDER = 3;
 const REPLICA_FROM = 1_000;
 
+/** Whole hosts are paused from this storm over a database on, unless it has an administrator. */
+const PAUSES_FROM = 1_000;
+
+const PAUSES: readonly FaultKind[] = ['halt-host', 'halt-host', 'halt-host', 'halt-in-change'];
+
 /** What takes the place of the acts that only PostgreSQL knows. */
 const MYSQL_ACTS: Partial<Record<FaultKind, FaultKind>> = {
   'reload-with-mistake': 'stop-execution',
@@ -107,6 +112,15 @@ export function hasMysql(plan: Plan): boolean {
   return (
     isDatabaseStorm(plan) && number >= MYSQL_FROM && MYSQL_REMAINDERS.includes(number % MYSQL_OF)
   );
+}
+
+export function hasPauses(plan: Plan): boolean {
+  const number = Math.floor(plan.seed / DATABASE_EVERY);
+  return isDatabaseStorm(plan) && number >= PAUSES_FROM && !hasAdministrator(plan);
+}
+
+function withPauses(plan: Plan): Plan {
+  return hasPauses(plan) ? { ...plan, faultKinds: [...plan.faultKinds, ...PAUSES] } : plan;
 }
 
 function hasReplica({ seed }: Plan): boolean {
@@ -139,7 +153,7 @@ export function withDatabase(plan: Plan): Plan {
     const fast = plan.fast && !hasAdministrator(plan);
     const policy = commits === 'off' ? 'available' : commits;
     const storm = databaseStorm({ ...plan, fast, commits: policy }, random);
-    const whole = hasMysql(plan) ? withMysql(storm) : storm;
+    const whole = withPauses(hasMysql(plan) ? withMysql(storm) : storm);
     return hasReplica(plan) ? withReplica(whole, random) : whole;
   }
   if (!random.chance(0.3)) return plan;

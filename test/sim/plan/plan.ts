@@ -69,6 +69,8 @@ const DATABASE_FAULT_KINDS = [
   'turn-clients-away',
   'outpace-standby',
   'outpace-after-loss',
+  'halt-host',
+  'halt-in-change',
   'disturb-redis',
 ] as const;
 

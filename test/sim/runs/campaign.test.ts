@@ -18,6 +18,7 @@ const small: Campaign = {
   database: false,
   administrator: false,
   mysql: false,
+  pauses: false,
   redis: false,
 };
 

@@ -2,7 +2,7 @@
 // so that no seed is lost.
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { hasAdministrator, hasMysql, isDatabaseStorm } from '../plan/database-plan.ts';
+import { hasAdministrator, hasMysql, hasPauses, isDatabaseStorm } from '../plan/database-plan.ts';
 import { drawPlan } from '../plan/plan.ts';
 import { isRedisStorm } from '../plan/redis-plan.ts';
 import type { Campaign } from './command-line.ts';
@@ -39,10 +39,14 @@ export interface CampaignOptions {
   readonly worker?: string;
 }
 
-function isWanted({ database, administrator, mysql, redis }: Campaign, seed: number): boolean {
+function isWanted(
+  { database, administrator, mysql, pauses, redis }: Campaign,
+  seed: number,
+): boolean {
   if (redis) return isRedisStorm(seed);
   const plan = drawPlan(seed);
   if (database && !isDatabaseStorm(plan)) return false;
+  if (pauses && !hasPauses(plan)) return false;
   return (!administrator || hasAdministrator(plan)) && (!mysql || hasMysql(plan));
 }
 

@@ -49,6 +49,7 @@ test('many seeds, from a given one until enough hours are simulated', (t) => {
     database: false,
     administrator: false,
     mysql: false,
+    pauses: false,
     redis: false,
   };
   t.deepEqual(request, { kind: 'campaign', campaign: { from: 100, workers: 3, ...limits } });

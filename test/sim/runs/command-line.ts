@@ -6,7 +6,7 @@ import { type Excerpt, TROUBLES, type Trouble } from '../plan/run-excerpt.ts';
 
 export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --seconds S
                       [--from N] [--workers COUNT] [--failures COUNT] [--database | --administrator] [--mysql]
-                      [--redis]
+                      [--pauses] [--redis]
        npm run sim -- --seed N [--trace | --shrink] [--only LIST] [--without LIST] [--storm MS]
 
   --hours H        run seeds until H cluster-hours are simulated
@@ -18,6 +18,7 @@ export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --second
   --database       only storms over a service that replicates its data
   --administrator  only those of them in which an administrator makes mistakes
   --mysql          only those of them whose servers behave as MariaDB and MySQL do
+  --pauses         only those of them in which whole hosts are paused
   --redis          only storms over Redis
 
   --seed N         run this seed
@@ -42,6 +43,7 @@ export interface Campaign {
   readonly database: boolean;
   readonly administrator: boolean;
   readonly mysql: boolean;
+  readonly pauses: boolean;
   readonly redis: boolean;
 }
 
@@ -70,6 +72,7 @@ const OPTIONS = {
   database: { type: 'boolean' },
   administrator: { type: 'boolean' },
   mysql: { type: 'boolean' },
+  pauses: { type: 'boolean' },
   redis: { type: 'boolean' },
   seed: { type: 'string' },
   trace: { type: 'boolean' },
@@ -117,6 +120,7 @@ function requestOf(values: Values): Request {
       'database',
       'administrator',
       'mysql',
+      'pauses',
       'redis',
     ] as const;
     refuseBeside(values, '--seed', ofMany);
@@ -141,6 +145,7 @@ function requestOf(values: Values): Request {
     database: values.database === true,
     administrator: values.administrator === true,
     mysql: values.mysql === true,
+    pauses: values.pauses === true,
     redis: values.redis === true,
   };
   return { kind: 'campaign', campaign };

@@ -4,6 +4,7 @@ import type { Result } from './simulate.ts';
 
 const KEYS = [
   'frozen',
+  'halted',
   'distant',
   'timesChanged',
   'calm',
@@ -16,6 +17,7 @@ const KEYS = [
 export class RarityTally {
   readonly #sums = {
     frozen: 0,
+    halted: 0,
     distant: 0,
     timesChanged: 0,
     calm: 0,
@@ -51,6 +53,7 @@ export class RarityTally {
       `${commits} commits confirmed in ${inHours(all)} cluster-hours; ` +
         `${powerCuts} power cuts of all hosts, in ${inHours(cut)} of these hours`,
       `${acts} acts of an administrator on a database; ${trials} single failures after READY`,
+      `${this.#sums.halted} pauses of a whole host with its database`,
     ];
   }
 }

@@ -52,6 +52,7 @@ export interface Result {
 /** How often the run had something that only some seeds draw. */
 export interface Rarities {
   readonly frozen: number;
+  readonly halted: number;
   readonly distant: number;
   readonly timesChanged: number;
   /** The length of the calm period after the storm, in which nothing might change. */
@@ -147,6 +148,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     orders: administrator.answered,
     rarities: {
       frozen: cluster.frozen,
+      halted: cluster.halted,
       distant: cluster.distant,
       timesChanged: cluster.timesChanged,
       calm: calm.passed,

@@ -18,6 +18,7 @@ const quiet: Summary = {
   orders: 1,
   rarities: {
     frozen: 1,
+    halted: 3,
     distant: 2,
     timesChanged: 0,
     calm: 18_000,
@@ -44,6 +45,7 @@ test('the results of several runs are added up', (t) => {
     '0.01 cluster-hours of calm in 2 runs; 0 runs with times of their own, 0 with four electors, 0 with one',
     '1000 commits confirmed in 0.02 cluster-hours; 6 power cuts of all hosts, in 0.02 of these hours',
     '14 acts of an administrator on a database; 8 single failures after READY',
+    '6 pauses of a whole host with its database',
   ]);
 });
 

@@ -34,7 +34,11 @@ import {
 } from '../../core/synchronous/rules/status-rules.ts';
 import { DEMOTE_RULES, FAILED_RULES, STOP_RULES } from '../../core/synchronous/rules/stop-rules.ts';
 import { BEFORE_DEMOTE_RULES } from '../../core/synchronous/rules/switchover-rules.ts';
-import { FOLLOW_AFTER_A_SHUTDOWN, LET_THE_NEXT_PRIMARY_GO_FIRST } from './handover-rules.ts';
+import {
+  FOLLOW_AFTER_A_SHUTDOWN,
+  LEAVE_THE_SOURCE,
+  LET_THE_NEXT_PRIMARY_GO_FIRST,
+} from './handover-rules.ts';
 import { HELD_AT_PROMOTE, HELD_AT_START, HELD_AT_STATUS } from './hold-rules.ts';
 import type {
   PostgresRule,
@@ -105,8 +109,8 @@ const TABLES: Tables<PostgresSituation, PostgresStep> = {
     ...PROMOTING_RULES,
     HELD_AT_PROMOTE,
     ...ELIGIBILITY_RULES,
-    ...ofStandby(SAME_DATABASE, ...PREPARING_RULES, PROMOTE),
-    ...withoutSession([SAME_DATABASE, ...PREPARING_RULES, REPLAY_FIRST, PROMOTE]),
+    ...ofStandby(SAME_DATABASE, ...PREPARING_RULES, LEAVE_THE_SOURCE, PROMOTE),
+    ...withoutSession([SAME_DATABASE, ...PREPARING_RULES, REPLAY_FIRST, LEAVE_THE_SOURCE, PROMOTE]),
     NO_ANSWER,
   ],
   'before-demote': BEFORE_DEMOTE_RULES,

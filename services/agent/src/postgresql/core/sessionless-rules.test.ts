@@ -125,6 +125,12 @@ const ROWS: readonly Row[] = [
     step({ kind: 'fetch' }),
   ],
   ['replays before the promotion', closed({ ...OPEN, replayed: 0n }), PROMOTE, { kind: 'wait' }],
+  [
+    'leaves its source before the promotion (D4)',
+    { ...closed(), source: { host: 'a', epoch: 7 } },
+    PROMOTE,
+    step({ kind: 'follow', source: undefined }),
+  ],
   ['is promoted', closed(), PROMOTE, step({ kind: 'promote', history: 4 }), { outcomes: [{}] }],
   [
     'keeps changes by hand after an accepted loss (D7)',

@@ -86,6 +86,7 @@ export class Assignments {
     // M6: a new session of the master's name may have adopted the epoch. Its first report will show that.
     const isAnew = entry.name === charter.master && entry.session !== charter.masterSession;
     if (isAnew && entry.report === undefined) return;
+    if (this.#mayBeOutdatedFor(entry, charter)) return;
     const orders = this.#ordersFor(entry, charter);
     const lease = this.#lease(entry, charter, now);
     // M2: counted now, because the lease is sent in this step.
@@ -109,6 +110,17 @@ export class Assignments {
     const told = { runner, assignment, ...(group === undefined ? {} : { group }) };
     if (via === undefined) outputs.add({ kind: 'assign', ...told });
     else outputs.send(via, { kind: 'relayed-assignment', ...told });
+  }
+
+  /**
+   * D13: after a boot, a runner cannot tell that this leader was replaced while its clock stood still, and its database
+   * would follow the old primary. A heartbeat that a majority has granted since then rules that out.
+   */
+  #mayBeOutdatedFor(entry: RosterEntry, charter: Charter): boolean {
+    if (charter.inSync.length === 0) return false;
+    if (entry.name === charter.master && mayHold(entry, charter)) return false;
+    const { leaseEnd, options } = this.#dependencies;
+    return leaseEnd() <= entry.knownSince + options.times.leaderLease;
   }
 
   /** Sends an assignment at once if the orders have changed. Without a lease it needs no report. */

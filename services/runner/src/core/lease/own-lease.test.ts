@@ -348,3 +348,22 @@ test('M9: a report says if no assignment has arrived for 1.5 heartbeats', (t) =>
   trial.pass(200);
   t.false(trial.report?.leaderUnheard);
 });
+
+test('M4: a lease ends at once when another host has a later epoch, and not in a switchover', (t) => {
+  const leaseAfter = (change: Parameters<Trial['assign']>[0]) => {
+    const trial = Trial.master(WEB);
+    trial.assign(change);
+    return trial.runner.leaseLeft;
+  };
+  t.is(leaseAfter({ target: 'standby', master: 'b', release: 1 }), undefined);
+  t.not(leaseAfter({ target: 'standby', master: 'b', release: 0 }), undefined);
+  t.not(leaseAfter({ target: 'standby', master: 'a', release: 1 }), undefined);
+});
+
+test('M7: a new process drops the terms that the previous one would have dropped', (t) => {
+  const trial = Trial.master(WEB);
+  trial.promote(1, 1_600, { term: 5 });
+  trial.restart();
+  trial.assign({ term: 4, target: 'standby', master: 'a', release: 1 });
+  t.is(trial.runner.ownLease.told?.target, 'master');
+});

@@ -18,21 +18,23 @@ export class OwnLease {
   /** M6: whether a leader was heard. Before that, scripts run only to demote services without a lease. */
   heard = false;
   /** `demoteGrace` applies to new leases. An earlier lease keeps the value with which it was given. */
-  readonly #options: Pick<RunnerOptions, 'session' | 'demoteGrace'>;
+  readonly #options: Pick<RunnerOptions, 'name' | 'session' | 'demoteGrace'>;
   readonly #say: Say;
   readonly #record: Writable<FullLeaseRecord>;
-  #term = 0;
+  #term: number;
   #sequence = 0;
   #refusedEpoch = 0;
 
   /** `found`: the record of the previous process (M6). */
   constructor(
-    options: Pick<RunnerOptions, 'session' | 'demoteGrace'>,
+    options: Pick<RunnerOptions, 'name' | 'session' | 'demoteGrace'>,
     say: Say,
     found: LeaseRecord = LOST_RECORD.lease,
   ) {
     this.#options = options;
     this.#say = say;
+    // M7: a leader whose clock has stood still may not know that it was replaced.
+    this.#term = found.highestTerm;
     this.#record = { ...found, demoteGrace: found.demoteGrace ?? options.demoteGrace };
   }
 
@@ -79,6 +81,15 @@ export class OwnLease {
   mayBeMaster(now: Instant): boolean {
     const told = this.#record.told;
     return told?.target === 'master' && told.release < this.#record.epoch && this.holding(now);
+  }
+
+  /**
+   * M4: whether another host is master of a later epoch, although this lease seems to run. The clock has stood still
+   * then. The leader asks to release the epochs before the master's.
+   */
+  isOvertakenBy({ release, master }: Assignment, now: Instant): boolean {
+    const isOther = master !== undefined && master !== this.#options.name;
+    return isOther && release >= this.#record.epoch && this.holding(now);
   }
 
   /** Ends the lease if its time is over (P10, M4). True: it has ended with this call. */

@@ -97,7 +97,7 @@ export class LostLeaseSteps {
 
   /** Takes in the owner of the lock. The deadman may have taken it unasked, because the lease ended by its clock. */
   onClaimed(epoch: number, by: 'runner' | 'deadman', now: Instant): void {
-    if (by === 'deadman') this.#cutOff(epoch, now);
+    if (by === 'deadman') this.cutOff(epoch, now);
     const isAnswer = epoch === this.#lockedEpoch && this.#owner === 'asked';
     const isUnasked = by === 'deadman' && epoch > this.#lockedEpoch;
     if (!isAnswer && !isUnasked) return;
@@ -114,7 +114,7 @@ export class LostLeaseSteps {
     { epoch, services, after }: Omit<Extract<Input, { kind: 'deadman-acted' }>, 'kind'>,
     now: Instant,
   ): readonly ServiceFailure[] {
-    this.#cutOff(epoch, now);
+    this.cutOff(epoch, now);
     // The result is outdated.
     if (epoch < this.#lockedEpoch || this.#holds(epoch)) return [];
     this.#lockedEpoch = epoch;
@@ -136,8 +136,8 @@ export class LostLeaseSteps {
     return report;
   }
 
-  /** Ends the lease because it is over by the deadman's clock, whose coarser steps can make it end a little earlier. */
-  #cutOff(epoch: number, now: Instant): void {
+  /** Ends the lease because a later epoch has begun, or by the deadman's clock, whose steps are coarser. */
+  cutOff(epoch: number, now: Instant): void {
     if (epoch === this.#ownLease.record.epoch && this.#ownLease.cutOff(now)) this.#begin(now);
   }
 
