@@ -8,6 +8,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
 import { reportIn } from '../../services/runner/src/io/reports/report-texts.ts';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
+import { pauseHost } from '../cluster/host-pause.ts';
 import { killHostProcesses } from '../cluster/host-processes.ts';
 import type { TestNetwork } from '../cluster/test-network.ts';
 import { TrialLeader } from './trial-leader.ts';
@@ -41,6 +42,7 @@ export class ReplicatedTrial<Files extends ServerFiles> {
   /** Whether the last master has shut down in order. */
   #isReleased = false;
   readonly #services = new Map<string, TrialService>();
+  readonly #paused = new Set<Host>();
 
   constructor(agent: string, network: TestNetwork, files: Files) {
     this.#agent = agent;
@@ -58,9 +60,8 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     this.#services.set(host, new TrialService(options, folder));
   }
 
-  /** Runs a script on a host. */
-  run(host: Host, action: Action | 'dry-run', changes: Changes = {}): ScriptEnd {
-    const service = this.#service(host);
+  /** What koi tells the scripts of a host now. */
+  #wordsOf(host: Host): Changes {
     const isMaster = host === this.master;
     const members = HOSTS.map((name) => ({ name, address: this.network.addressOf(name) }));
     const words = wordsFor({
@@ -76,9 +77,16 @@ export class ReplicatedTrial<Files extends ServerFiles> {
       seal: this.leader.isSealing && !isMaster,
       inSync: this.leader.set,
     });
+    return { KOI_NODE: host, ...words };
+  }
+
+  /** Runs a script on a host. */
+  run(host: Host, action: Action | 'dry-run', changes: Changes = {}): ScriptEnd {
+    const service = this.#service(host);
+    const isMaster = host === this.master;
     if (action !== 'dry-run') this.leader.begins(host, action);
     if (action === 'status') writeFileSync(join(service.tell, 'health'), '');
-    const end = service.run(action, { KOI_NODE: host, ...words, ...changes });
+    const end = service.run(action, { ...this.#wordsOf(host), ...changes });
     const take = (name: string) => {
       const file = join(service.tell, name);
       if (!existsSync(file)) return undefined;
@@ -100,7 +108,7 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     this.#isReleased = false;
     // A server that has just stopped following reports that a moment later.
     for (const one of this.leader.isSealing ? [...HOSTS, host] : []) {
-      this.run(one, 'status', one === host ? changes : {});
+      if (!this.#paused.has(one)) this.run(one, 'status', one === host ? changes : {});
     }
     this.epoch += 1;
     const objection = this.leader.elect(host, this.epoch);
@@ -137,6 +145,27 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     await this.until(`in sync: ${wanted}`, () => inSync() === wanted, hosts);
     // The server applies the set that the cluster has now.
     if (this.master !== '') this.run(this.master, 'status');
+  }
+
+  /** Pauses a whole host. `runStatus` tells its agent what was true before the pause, and the leader hears nothing. */
+  pause(host: Host): { wake(): void; runStatus(): ScriptEnd } {
+    const words = this.#wordsOf(host);
+    const paused = pauseHost(this.network, host);
+    this.#paused.add(host);
+    this.leader.lose(host);
+    return {
+      wake: () => {
+        this.#paused.delete(host);
+        paused.wake();
+      },
+      runStatus: () => {
+        const service = this.#service(host);
+        const end = service.run('status', words);
+        for (const name of ['value', 'replication'])
+          rmSync(join(service.tell, name), { force: true });
+        return end;
+      },
+    };
   }
 
   /** All processes of a host die at once. */

@@ -36,7 +36,8 @@ export async function survive(
   t.deepEqual(servers.koi.faults(), []);
 }
 
-export function testFailover(kind: ServerKind): void {
+/** Returns the cluster, for further tests. */
+export function testFailover(kind: ServerKind): () => MysqlCluster {
   const test = skipIfMissing(anyTest.serial, kind.missing);
   let servers: MysqlCluster;
   anyTest.before('start', async () => {
@@ -46,4 +47,5 @@ export function testFailover(kind: ServerKind): void {
   test('a planned switchover', (t) => survive(t, servers, 'switchover'));
   test('the server is killed', (t) => survive(t, servers, 'server-killed'));
   test('its host dies, and comes back', (t) => survive(t, servers, 'host-killed'));
+  return () => servers;
 }

@@ -12,6 +12,7 @@ import { testData } from './data-stories.ts';
 import { testLogs } from './log-stories.ts';
 import { PASSWORD } from './mysql-files.ts';
 import { COPIES, MysqlTrial } from './mysql-trial.ts';
+import { testWokenAgent } from './pause-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 import { testTakeovers } from './takeover-stories.ts';
@@ -247,3 +248,6 @@ test("users order neither copies nor commands of koi's client", async (t) => {
   await trial.untilHas(b, a);
   t.is(trial.rows(b), trial.rows(a));
 });
+
+// It comes last, since the old primary may need a copy afterwards.
+testWokenAgent(MARIADB);

@@ -11,6 +11,7 @@ import { HOSTS } from '../agents/replicated-trial.ts';
 import { testAccounts } from './account-stories.ts';
 import { testData } from './data-stories.ts';
 import { COPIES, MysqlTrial } from './mysql-trial.ts';
+import { testWokenAgent } from './pause-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 import { testTakeovers } from './takeover-stories.ts';
@@ -257,3 +258,6 @@ test('a password that is too long is refused, and a slow start is awaited', asyn
   trial.enter('a', [], { programs });
   t.is(trial.promote('a', { KOI_TIME: '3000' }).code, 0, trial.tell());
 });
+
+// It comes last, since the old primary may need a copy afterwards.
+testWokenAgent(MYSQL);

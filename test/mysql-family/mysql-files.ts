@@ -86,8 +86,13 @@ export class MysqlFiles {
 
   /** The command that runs a statement as root on a host's server. */
   clientOf(host: string, statement: string): readonly string[] {
+    return ['timeout', '30', ...this.sessionOf(host), '-e', statement];
+  }
+
+  /** The command of a client that reads its statements from its input. */
+  sessionOf(host: string): readonly string[] {
     const options = ['--no-defaults', '--user=root', `--socket=${this.#place(host, 'socket')}`];
-    return ['timeout', '30', this.kind.client, ...options, '--binary-mode', '-NB', '-e', statement];
+    return [this.kind.client, ...options, '--binary-mode', '-NB'];
   }
 
   /** Runs it; throws if it fails. */

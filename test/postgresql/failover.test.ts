@@ -1,18 +1,26 @@
 // Tests PostgreSQL on three hosts with koi, from nothing, and a client that writes all the time. After each failure
 // of the primary, the client finds the next one, and every confirmed row is there.
 
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { ExecutionContext } from 'ava';
 import { koiAdmin } from '../cli/koi-admin.ts';
+import { pauseHost } from '../cluster/host-pause.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import { RowWriter } from '../cluster/row-writer.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { test } from './namespaced-test.ts';
+import { socketClient } from './socket-client.ts';
 import {
   cluster,
   cutPower,
+  files,
   hosts,
   missingRows,
+  network,
   serverOf,
+  sql,
   untilInSync,
   useWrittenCluster,
   writer,
@@ -108,3 +116,48 @@ test('the steps in the manual after a total outage make the last master master a
   await writer.untilWrites(performance.now(), patience);
   t.deepEqual(missingRows(last), []);
 });
+
+/** Longer than the server's own limit for a silent standby. */
+const koiLate = 6_000;
+
+/** These tests come last: a pause leaves two masters in the scripts' log. */
+async function survivePause(t: ExecutionContext, isServerFirst: boolean): Promise<void> {
+  await cluster.untilSettled();
+  const { master } = await untilInSync();
+  sql(master, 'drop table if exists deed; create table deed (text text)');
+  const client = socketClient(join(files.folder, master, 'sockets'));
+  const confirmed: string[] = [];
+  const near = new RowWriter({
+    command: client.command,
+    reconnectAfter: patience,
+    insert: (number) => client.insert(`${number}`),
+    confirmed: (row) => confirmed.push(row),
+  });
+  t.teardown(() => near.end());
+  await cluster.until('the client next to it writes', () => confirmed.length > 3);
+  const paused = pauseHost(network, master);
+  t.teardown(paused.wake);
+  const { master: next } = await cluster.until('another host is promoted', (now) => {
+    return (
+      now.master !== master &&
+      now.runners.some(({ name, promoted }) => name === now.master && promoted)
+    );
+  });
+  if (isServerFirst) {
+    paused.wakeServer();
+    await sleep(koiLate);
+    t.not(client.countWaiting(), 0);
+  }
+  paused.wake();
+  await cluster.untilSettled(next);
+  await writer.untilWrites(performance.now(), patience);
+  const kept = sql(next, 'select text from deed').split('\n');
+  t.deepEqual(
+    confirmed.filter((row) => !kept.includes(row)),
+    [],
+  );
+  t.deepEqual(missingRows(next), []);
+}
+
+test('I11: its host is paused, and wakes', (t) => survivePause(t, false));
+test('I11: its server wakes before koi', (t) => survivePause(t, true));

@@ -1,8 +1,10 @@
-// Three ways in which confirmed commits were lost before the leader knew which host has everything. Each needs an
+// Ways in which confirmed commits would be lost if the leader did not know which host has everything. Each needs an
 // accident at the right moment, with real servers.
+import { wakeWithLease } from '../agents/woken-primary.ts';
 import { test } from './namespaced-test.ts';
 import { holdCheckpointer } from './server-process.ts';
 import { settledTrial } from './shared-trial.ts';
+import { socketClient } from './socket-client.ts';
 
 test('after a power cut a host without the last row gets it before it is promoted', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
@@ -51,4 +53,9 @@ test('a standby is in sync only when the checkpointer makes commits wait for it'
   await trial.untilInStep(a, c);
   await trial.untilFollows(b);
   await trial.untilInStep(a, b, c);
+});
+
+test('I11: a woken primary confirms nothing, although its agent believes in its lease', async (t) => {
+  const hosts = await settledTrial(t);
+  await wakeWithLease(t, hosts, socketClient(hosts.trial.fileOf(hosts.a, 'sockets')));
 });

@@ -1,0 +1,75 @@
+// A primary wakes after another one has taken over, and its agent believes in its lease for longer than it needs to
+// give up its standbys. Real daemons would end that lease first.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Duration } from '@koi/lib/base/time';
+import type { ExecutionContext } from 'ava';
+import { RowWriter, type RowWriting } from '../cluster/row-writer.ts';
+import type { Host, ReplicatedTrial, ServerFiles } from './replicated-trial.ts';
+
+/** Longer than the 5 s after which servers and agents give up a standby, and the leader's 1.5 s. */
+const believesFor: Duration = 8_000;
+
+const WRITERS = ['x', 'y', 'z'];
+
+interface Trial extends ReplicatedTrial<ServerFiles> {
+  write(host: Host, text: string): void;
+  rows(host: Host): string;
+}
+
+interface Hosts {
+  readonly trial: Trial;
+  readonly a: Host;
+  readonly b: Host;
+  readonly c: Host;
+}
+
+/** A client of a's server. */
+interface Client extends Pick<RowWriting, 'command' | 'fatal'> {
+  insert(row: string): string;
+  /** How many commits wait for a standby there. */
+  countWaiting(): number;
+}
+
+export async function wakeWithLease(
+  t: ExecutionContext,
+  { trial, a, b, c }: Hosts,
+  client: Client,
+): Promise<void> {
+  const confirmed: string[] = [];
+  const writers = WRITERS.map(
+    (name) =>
+      new RowWriter({
+        ...client,
+        reconnectAfter: 200,
+        insert: (number) => client.insert(`${name}${number}`),
+        confirmed: (row) => confirmed.push(row),
+      }),
+  );
+  const endWriters = () => {
+    for (const writer of writers) writer.end();
+  };
+  t.teardown(endWriters);
+  const haveAllWritten = () => WRITERS.every((name) => confirmed.includes(`${name}3`));
+  await trial.until('all clients write', haveAllWritten, [a]);
+  const paused = trial.pause(a);
+  trial.mustPromote(b);
+  await trial.untilInStep(b, c);
+  trial.write(b, 'new');
+
+  paused.wake();
+  const until = performance.now() + believesFor;
+  while (performance.now() < until) {
+    t.is(paused.runStatus().code, 90);
+    await sleep(500);
+  }
+  const waiting = client.countWaiting();
+  trial.run(a, 'demote', { KOI_REASON: 'lost-lease', KOI_IS_PROMOTED: '1' });
+  await sleep(200);
+  endWriters();
+  const kept = trial.rows(b).split(' ');
+  t.deepEqual(
+    confirmed.filter((row) => !kept.includes(row)),
+    [],
+  );
+  t.true(waiting > 0, 'the clients have tried to commit on the woken primary');
+}
