@@ -50,15 +50,6 @@ export function writeAge(duration: Duration): string {
   return describeDuration(durationMs(duration));
 }
 
-const BYTE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'];
-
-/** As in "512 B" and "1.5 GiB". */
-export function writeBytes(bytes: bigint): string {
-  const index = BYTE_UNITS.findLastIndex((_, power) => bytes >= 1_024 ** (power + 1));
-  if (index < 0) return `${bytes} B`;
-  return `${(Number(bytes) / 1_024 ** (index + 1)).toFixed(1)} ${BYTE_UNITS[index]}`;
-}
-
 /** P10: how long its event loop, process or machine was stopped recently; empty: it was not. */
 export function writeAbsence({ longestAway, sinceAway }: Absence): string {
   if (longestAway === undefined) return '';

@@ -10,8 +10,9 @@ import {
   type Takeover,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { type Span, span } from '@koi/lib/terminal/page';
-import { writeAge, writeBytes } from './format.ts';
+import { writeAge } from './format.ts';
 
 /** Lags and progress that are older than this show their age. */
 const RECENT: Duration = 10_000;
