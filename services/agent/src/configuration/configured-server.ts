@@ -15,9 +15,21 @@ export const Need = v.object({
 
 export type Need = v.InferOutput<typeof Need>;
 
-/** The remedy with which a sentence about a missing need ends. */
-export function installing(need: Need | undefined): string {
-  return need?.package ? `install the package ${need.package}` : 'install it as on the primary';
+/** A sentence for people. If a package of the primary would mend the fault, it comes with that. */
+export type Fault = string | { readonly text: string; readonly package: string };
+
+/** The fault of a host that lacks a need, with its remedy. */
+export function lackOf(need: Need | undefined, cause: string): Fault {
+  if (!need?.package) return `${cause}: install it as on the primary`;
+  return { text: `${cause}: install the package ${need.package}`, package: need.package };
+}
+
+export function sentenceOf(fault: Fault): string {
+  return typeof fault === 'string' ? fault : fault.text;
+}
+
+export function packagesFor(faults: readonly Fault[]): string[] {
+  return [...new Set(faults.flatMap((fault) => (typeof fault === 'string' ? [] : fault.package)))];
 }
 
 /** A private copy of the files, below a directory that stands for `/`. */
@@ -48,9 +60,9 @@ export interface ConfiguredServer {
   /** On the primary. */
   needs?(tree: Tree): Promise<readonly Need[]>;
   /** What clients would miss after a takeover by this host. */
-  lacking?(tree: Tree, needs: readonly Need[]): Promise<readonly string[]>;
+  lacking?(tree: Tree, needs: readonly Need[]): Promise<readonly Fault[]>;
   /** Why a server would not start with these files. Its own program judges them. */
-  mistakes(stage: Stage, needs: readonly Need[]): Promise<readonly string[]>;
+  mistakes(stage: Stage, needs: readonly Need[]): Promise<readonly Fault[]>;
   /** Resolves with what still needs a restart. */
   reload(tree: Tree): Promise<readonly string[]>;
 }

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { type CopyAnswer, CopyRequest, parseMessage } from '@koi/lib/services/configuration-copy';
 import * as v from 'valibot';
-import { type ConfiguredServer, installing } from './configured-server.ts';
+import type { ConfiguredServer } from './configured-server.ts';
 import { readTree } from './core/configuration-tree.ts';
 import { DISK } from './disk-files.ts';
 import { packSource, Source } from './primary-source.ts';
@@ -24,12 +24,8 @@ async function answerOf(
   const source = v.safeParse(Source, request.source);
   if (!source.success) throw new Error(OTHER_RELEASE);
   const comparison = await compareWith(source.output, server, request);
-  const { obstacles, lacking } = comparison.findings;
-  const missing = source.output.needs.filter((need) =>
-    [...obstacles, ...lacking].some((text) => text.endsWith(installing(need))),
-  );
-  const packages = [...new Set(missing.map((need) => need.package).filter(Boolean))];
-  const findings = { ...comparison.findings, packages };
+  const { findings } = comparison;
+  const { obstacles, lacking } = findings;
   const isBarred = obstacles.length > 0 || (request.isNew && lacking.length > 0);
   if (request.step === 'compare' || isBarred) return { findings };
   if (request.expected !== undefined && request.expected !== findings.digest)

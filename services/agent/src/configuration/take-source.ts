@@ -6,7 +6,7 @@ import { dirname, resolve } from 'node:path';
 import type { CopyRequest, Findings, RootChange } from '@koi/lib/services/configuration-copy';
 import { replaceKeepingFormer } from '@koi/lib/services/former-file';
 import { mayAccess, syncPath } from '../io/owned-files.ts';
-import type { ConfiguredServer } from './configured-server.ts';
+import { type ConfiguredServer, type Fault, packagesFor, sentenceOf } from './configured-server.ts';
 import { readTree, type Tree } from './core/configuration-tree.ts';
 import { type Change, type CopyPlan, planCopy } from './core/copy-plan.ts';
 import { DISK, mayFill, placeOf, withStaged } from './disk-files.ts';
@@ -17,7 +17,7 @@ import { counterpartsOf, diskOf, isRootsFile, type Source } from './primary-sour
 const MANAGED = /^\s*[#;].*\b(ansible|puppet|chef|saltstack|by salt)\b/im;
 
 export interface Comparison {
-  readonly findings: Omit<Findings, 'packages'>;
+  readonly findings: Findings;
   readonly directories: readonly string[];
   readonly changes: readonly RootChange[];
 }
@@ -75,7 +75,7 @@ async function obstaclesTo(
   source: Source,
   server: ConfiguredServer,
   isNew: boolean,
-): Promise<readonly string[]> {
+): Promise<readonly Fault[]> {
   if (obstacles.length > 0) return obstacles;
   const missing = missingFiles(next, server);
   const faults = missing
@@ -87,8 +87,16 @@ async function obstaclesTo(
   return await withStaged(next, async (directory) => {
     const stage = { directory, tree: next, isNew, lacksFiles: missing.length > 0 };
     const mistakes = await server.mistakes(stage, source.needs);
-    return [...faults, ...mistakes.map((text) => text.replaceAll(directory, ''))];
+    return [...faults, ...mistakes.map((one) => (typeof one === 'string' ? one.replaceAll(directory, '') : one))];
   });
+}
+
+function faultFindings(obstacles: readonly Fault[], lacking: readonly Fault[]) {
+  return {
+    obstacles: obstacles.map(sentenceOf),
+    lacking: lacking.map(sentenceOf),
+    packages: packagesFor([...obstacles, ...lacking]),
+  };
 }
 
 export async function compareWith(
@@ -110,16 +118,14 @@ export async function compareWith(
   });
   const isWritten = (path: string) => !server.awaitsData || !isInData(`${path}/`, server);
   const wanted = plan.changes.filter(({ path }) => isWritten(path));
-  const lackingWith = async (tree: Tree) => [
-    ...((await server.lacking?.(tree, source.needs)) ?? []),
-  ];
+  const lackingWith = async (tree: Tree) => (await server.lacking?.(tree, source.needs)) ?? [];
 
   const why = keepsFiles ? 'you have asked for that' : isNew && (await whyKept(wanted));
   if (why) {
     const hint = "`koi-setup copy-config` shows how it differs from the primary's";
     const notes = wanted.length === 0 ? [] : [`keeps its own configuration, since ${why}. ${hint}`];
     const lacking = await lackingWith(readTree(server.roots, DISK));
-    const findings = { differences: [], digest: '', obstacles: [], lacking, notes };
+    const findings = { differences: [], digest: '', ...faultFindings([], lacking), notes };
     return { findings, directories: [], changes: [] };
   }
 
@@ -134,18 +140,18 @@ export async function compareWith(
       ...difference.map((line) => Buffer.from(line, 'latin1').toString()),
     ],
   }));
-  const findings = {
-    differences,
-    digest: hash('sha256', JSON.stringify(differences)).slice(0, 16),
-    obstacles: [
+  const obstacles = [
       ...(barred.length > 0
         ? barred.map(
             (path) => `the primary includes ${path}, which this host lacks: mkdir -p ${path}`,
           )
         : changes.flatMap((change) => whyNotWritable(change) ?? [])),
       ...(await obstaclesTo(plan, source, server, isNew)),
-    ],
-    lacking: await lackingWith(plan.next),
+    ];
+  const findings = {
+    differences,
+    digest: hash('sha256', JSON.stringify(differences)).slice(0, 16),
+    ...faultFindings(obstacles, await lackingWith(plan.next)),
     notes: plan.kept.length === 0 ? [] : [`keeps its own ${plan.kept.join(', ')}`],
   };
   return { findings, directories, changes };

@@ -1,7 +1,7 @@
 // The extensions, libraries, locales and tablespaces that the primary uses, and whether this host has them.
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { installing, type Need } from '../configuration/configured-server.ts';
+import { type Fault, lackOf, type Need } from '../configuration/configured-server.ts';
 import { lastValue, type Tree } from '../configuration/core/configuration-tree.ts';
 import { isDeclared } from '../configuration/core/kept-settings.ts';
 import { mayFill } from '../configuration/disk-files.ts';
@@ -95,14 +95,14 @@ export async function missingForStart(
   places: Places,
   tree: Tree,
   needs: readonly Need[],
-): Promise<readonly string[]> {
+): Promise<readonly Fault[]> {
   const [files, present] = await Promise.all([directoriesOf(places), listLocales()]);
   const hasOwnPath = lastValue(tree, 'dynamic_library_path') !== undefined;
   const libraries = (hasOwnPath ? [] : preloadedBy(tree))
     .filter((name) => !existsSync(files.library(name)))
     .map((name) => {
       const need = needs.find((one) => one.kind === 'library' && one.name === name);
-      return `this host lacks the library ${name}, which the configuration preloads: ${installing(need)}`;
+      return lackOf(need, `this host lacks the library ${name}, which the configuration preloads`);
     });
   const names = ['messages', 'monetary', 'numeric', 'time'].map((kind) => `lc_${kind}`);
   const locales = new Set(names.map((name) => lastValue(tree, name) ?? ''));
@@ -129,7 +129,7 @@ export async function missingForClients(
   tree: Tree,
   needs: readonly Need[],
   differs: readonly string[],
-): Promise<readonly string[]> {
+): Promise<readonly Fault[]> {
   const [files, present] = await Promise.all([directoriesOf(places), listLocales()]);
   const hasOwnPath = lastValue(tree, 'extension_control_path') !== undefined;
   const faults = needs.flatMap((need) => {
@@ -139,7 +139,7 @@ export async function missingForClients(
     if (kind === 'tablespace') return tablespaceFault(name) ?? [];
     if (kind === 'locale') return localeFault(name, user, present) ?? [];
     if (hasOwnPath || existsSync(files.extension(name))) return [];
-    return `this host lacks the extension ${name}, which ${user} uses: ${installing(need)}`;
+    return lackOf(need, `this host lacks the extension ${name}, which ${user} uses`);
   });
   return [...faults, ...(await missingPrograms(tree, differs))];
 }

@@ -1,0 +1,19 @@
+// Tests which packages koi-setup is told to install for the faults of a host.
+import test from 'ava';
+import { lackOf, type Need, packagesFor, sentenceOf } from './configured-server.ts';
+
+const CRON: Need = { kind: 'library', name: 'pg_cron', database: '', package: 'postgresql-15-cron' };
+
+test('a package counts once, and never because a sentence names it', (t) => {
+  const faults = [
+    lackOf(CRON, 'no library'),
+    lackOf(CRON, 'no extension'),
+    lackOf({ ...CRON, package: '' }, 'no own build'),
+    'the server says: install the package other',
+  ];
+  t.deepEqual(packagesFor(faults), ['postgresql-15-cron']);
+  t.deepEqual(faults.slice(1, 3).map(sentenceOf), [
+    'no extension: install the package postgresql-15-cron',
+    'no own build: install it as on the primary',
+  ]);
+});
