@@ -143,13 +143,14 @@ test('add-host: a host that votes gets the programs of notify in /etc/koi', asyn
 test('add-host: a host without the database gets neither its configuration nor a virtual address', async (t) => {
   const world = clusterOf({ ...THREE, blank: 'd' });
   putService(world.host('b'), SERVICES, 'address', 'agent: virtual-ip');
+  putService(world.host('b'), SERVICES, 'name', 'agent: dns');
   const steps = await prepare(executorOn(world), quietSession(), ['d'], {
     ...FRESH,
     without: DATABASE,
   });
   t.like(
     steps.find(({ kind }) => kind === 'write-without'),
-    { services: [DATABASE, 'address'] },
+    { services: [DATABASE, 'address', 'name'] },
   );
   t.false(steps.some(({ kind }) => kind === 'configure-standby'));
 });

@@ -111,7 +111,7 @@ test('set-times: a host that is down is named, and gets the times when the comma
     'before, on a, b: default, with a failover in 2.7 s',
     'after: patient, with a failover in 11.3 s',
   ]);
-  t.regex(lines.at(-1) ?? '', /^warning: c is left out.*type `koi-setup set-times patient` again/);
+  t.regex(lines.at(-2) ?? '', /^warning: c is left out.*type `koi-setup set-times patient` again/);
   world.lost.clear();
   world.typedOn = world.host('c');
   world.typedOn.boot(world.now);

@@ -351,7 +351,7 @@ async function findServices(
     return { ...(await surveyCopy(executor, host, present, source)), without };
   // A host that never becomes master has no use for the master's addresses.
   const addresses = [...agentsIn(await executor.download(model))].filter(
-    ([, agent]) => agent === 'virtual-ip',
+    ([, agent]) => agent === 'virtual-ip' || agent === 'dns',
   );
   const lacked = [...new Set([...without, ...addresses.map(([service]) => service)])];
   const differs = [...present.runner.differs, ...lacked];

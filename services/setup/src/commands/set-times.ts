@@ -69,7 +69,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, args, o
   };
   const removals = await Promise.all(seen.members.map((host) => tryOn(executor, host, wanted)));
   const change = { seen, cluster, wanted, times, note };
-  return [...describe(change), ...removals.flat(), ...stepsOf(change), ...warnings(change)];
+  return [...describe(change), ...removals.flat(), ...stepsOf(change)];
 };
 
 export const run = commandOn(SSH, prepare);
@@ -223,6 +223,7 @@ function stepsOf(change: TimesChange): readonly Step[] {
     ...members.map(
       (host): Step => ({ kind: 'remove-note', host, title: `removes the note on ${host.name}` }),
     ),
+    ...warnings(change),
     ...(note.wasInMaintenance ? [] : [awaitMaster]),
   ];
 }
