@@ -157,12 +157,18 @@ test('set-times: after an interruption, status and other changes name the comman
   t.regex(errors.join(), /maintenance on: type `koi-setup set-times patient` again/);
 });
 
-test('set-times: a dry run changes nothing, and warns of a takeoverLimit that is too low', async (t) => {
+test('set-times: a dry run changes nothing, and warns of times that do not fit', async (t) => {
   const world = clusterOf(THREE);
   append(world, 'c', 'timing: { takeoverLimit: 8s }');
   const lines: string[] = [];
-  await command(prepare, ['patient'], { dryRun: true })(world, quietSession(lines));
-  t.regex(lines.join('\n'), /koi-setup write-times patient[\s\S]*takeoverLimit on c is below/);
+  await command(prepare, ['default', 'masterLease=10s'], { dryRun: true })(
+    world,
+    quietSession(lines),
+  );
+  t.regex(
+    lines.join('\n'),
+    /koi-setup write-times default[\s\S]*replacing their leader.*\n.*takeoverLimit on c is below/,
+  );
   t.deepEqual(world.moments.trace, []);
 });
 
@@ -233,4 +239,17 @@ test("set-times: no file changes before a group's master has confirmed maintenan
     message: /c has not confirmed maintenance/,
   });
   requireTimes(world, PRESETS.default);
+});
+
+test('set-times: the keys that a file loses are named before any step', async (t) => {
+  const executor = executorOn(clusterOf(THREE));
+  const act: typeof executor.act = async (action) => ({
+    ...(await executor.act(action)),
+    out: 'Welcome!\nremoves timing.heartbeat: 1s\nremoves timing.masterLease: 9s\n',
+  });
+  const steps = await prepare({ ...executor, act }, quietSession(), ['patient'], {});
+  t.regex(
+    steps[2]?.title ?? '',
+    /^note: koi.yaml on a loses .*: timing.heartbeat: 1s, timing.masterLease: 9s$/,
+  );
 });

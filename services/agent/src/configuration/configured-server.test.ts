@@ -2,7 +2,12 @@
 import test from 'ava';
 import { lackOf, type Need, packagesFor, sentenceOf } from './configured-server.ts';
 
-const CRON: Need = { kind: 'library', name: 'pg_cron', database: '', package: 'postgresql-15-cron' };
+const CRON: Need = {
+  kind: 'library',
+  name: 'pg_cron',
+  database: '',
+  package: 'postgresql-15-cron',
+};
 
 test('a package counts once, and never because a sentence names it', (t) => {
   const faults = [

@@ -87,7 +87,10 @@ async function obstaclesTo(
   return await withStaged(next, async (directory) => {
     const stage = { directory, tree: next, isNew, lacksFiles: missing.length > 0 };
     const mistakes = await server.mistakes(stage, source.needs);
-    return [...faults, ...mistakes.map((one) => (typeof one === 'string' ? one.replaceAll(directory, '') : one))];
+    return [
+      ...faults,
+      ...mistakes.map((one) => (typeof one === 'string' ? one.replaceAll(directory, '') : one)),
+    ];
   });
 }
 
@@ -141,13 +144,13 @@ export async function compareWith(
     ],
   }));
   const obstacles = [
-      ...(barred.length > 0
-        ? barred.map(
-            (path) => `the primary includes ${path}, which this host lacks: mkdir -p ${path}`,
-          )
-        : changes.flatMap((change) => whyNotWritable(change) ?? [])),
-      ...(await obstaclesTo(plan, source, server, isNew)),
-    ];
+    ...(barred.length > 0
+      ? barred.map(
+          (path) => `the primary includes ${path}, which this host lacks: mkdir -p ${path}`,
+        )
+      : changes.flatMap((change) => whyNotWritable(change) ?? [])),
+    ...(await obstaclesTo(plan, source, server, isNew)),
+  ];
   const findings = {
     differences,
     digest: hash('sha256', JSON.stringify(differences)).slice(0, 16),

@@ -3,7 +3,7 @@
 import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
-import { failover, majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
+import { failover, majorityOf, PRESETS, timesWarnings } from '@koi/lib/config/timing-rules';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { ALL_HOSTS, type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
 import {
@@ -275,6 +275,7 @@ function warnings({ seen: { members, absent }, times, note }: TimesChange): read
     ({ config }) => (config.timing.takeoverLimit ?? Infinity) <= masterDies,
   );
   return [
+    ...timesWarnings(times).map((text) => remark(`warning: ${text}`)),
     ...limited.map(({ name }) =>
       remark(
         `warning: timing.takeoverLimit on ${name} is below the failover time: raise it, or koi is never READY`,
