@@ -63,3 +63,8 @@ test.serial('dns: a key in another form is refused, and not quoted', async (t) =
   t.regex(err, /yaml:5:\d+: key-file: \S+ is not a TSIG key: write it as tsig-keygen/);
   t.notRegex(err, /c2VjcmV0/);
 });
+
+test.serial('dns: a key with a byte-order mark is refused', async (t) => {
+  const { err } = await check(t, 'ttl', '5s', `\uFEFF${KEY}`);
+  t.regex(err, /key-file: \S+ starts with a byte-order mark/);
+});

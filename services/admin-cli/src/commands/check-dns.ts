@@ -72,6 +72,10 @@ function contentOf(path: string): string | undefined {
 /** The refusal does not quote the file, which has the secret. */
 function keyMistakes(path: string): readonly Mistake[] {
   const content = contentOf(path) ?? '';
+  if (content.startsWith('\uFEFF')) {
+    const text = `${path} starts with a byte-order mark, which nsupdate refuses: remove it`;
+    return [{ setting: 'key-file', text }];
+  }
   const parts = [/\bkey\s+\S+\s*\{/, /\balgorithm\s+"?hmac-/i, /\bsecret\s+"?[\w+/=\s]+"?\s*;/];
   if (content.trim() === '' || parts.every((part) => part.test(content))) return [];
   const text = `${path} is not a TSIG key: write it as tsig-keygen prints it, see guides/dns.md`;
