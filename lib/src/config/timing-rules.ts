@@ -55,7 +55,7 @@ const ELECTION_HEARTBEATS = 2.5;
 const WAKING_HEARTBEATS = 6;
 
 /** A master's lease that is longer than this many of the leader's was raised alone. */
-const LEASES_RATIO_MAX = 4;
+const LEASES_RATIO_MAX = 5;
 
 /** The two leases are measured by two clocks, each off by at most this much. */
 const CLOCK_ERROR = 0.01;
