@@ -29,7 +29,7 @@ const SEED = 1;
 const PAUSE_MIN: Duration = 500;
 const PAUSE_MAX = pauseHeld(PRESETS.patient);
 
-/** From the end of one pause to the next. The manual promises the shorter time. */
+/** From the end of one pause to the next. The shorter time is less than the manual demands. */
 const GAP_MIN: Duration = 3_000;
 const GAP_MAX: Duration = 20_000;
 
