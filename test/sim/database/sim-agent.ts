@@ -21,9 +21,9 @@ import type {
 } from '../../../services/agent/src/core/loop/loop-events.ts';
 import type { ScriptReport } from '../../../services/runner/src/core/facts/input.ts';
 import { describeError } from '../simulation/describe-error.ts';
+import type { Timers } from '../simulation/pausable-timers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
-import type { Timers } from '../simulation/pausable-timers.ts';
 import { type AgentCall, type AgentSettings, invocationOf, reportOf } from './agent-words.ts';
 import { runWork, type Work } from './timed-work.ts';
 

@@ -2,9 +2,9 @@
 // at its time, and a crash loses those that were not synced. Only the agent knows koi's rules.
 
 import type { Mark } from '../../../services/agent/src/core/facts/mark.ts';
+import type { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { PromiseName } from '../simulation/promises.ts';
 import type { Random } from '../simulation/random.ts';
-import type { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { RecordTree } from './record-tree.ts';
 import { ReplicationLink } from './replication-link.ts';
 import { NOBODY, ServerConfiguration } from './server-configuration.ts';

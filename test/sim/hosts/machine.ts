@@ -4,10 +4,10 @@ import type { Times } from '../../../services/elector/src/core/facts/options.ts'
 import type { Station } from '../network/connection.ts';
 import type { HostPlan } from '../plan/plan.ts';
 import { HostClock } from '../simulation/host-clock.ts';
+import { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { Random } from '../simulation/random.ts';
 import type { SimProcess } from '../simulation/sim-process.ts';
 import type { Simulation } from '../simulation/simulation.ts';
-import { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { SimKit } from './sim-kit.ts';
 
 /** A daemon on this machine, with its helper processes. */

@@ -10,8 +10,8 @@ import type {
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
 import type { ServiceAgent } from '../database/sim-agent.ts';
 import { PROXY, type ScriptManners } from '../plan/plan.ts';
-import type { Random } from '../simulation/random.ts';
 import type { Timers } from '../simulation/pausable-timers.ts';
+import type { Random } from '../simulation/random.ts';
 import type { ScriptEvents, ScriptOrder } from './script-order.ts';
 import type { ServiceSpeech } from './service-speech.ts';
 import type { Standing, Truth } from './service-truth.ts';
