@@ -161,3 +161,13 @@ test('the error of a failed step has its command', (t) => {
   t.is(status, 1);
   t.regex(stderr, /this step has failed: installs koi.deb on a\n.*the command was: ssh root@a /);
 });
+
+test('a virtual machine gets advice on the times, unless its koi.yaml has some', (t) => {
+  const { init, place } = workstation(t);
+  const head = 'cluster: x\nelectors: [{ name: a, address: "10.0.0.1:1" }]\n';
+  place.write('bin', { 'systemd-detect-virt': RECORDER });
+  place.write('a', { 'koi.yaml': `${head}# timing: fast\n` });
+  t.regex(init('a', '--dry-run').stdout, /note: a is a virtual machine/);
+  place.write('a', { 'koi.yaml': `${head}timing: fast\n` });
+  t.notRegex(init('a', '--dry-run').stdout, /virtual/);
+});
