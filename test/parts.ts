@@ -121,7 +121,7 @@ export const PARTS: readonly Part[] = [
     name: 'mysql',
     gate: 'change',
     lane: WAITING,
-    paths: ['test/mysql-family/!(mysql-logs|mysql-replica|mysql-upgrade).test.ts'],
+    paths: ['test/mysql-family/!(mysql-logs|mysql-pause|mysql-replica|mysql-upgrade).test.ts'],
     tests: 'failures of real MariaDB and MySQL servers',
     needs: 'root, MariaDB, MySQL and the git history',
   },
@@ -189,10 +189,10 @@ export const PARTS: readonly Part[] = [
     paths: [
       'test/pgbouncer',
       'test/hosts/attacks.test.ts',
-      'test/mysql-family/mysql-{logs,replica,upgrade}.test.ts',
+      'test/mysql-family/mysql-{logs,pause,replica,upgrade}.test.ts',
       'test/postgresql/resident-upgrade.test.ts',
     ],
-    tests: "PgBouncer, floods of the leader, MySQL's read replicas, and further upgrades of koi",
+    tests: "PgBouncer, floods of the leader, MySQL's pauses and read replicas, and further upgrades of koi",
     needs: 'root, PostgreSQL, PgBouncer, MySQL and the git history',
   },
   {
