@@ -194,6 +194,16 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     ],
     story: 'the-first-host-has-an-empty-disk',
     promise: { mustHold: 'the leader says READY at the end' },
+    cover: {
+      argument:
+        'With an in-sync set, a new session waits for a heartbeat, and has mostly reported by then (D13).',
+      edits: [
+        editorOf('services/elector/src/core/mastership/assignments.ts')(
+          'if (this.#mayBeOutdatedFor(entry, charter)) return;',
+          '',
+        ),
+      ],
+    },
   },
 ];
 
