@@ -1,8 +1,11 @@
-// How long daemons wait for each other. All times are multiples of the heartbeat, as leases are: if a stream takes
+// How long daemons wait for each other. The times follow the heartbeat, as leases are: if a stream takes
 // longer to reopen than a lease lasts, that causes an unnecessary failover.
 import type { Duration } from '../base/time.ts';
 
 export type ReconnectPolicy = Readonly<ReturnType<typeof reconnectPolicyOf>>;
+
+/** With a long heartbeat, longer waits would use up the rest of a lease after the other host has woken. */
+const WAIT_MAX: Duration = 500;
 
 /** The times for a cluster's heartbeat. */
 export function reconnectPolicyOf(heartbeat: Duration) {
@@ -13,6 +16,6 @@ export function reconnectPolicyOf(heartbeat: Duration) {
     attemptMax: 2.5 * heartbeat,
     /** The shortest and the longest wait before the next attempt. It doubles from one to the other. */
     waitMin: 0.25 * heartbeat,
-    waitMax: 2.5 * heartbeat,
+    waitMax: Math.min(2.5 * heartbeat, WAIT_MAX),
   };
 }

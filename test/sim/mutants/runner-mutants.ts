@@ -171,7 +171,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     edits: [
       reconnectPolicy('attemptMax: 2.5 * heartbeat,', 'attemptMax: 500,'),
       reconnectPolicy('waitMin: 0.25 * heartbeat,', 'waitMin: 50,'),
-      reconnectPolicy('waitMax: 2.5 * heartbeat,', 'waitMax: 500,'),
+      reconnectPolicy('waitMax: Math.min(2.5 * heartbeat, WAIT_MAX),', 'waitMax: 500,'),
     ],
     story: 'a-short-cut-at-fast-times',
     promise: { mustHold: 'r-f is never disturbed' },

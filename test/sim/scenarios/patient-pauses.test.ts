@@ -11,7 +11,7 @@ const STORIES = Number(process.env['KOI_STORIES'] ?? 12);
 const PAUSES = 8;
 const PAUSE_MAX = pauseHeld(PRESETS.patient);
 
-/** As in the manual. Streams may need 2.5 s to open again, and then both leases are renewed in turn. */
+/** As in the manual. Streams may need 2 s to open again, and then both leases are renewed in turn. */
 const GAP_MIN = 5_000;
 
 const SERVICES = ['', 'commits=available status=1s', 'commits=available mysql status=1s'];
