@@ -61,6 +61,8 @@ export class Guest {
   readonly name: string;
   /** The files that it has changed. */
   readonly upper: string;
+  /** System calls that it may use from its next boot on besides the usual ones, as for a container engine. */
+  systemCalls: readonly string[] = [];
   readonly #options: GuestOptions;
   readonly #root: string;
   #machine: ChildProcess | undefined;
@@ -106,6 +108,7 @@ export class Guest {
       '--timezone=off',
       '--console=pipe',
       '--kill-signal=SIGRTMIN+3',
+      ...this.systemCalls.map((call) => `--system-call-filter=${call}`),
       ...shared.map((path) => `--bind=${path}`),
       ...visible.map((path) => `--bind-ro=${path}`),
     ];
