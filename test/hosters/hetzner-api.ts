@@ -15,7 +15,12 @@ interface Route {
 export interface Project {
   readonly tokens: Readonly<Record<string, 'read' | 'write'>>;
   /** Each is in the one network. */
-  readonly servers: readonly { readonly id: number; readonly name: string; readonly ip: string }[];
+  readonly servers: readonly {
+    readonly id: number;
+    readonly name: string;
+    readonly ip: string;
+    readonly publicIp?: string;
+  }[];
   readonly floatingIps: readonly {
     readonly id: number;
     readonly ip: string;
@@ -59,10 +64,11 @@ function begun(change: Partial<Project>): Answer {
 }
 
 function serversOf({ servers }: Project) {
-  return servers.map(({ id, name, ip }) => ({
+  return servers.map(({ id, name, ip, publicIp }) => ({
     id,
     name,
     created,
+    public_net: { ipv4: publicIp === undefined ? null : { ip: publicIp } },
     private_net: [{ network: NETWORK.id, ip }],
   }));
 }

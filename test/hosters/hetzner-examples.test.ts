@@ -103,3 +103,14 @@ test('hetzner-route: check notices that the server is another host', (t) => {
   const { errors } = example('hetzner-route', ROUTED)('b', 'check');
   t.regex(errors, /b has 10\.0\.0\.3, and this host has not/);
 });
+
+test('hetzner-floating-ip: check notices that the server is another host', (t) => {
+  project.change({ servers: project.now.servers.map((one) => ({ ...one, publicIp: one.ip })) });
+  t.like(example('hetzner-floating-ip', FLOATING_IP)('a', 'check'), { code: 0 });
+  const { code, errors } = example('hetzner-floating-ip', FLOATING_IP, { SERVERS: 'a=b' })(
+    'a',
+    'check',
+  );
+  t.is(code, 1);
+  t.regex(errors, /b has 10\.0\.0\.3, and this host has not/);
+});
