@@ -102,6 +102,21 @@ test('a master whose route is not exported says so, and stays', async (t) => {
   site.configure('a');
 });
 
+test('a mistake in changed settings does not cost the master its role', async (t) => {
+  // The standbys pass their check, since they still have the previous settings.
+  const changes = { ...ON_MASTER, KOI_HEALTHY_STANDBYS: 'b' };
+  await untilStatus(/^90 check bgp passed 0$/, changes);
+  for (const settings of [
+    { 'bgp-sessions': 'uplnk4' },
+    { 'bird-socket': site.socketOf('nobody') },
+    { addresses: [...ADDRESSES, '198.51.100.11/32'] },
+  ]) {
+    writeFileSync(`${service.memory}.bgp`, '0\n');
+    t.regex(status(changes, settings), /^90 check bgp failed /);
+  }
+  await untilStatus(/^90 check bgp passed 0$/, changes);
+});
+
 test('a master whose BIRD hangs fails only if a standby has been healthy for a while', async (t) => {
   const changes = { ...ON_MASTER, KOI_HEALTHY_STANDBYS: 'b' };
   site.signalBird('a', 'SIGSTOP');
@@ -111,4 +126,16 @@ test('a master whose BIRD hangs fails only if a standby has been healthy for a w
   t.regex(status(changes), /^1 .* gives up its role, since the check passes on b$/);
   t.regex(status(ON_MASTER), /^90 check bgp failed 0 BIRD is not reachable/);
   t.regex(status(changes), /^90 /, 'the time starts again');
+  // A host that is promoted with this fault hands over as well.
+  for (const action of ['demote', 'promote']) t.is(service.runPromoted(action).code, 0);
+  writeFileSync(`${service.memory}.bgp`, '0\n');
+  t.regex(status(changes), /^1 .* gives up its role/);
+});
+
+test("a BIRD that starts on the master does not take the master's address as its ID", async (t) => {
+  await site.killBird('a');
+  site.network.run('a', 'ip', 'address', 'add', '10.0.0.10/32', 'dev', 'lo');
+  site.startBird('a');
+  await site.until('BIRD answers', () => /Router ID/.test(site.birdc('a', 'show status')));
+  t.regex(site.birdc('a', 'show status'), /Router ID is 192\.0\.2\.1\n/);
 });
