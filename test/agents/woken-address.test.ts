@@ -2,7 +2,7 @@
 // program which prevents this runs exactly while its host is master.
 
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -205,6 +205,17 @@ test('a status keeps one announcer running, and a demotion ends it', async (t) =
   );
   t.is(master.run('demote').code, 0);
   await until('the demotion ends it', () => !isRunning(second), ANSWER_MAX);
+});
+
+test('an announcer that cannot be recorded, as with a full /run, does not stay', async (t) => {
+  const { network } = await openNetwork(t);
+  const master = new Master(t, network.enter('a'), 1);
+  const file = `${master.service.memory}.announcer`;
+  mkdirSync(file);
+  t.regex(master.run('promote').said, /to the neighbours: .* cannot be written/);
+  t.is(master.run('status').code, 90);
+  rmdirSync(file);
+  await until('no process is left', () => network.processesOf('a').length === 0);
 });
 
 test('on lo nobody is asked or informed', async (t) => {
