@@ -21,6 +21,16 @@ test('names, times, choices, addresses and paths stay', async (t) => {
   t.deepEqual([parse(text), hidden], [parse(written), []]);
 });
 
+test('the names of DNS and of BGP sessions stay', async (t) => {
+  const agents = await readAgents({ shipped: shippedAgents() });
+  for (const written of [
+    'agent: dns\nname: db.example.com\nzone: example.com\ntake-over: old.example.com',
+    'agent: dns\naddresses: [a=192.0.2.1, "a=2001:db8::1"]',
+    'agent: virtual-ip\nbgp-sessions: [uplink4, uplink6]',
+  ])
+    t.deepEqual(reportedService(written, agents).hidden, [], written);
+});
+
 test('no other text stays, wherever it is written', async (t) => {
   const agents = await readAgents({ shipped: shippedAgents() });
   for (const written of [

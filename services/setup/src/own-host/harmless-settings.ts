@@ -26,13 +26,15 @@ const HARMLESS_SECTIONS: readonly unknown[] = [
   ...['timing', 'services', 'recovery', 'http', 'tls'],
 ];
 
-/** The agents' settings of the type `text` that name a host, a user, a unit or a program. */
+/** The agents' settings of the type `text` that name a host, a user, a unit, a program or a session. */
 const NAMES: readonly string[] = [
   ...['first-host', 'read-replicas', 'delayed-replicas', 'tls-domain', 'interface'],
   ...['cluster', 'service', 'user', 'program', 'resource-agent', 'unit', 'base-unit'],
+  ...['name', 'zone', 'take-over', 'bgp-sessions'],
 ];
 
 const NAME = /^[\w@./-]+$/;
+const HOST_ADDRESS = /^[\w.-]+=(\d+(\.\d+){3}|[\da-f]*:[\da-f:.]+)$/i;
 const AMOUNT = /^(\d[\d.]* ?(ms|s|m|h|d)? ?)+$/;
 const KEY = /^[a-z][a-zA-Z-]*$/;
 
@@ -80,6 +82,7 @@ function isHarmless(value: string, { name, type, choices }: Setting, index: unkn
       return isPath(value);
     case 'text':
       if (name === 'command') return (index ?? 0) === 0 && NAME.test(value);
+      if (name === 'addresses') return HOST_ADDRESS.test(value);
       return NAMES.includes(name) && NAME.test(value);
   }
 }

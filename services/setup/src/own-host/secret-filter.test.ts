@@ -10,6 +10,7 @@ test('a password from a file is hidden wherever it appears', (t) => {
     ['# the licence\nLICENCE="hush 1"\n', 'hush 1'],
     ['*:5432:*:koi:hush\\:1\n', 'hush:1'],
     ['hu"sh\\1\n', String.raw`hu\"sh\\1`],
+    ['key "koi" {\n\tsecret "aHVzaA==";\n};\n', 'aHVzaA=='],
     ['hush\nhush-longer\n', 'hush-longer'],
   ] as const) {
     t.is(withoutSecrets(`got ${printed} twice`, secretsIn(file)), 'got (hidden) twice', file);
@@ -42,4 +43,9 @@ test('what looks like a secret is hidden without a file', (t) => {
 test('names of files, short values and ordinary lines stay', (t) => {
   const text = 'password-file: /etc/koi/db.password\ntls: { key: tls/host.key }\nepoch 1 is on\n';
   t.is(withoutSecrets(text, secretsIn('DEBUG=1\nMODE=on\n\n')), text);
+});
+
+test('a switch in a file of variables does not spoil the JSON of a report', (t) => {
+  const text = '{"promoted":true,"held":false}';
+  t.is(withoutSecrets(text, secretsIn('AWS_EC2_METADATA_DISABLED=true\nDEBUG=false\n')), text);
 });

@@ -4,6 +4,9 @@ export const HIDDEN = '(hidden)';
 /** A shorter text would hide ordinary words and numbers, too. */
 const SECRET_MIN = 4;
 
+/** The JSON of a report needs these words. */
+const SWITCH = /^(true|false)$/;
+
 const SECRET_WORD = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)|secret|token)`;
 const SECRET_NAME = String.raw`(?:${SECRET_WORD}|[\w.-]*(?:pass|pwd|key|auth))`;
 const VALUE = String.raw`(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s"',\]}\\]+)`;
@@ -25,15 +28,21 @@ const PATTERNS = [
   /(\b(?:password|identified by)\s+)'[^'\n]*'/gi,
 ];
 
-/** The secrets in a file of passwords or variables: each line, and its value after `=` or after libpq's four fields. */
+/**
+ * The secrets in a file of passwords or variables: each line, and its value after `=`, after libpq's four fields, or in
+ * a TSIG key.
+ */
 export function secretsIn(text: string): readonly string[] {
   // A line that starts with # may be a comment, or a password.
   const values = text.split('\n').flatMap((line) => {
     const field = /^(?:[^:]*:){4}(.*)$/.exec(line)?.[1] ?? '';
     const value = /^[\w-]+=["']?(.*?)["']?$/.exec(line)?.[1] ?? '';
-    return [line, field, field.replace(/\\(.)/g, '$1'), value];
+    const key = /\bsecret\s+"?([^";]+)/.exec(line)?.[1] ?? '';
+    return [line, field, field.replace(/\\(.)/g, '$1'), value, key];
   });
-  return values.map((value) => value.trim()).filter((value) => value.length >= SECRET_MIN);
+  return values
+    .map((value) => value.trim())
+    .filter((value) => value.length >= SECRET_MIN && !SWITCH.test(value));
 }
 
 /**
