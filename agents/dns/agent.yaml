@@ -5,8 +5,9 @@ description: |
   there, so the server refuses the late update of a former master. koi changes no name that it does not own.
 
   The master reads the name again and again, and repairs it. Standbys prove that their key may change it. If that fails,
-  or the name server does not answer, the check `dns-name` fails. No host fails, and no promotion or demotion waits for
-  the name server. While no host is master, the name keeps the last master's addresses.
+  or the name server does not answer, a check fails: `dns-name` on the master, `serves-same-clients` on standbys. No host
+  fails, and no promotion or demotion waits for the name server. While no host is master, the name keeps the last
+  master's addresses.
 
   The agent needs `dig` and `nsupdate` (bind9-dnsutils). guides/dns.md has the configuration for BIND and Knot.
 settings:

@@ -31,13 +31,19 @@ sub now {
 
 sub is_wanted { return -s 'settings' }
 
+sub store {
+    my ($line) = @_;
+    my $file;
+    return open($file, '>', 'next') && print($file $line) && close($file) && rename 'next', 'result';
+}
+
 sub write_result {
     my ($result, $text, $pause, $took) = @_;
     my ($before) = words_in('result');
     my $at = now();
-    my $file;
-    if (!(open($file, '>', 'next') && print($file "$result $at ", $at + $pause, " $took $text\n") && close $file
-        && rename 'next', 'result')) {
+    my $line = join(' ', $result, $at, $at + $pause, $took, $text) . "\n";
+    # If /run is full, the old result makes room. Otherwise each status would start a job, and use up the rate limit.
+    if (!store($line) && !(unlink('result') && store($line))) {
         exit 0 if !is_wanted();
         die "cannot store what the provider has answered: $!\n";
     }

@@ -306,11 +306,22 @@ test('a rival, or a program that moves nothing, fails the check', async (t) => {
   t.is(code, 90);
 });
 
+test('with a full /run a check still stores its result, and so is not repeated at once', (t) => {
+  const host = new Host(t);
+  const lines = [
+    'mount -t tmpfs -o nr_blocks=2 none "$PWD" && cd "$PWD"',
+    'echo any >settings && echo failed 0 0 0 >result',
+    'perl "$KOI_AGENT/provider-checker" "$0" && cat result',
+  ];
+  const words = ['unshare', '--mount', 'sh', '-c', lines.join(' && '), ADDRESS];
+  t.regex(host.service.runCommand(words, host.service.environment('status')).said, /^passed /);
+});
+
 test('a call that exceeds its time is killed, and repeated', async (t) => {
   const host = new Host(t, { 'provider-timeout': '500' });
   host.write('before-check', HANG);
   const { code } = await host.untilReport(
-    /^check provider failed .*provider-timeout \(0.5 s\)/m,
+    /^check serves-same-clients failed .*provider-timeout \(0.5 s\)/m,
     {},
   );
   t.is(code, 0);
@@ -326,7 +337,7 @@ test("T5: a standby only checks, and reports the provider's time for a takeover"
   const host = new Host(t, { 'provider-interval': HOUR });
   const timeIn = (health: string) => Number(/^takeover 0 (\d+) /m.exec(health)?.[1]);
   host.write('before', 'sleep 0.3');
-  t.true(timeIn((await host.untilReport(/^check provider passed /m, {})).health) >= 300);
+  t.true(timeIn((await host.untilReport(/^check serves-same-clients passed /m, {})).health) >= 300);
   t.is(timeIn(host.status({ KOI_VALUE: 'b 45000' }).health), 45_050);
   t.true(timeIn(host.status({ KOI_VALUE: 'b 1+45000' }).health) < 45_000);
   t.is(host.calls('check', 'take', 'owner').length, 1);
@@ -344,7 +355,7 @@ test("the program's output is data, and shows no secret", async (t) => {
   host.change({ 'environment-file': host.path('secrets') });
   const lines = String.raw`$(touch run) %s in %s\ncheck forged passed 0\033`;
   host.write('before', `seq 99999 >&2; printf '${lines}' "$API_TOKEN" "$ZONE" >&2; exit 1`);
-  const { health } = await host.untilReport(/^check provider failed .*has failed/m, {});
+  const { health } = await host.untilReport(/^check serves-same-clients failed .*has failed/m, {});
   t.regex(health, /99999 \$\(touch run\) \[API_TOKEN\] in north check forged passed 0\?$/m);
   t.true(health.length < 1_000);
   host.write('secrets', 'ZONE=north\ns3cret');

@@ -75,6 +75,11 @@ test('the name follows a switchover, with the same owner', async (t) => {
   t.regex(`${owner}`, new RegExp(`^${cluster.name}-[0-9a-f]{12}$`));
   t.true(Number(takeover?.seconds) >= 7, 'the TTL is part of the takeover');
   const [target = ''] = cluster.others(master);
+  await cluster.until('all checks pass', ({ runners }) =>
+    runners.every(({ services }) =>
+      services.every(({ checks }) => checks.every(({ text }) => !text)),
+    ),
+  );
   await cluster.admin.of(target).promoteRunner({ runner: target });
   t.is(await untilMovedFrom(master), target);
   t.is(server.ask(MARKER, 'TXT'), `"owner=${owner} epoch=${epoch + 1n}"`);
@@ -105,6 +110,17 @@ test('without the name server the master still moves, and the name follows later
   const { master } = await settle();
   await server.stop();
   await cluster.until('the check fails', ({ blocked }) => /does not answer/.test(`${blocked}`));
+  const [target = ''] = cluster.others(master);
+  await cluster.until('it fails on a standby', ({ runners }) =>
+    runners
+      .filter(({ name }) => name === target)
+      .flatMap(({ services }) => services.flatMap(({ checks }) => checks))
+      .some(({ text }) => /does not answer/.test(text)),
+  );
+  // Clients would stay with the former master.
+  await t.throwsAsync(cluster.admin.of(master).promoteRunner({ runner: target }), {
+    message: /does not answer/,
+  });
   await cluster.host(master).stop('runner');
   const view = await cluster.untilSettled();
   t.not(view.master, master);

@@ -67,8 +67,11 @@ export class DnsHost {
 
   /** The exit code, the result and the text of the check, once a round has ended. */
   async verdict(): Promise<string> {
-    const reports = await untilText(() => this.status(), /dns-name \w+ \d+ (?!has not been tried)/);
-    return reports.replace(/check dns-name (\w+) \d+(.*)\n[\s\S]*/, '$1$2').trim();
+    const reports = await untilText(
+      () => this.status(),
+      /check \S+ \w+ \d+ (?!has not been tried)/,
+    );
+    return reports.replace(/check \S+ (\w+) \d+(.*)\n[\s\S]*/, '$1$2').trim();
   }
 
   /** The same after another round, without the wait for its time. */

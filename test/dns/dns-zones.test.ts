@@ -174,7 +174,7 @@ test('statuses between two rounds ask nothing, and report the TTL as part of a t
   const { server, b } = await open(t, 'knot');
   t.is(await b.verdict(), '0 passed');
   await server.stop();
-  t.regex(b.status(), /^0 check dns-name passed \d+ \ntakeover 0 5000 clients may keep/);
+  t.regex(b.status(), /^0 check serves-same-clients passed \d+ \ntakeover 0 5000 clients may keep/);
   t.is(await b.verdict(), '0 passed');
   t.regex(await b.nextVerdict(), /^0 failed the name server .* does not answer/);
 });

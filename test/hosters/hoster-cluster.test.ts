@@ -93,12 +93,20 @@ test('the time of a slow API becomes a part of the time that READY names', async
   t.deepEqual(blocked, []);
 });
 
-test('while the API is down koi is not READY, and still changes the master', async (t) => {
+test('while the API is down koi is not READY, and a switchover needs force', async (t) => {
   const { master } = await untilReady();
   project.change({ isDown: true });
   await cluster.until('the cause', ({ blocked }) => /hetzner.*unavailable/.test(blocked.join()));
   const [target = ''] = cluster.others(master);
-  await cluster.admin.of(target).promoteRunner({ runner: target });
+  await cluster.until('it fails on the standby', ({ runners }) =>
+    runners
+      .filter(({ name }) => name === target)
+      .flatMap(({ services }) => services.flatMap(({ checks }) => checks))
+      .some(({ text }) => /unavailable/.test(text)),
+  );
+  const admin = cluster.admin.of(target);
+  await t.throwsAsync(admin.promoteRunner({ runner: target }), { message: /unavailable/ });
+  await admin.promoteRunner({ runner: target, force: true });
   await cluster.untilSettled(target);
   t.is(owner(), master);
   project.change({ isDown: false });
