@@ -84,7 +84,10 @@ export async function playFault(
   return next.at - Math.max(at, last?.at ?? at);
 }
 
-export function resultsOf({ what, bounds }: Fault, gaps: readonly Duration[]): readonly Result[] {
+export function resultsOf(
+  { what, bounds }: Pick<Fault, 'what' | 'bounds'>,
+  gaps: readonly Duration[],
+): readonly Result[] {
   const remark = `${gaps.length} rounds`;
   return [
     { what: `${what}, no row is confirmed, median`, value: median(gaps), bound: bounds[0], remark },

@@ -1,6 +1,7 @@
 // Causes faults in a PostgreSQL cluster under any manager, and observes them at the application and at the servers.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { pauseHost } from '../../cluster/host-pause.ts';
 import { TestNetwork } from '../../cluster/test-network.ts';
 import { type Fault, playFault, type Scene } from '../database-faults.ts';
 import {
@@ -114,9 +115,7 @@ export class Trial {
   /** Causes a fault, `delay` after the cluster and its clients are ready. */
   async play(fault: Fault, delay: Duration, note: (text: string) => void): Promise<Outage> {
     const scene = await this.untilCalm();
-    this.#round += 1;
-    const application = new Application(this.#network, scene.primary, `r${this.#round}`);
-    this.#applications.push(application);
+    const application = this.#startApplication(scene.primary);
     let load: Load | undefined;
     try {
       await sleep(delay);
@@ -129,6 +128,25 @@ export class Trial {
       return outage;
     } finally {
       load?.end();
+      application.end();
+    }
+  }
+
+  /** Pauses the primary's host. The application is also watched after the host has woken. */
+  async pause(length: Duration): Promise<Outage> {
+    const { confirmed, primary } = await this.untilCalm();
+    const application = this.#startApplication(primary);
+    try {
+      const before = await untilConfirmed(application.confirmed, performance.now(), patience);
+      const at = performance.now();
+      const paused = pauseHost(this.#network, primary);
+      await sleep(length);
+      paused.wake();
+      await sleep(watchedFor);
+      await untilConfirmed(application.confirmed, performance.now(), patience);
+      const next = await untilConfirmed(confirmed, at, patience, ({ host }) => host !== primary);
+      return { application: longestPause(application.confirmed, before.at), servers: next.at - at };
+    } finally {
       application.end();
     }
   }
@@ -201,6 +219,13 @@ export class Trial {
       primary,
       standby,
     };
+  }
+
+  #startApplication(primary: string): Application {
+    this.#round += 1;
+    const application = new Application(this.#network, primary, `r${this.#round}`);
+    this.#applications.push(application);
+    return application;
   }
 
   async #writingHost(): Promise<string> {

@@ -11,6 +11,9 @@ import { ReusedTrial } from './reused-trial.ts';
 /** koi's bound for an application with a list of hosts. */
 const APPLICATION_MAX: Duration = 10_000;
 
+/** The longest pause that Azure documents for its maintenance. */
+const PAUSE: Duration = 30_000;
+
 /** A fault, and whether the database has 1 GB and is busy meanwhile. */
 export interface Play {
   readonly fault: Fault;
@@ -67,6 +70,20 @@ async function cutOffCase(trial: Trial, rounds: number, note: (text: string) => 
   return [{ what, value: worst(both), bound: 0, remark }];
 }
 
+async function pausedCase(trial: Trial, rounds: number) {
+  const outages: Outage[] = [];
+  for (let round = 0; round < rounds; round += 1) outages.push(await trial.pause(PAUSE));
+  const at = (place: keyof Outage) =>
+    resultsOf(
+      {
+        what: `the primary's host pauses for ${PAUSE / 1_000} s, at the ${place}`,
+        bounds: [APPLICATION_MAX, APPLICATION_MAX],
+      },
+      outages.map((outage) => outage[place]),
+    );
+  return [...at('application'), ...at('servers')];
+}
+
 /** One measurement for each fault. Only koi with its default times has bounds. */
 export function postgresFigures(manager: PostgresManager): readonly Figure[] {
   const shared = new ReusedTrial(manager);
@@ -95,5 +112,6 @@ export function postgresFigures(manager: PostgresManager): readonly Figure[] {
       figure(play.fault.name, faultCase(play, manager)),
     );
   // The shared database stays filled, so the idle cases come first.
-  return [...faults(false), figure('cut-off', cutOffCase), ...faults(true)];
+  const paused = manager === koiPostgres ? [figure('paused', pausedCase)] : [];
+  return [...faults(false), figure('cut-off', cutOffCase), ...paused, ...faults(true)];
 }
