@@ -192,7 +192,8 @@ export const PARTS: readonly Part[] = [
       'test/mysql-family/mysql-{logs,pause,replica,upgrade}.test.ts',
       'test/postgresql/resident-upgrade.test.ts',
     ],
-    tests: "PgBouncer, floods of the leader, MySQL's pauses and read replicas, and further upgrades of koi",
+    tests:
+      "PgBouncer, floods of the leader, MySQL's pauses and read replicas, and further upgrades of koi",
     needs: 'root, PostgreSQL, PgBouncer, MySQL and the git history',
   },
   {
