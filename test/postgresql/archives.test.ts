@@ -60,6 +60,29 @@ test('a new primary takes no timeline that another server has put into the archi
   t.is(trial.rows('c'), '1');
 });
 
+test('I11: a woken promotion takes no timeline above that of its successor', async (t) => {
+  const { trial, archive } = await archivingTrial(t);
+  const { value } = trial;
+  trial.kill('a');
+  // b was elected for this epoch, and has been paused since.
+  const epoch = trial.epoch + 1;
+  trial.epoch = epoch;
+  trial.mustPromote('c');
+  const histories = ['00000002.history', '00000003.history'];
+  const areArchived = () => histories.every((name) => existsSync(join(archive, name)));
+  await trial.until('c archives its timeline', areArchived, ['c']);
+  Object.assign(trial, { master: 'b', epoch, value });
+  const resumed = () => {
+    const { code, said } = trial.run('b', 'promote');
+    return `${code} ${said}`;
+  };
+  t.regex(resumed(), /^94 .*a later epoch has passed over timeline 2/s);
+  // A standby that fetches from c gets these files first, and a segment of the new timeline only after its replay.
+  for (const name of histories)
+    asPostgres('mv', join(archive, name), trial.fileOf('b', 'data/pg_wal'));
+  t.regex(resumed(), /^94 .*a later epoch has passed over timeline 2/s);
+});
+
 test('a primary that is replaced before the archive is back names the gap, and archives its own WAL', async (t) => {
   const { trial, archive, away } = await archivingTrial(t);
   trial.files.write(away, '');

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
-import { namesIn } from '../../io/owned-files.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, now, pause, unlessAborted } from '../../io/waiting.ts';
 import { type Configuration, fileValue, runningValue } from '../core/configuration-facts.ts';
@@ -184,14 +184,14 @@ export async function archiveSettingsOf(
   return { archives: mode !== 'off', restoreCommand };
 }
 
-/** The timelines after this one that are in the archive. PostgreSQL would not take them either. */
+/** The archive's history files of the timelines after this one. PostgreSQL would not take these numbers either. */
 export async function archivedTimelines(
   instance: Instance,
   command: string,
   after: number,
   { signal }: Task,
-): Promise<ReadonlySet<number>> {
-  const found = new Set<number>();
+): Promise<ReadonlyMap<number, string>> {
+  const found = new Map<number, string>();
   const deadline = now() + timelineSearchMax;
   const target = 'pg_wal/koi.fetched';
   for (let timeline = after + 1; command && now() < deadline; timeline += 1) {
@@ -201,10 +201,10 @@ export async function archivedTimelines(
       limit: deadline - now(),
       signal,
     });
-    const isThere = succeeded && existsSync(instance.inData(target));
+    const history = succeeded ? textOf(instance.inData(target)) : undefined;
     await rm(instance.inData(target), { force: true });
-    if (!isThere) break;
-    found.add(timeline);
+    if (history === undefined) break;
+    found.set(timeline, history);
   }
   return found;
 }

@@ -7,7 +7,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { Declined, type Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
-import { signalQuietly } from '../../io/server-processes.ts';
+import { signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { refusesStandbys } from '../core/access-rules.ts';
 import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
@@ -26,6 +26,8 @@ import { stopServer } from './stop-server.ts';
 /** The standbys come first after a promotion, because clients wait for them. */
 const checkpointAfter: Duration = 1_000;
 const checkpointMax: Duration = 600_000;
+
+const receiverEndMax: Duration = 1_000;
 
 /** The note about the promotion of the present main process. */
 function promotionOf(instance: Instance): Flags['promotion'] {
@@ -84,6 +86,14 @@ async function lowerSettings(
   await becomesTrue(hasStarted, { limit: invocation.timeLimit / 6, signal: task.signal });
 }
 
+/** The server ends it only when its replay reads the configuration. Until then it may fetch history files. */
+async function endReceiver({ postmaster, data }: Instance, { signal }: Task): Promise<void> {
+  const receiver = postmaster && partOf(postmaster.id, 'walreceiver');
+  if (receiver === undefined) return;
+  signalQuietly(receiver.id, 'SIGTERM');
+  await becomesTrue(() => !worksIn(receiver.id, data), { limit: receiverEndMax, signal, every: 2 });
+}
+
 /** PostgreSQL takes the first timeline without a history file. So such files take the numbers that koi skips. */
 async function skipTimelines(
   instance: Instance,
@@ -94,7 +104,17 @@ async function skipTimelines(
 ): Promise<void> {
   const { archives, restoreCommand } = await archiveSettingsOf(instance, details?.configuration);
   const archived = await archivedTimelines(instance, archives ? restoreCommand : '', from, task);
-  const timeline = freeTimeline(wanted, archived);
+  const timeline = freeTimeline(wanted, new Set(archived.keys()));
+  await endReceiver(instance, task);
+  // I11: the host may have stood still while its successor was promoted. A timeline above that one counts as more data.
+  const isPassedOver =
+    archived.get(wanted) === SKIPPED_HISTORY ||
+    existsSync(instance.inData('pg_wal', historyName(timeline)));
+  // A promotion that continues after a crash has the history file of its own timeline.
+  if (isPassedOver && wanted > from)
+    throw new Declined(
+      `a later epoch has passed over timeline ${wanted}: the next epoch gets a new one`,
+    );
   if (timeline !== wanted)
     task.say(
       `the archive has a timeline ${wanted} of another server, so this one takes ${timeline}`,
@@ -157,6 +177,7 @@ async function prepare(
     await writeFile(instance.inData('standby.signal'), '');
   } catch (error) {
     task.signal.throwIfAborted();
+    if (error instanceof Declined) throw error;
     throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
   }
   await keepBooks(instance, task);
