@@ -1,5 +1,5 @@
 // Mutants that only a pause of a whole host reveals: leases and their grace hide them otherwise (I11).
-import { agent, common, editorOf, type Mutant } from './mutant.ts';
+import { common, editorOf, type Mutant } from './mutant.ts';
 
 const assignments = editorOf('services/elector/src/core/mastership/assignments.ts');
 
@@ -21,9 +21,7 @@ export const PAUSE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a server follows its source until it is promoted',
     rule: 'D4',
-    edits: [
-      agent('postgresql/core/handover-rules.ts')('situation.source && once(', 'undefined && once('),
-    ],
+    edits: [common('rules/promote-rules.ts')('situation.source && once(', 'undefined && once(')],
     story: 'a-promotion-is-halted',
     promise,
   },

@@ -185,6 +185,19 @@ const PROMOTION: readonly Row[] = [
     { outcomes: [{}] },
   ],
   ['stores the identity alone', primary(), PROMOTE, ends('ok', { keep: '42' })],
+  [
+    'leaves its source first (D4)',
+    standby({ hasReplayedAll: true }),
+    PROMOTE,
+    step({ kind: 'follow', source: undefined }),
+  ],
+  [
+    'declines if its source has sent it a later epoch meanwhile (I11)',
+    changing(undefined, 'standby', 10),
+    PROMOTE,
+    ends('declined'),
+    { atFirst: standby({ hasReplayedAll: true }), outcomes: [{}] },
+  ],
   ['ends blocking queries first', UNEXECUTED, PROMOTE, step({ kind: 'unblock-replay' })],
   [
     'continues with the history that it has begun',

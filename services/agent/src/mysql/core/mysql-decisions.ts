@@ -8,6 +8,7 @@ import { FOLLOW_RULES } from '../../core/synchronous/rules/follow-rules.ts';
 import { PRIMARY_RULES } from '../../core/synchronous/rules/primary-rules.ts';
 import {
   ELIGIBILITY_RULES,
+  LEAVE_THE_SOURCE,
   NO_ANSWER,
   PREPARING_RULES,
   PROMOTE,
@@ -91,7 +92,13 @@ const TABLES: Tables<Situation, MysqlStep> = {
   promote: [
     ...PROMOTING_RULES,
     ...ELIGIBILITY_RULES,
-    ...ofStandby(SAME_DATABASE, UNBLOCK_BEFORE_THE_PROMOTION, ...PREPARING_RULES, PROMOTE),
+    ...ofStandby(
+      SAME_DATABASE,
+      UNBLOCK_BEFORE_THE_PROMOTION,
+      ...PREPARING_RULES,
+      LEAVE_THE_SOURCE,
+      PROMOTE,
+    ),
     NO_ANSWER,
   ],
   'before-demote': BEFORE_DEMOTE_RULES,

@@ -18,16 +18,6 @@ export const LET_THE_NEXT_PRIMARY_GO_FIRST: PostgresRule = {
   },
 };
 
-/**
- * D4. The host may be paused from here on, and its source may become the next primary meanwhile. The server would
- * follow that one into its timeline, and the promotion would then begin a later one, which counts as more data.
- */
-export const LEAVE_THE_SOURCE: PostgresRule<PostgresStandby> = {
-  name: 'leave-the-source',
-  about: 'A standby that has all commits stops following its source.',
-  move: (situation) => situation.source && once(situation, { kind: 'follow', source: undefined }),
-};
-
 /** Nothing comes after that record in its timeline, and koi promotes only a host that has it. */
 export const FOLLOW_AFTER_A_SHUTDOWN: PostgresRule<PostgresStandby> = {
   name: 'follow-after-a-shutdown-in-order',

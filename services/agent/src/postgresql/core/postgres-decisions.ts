@@ -12,6 +12,7 @@ import { PRIMARY_RULES } from '../../core/synchronous/rules/primary-rules.ts';
 import {
   CONTINUE_THE_PROMOTION,
   ELIGIBILITY_RULES,
+  LEAVE_THE_SOURCE,
   NO_ANSWER,
   PREPARING_RULES,
   PROMOTE,
@@ -34,11 +35,7 @@ import {
 } from '../../core/synchronous/rules/status-rules.ts';
 import { DEMOTE_RULES, FAILED_RULES, STOP_RULES } from '../../core/synchronous/rules/stop-rules.ts';
 import { BEFORE_DEMOTE_RULES } from '../../core/synchronous/rules/switchover-rules.ts';
-import {
-  FOLLOW_AFTER_A_SHUTDOWN,
-  LEAVE_THE_SOURCE,
-  LET_THE_NEXT_PRIMARY_GO_FIRST,
-} from './handover-rules.ts';
+import { FOLLOW_AFTER_A_SHUTDOWN, LET_THE_NEXT_PRIMARY_GO_FIRST } from './handover-rules.ts';
 import { HELD_AT_PROMOTE, HELD_AT_START, HELD_AT_STATUS } from './hold-rules.ts';
 import type {
   PostgresRule,

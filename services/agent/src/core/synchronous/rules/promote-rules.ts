@@ -120,6 +120,16 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
   },
 ];
 
+/**
+ * D4. The host may be paused from here on, and its source may become the next primary meanwhile. The server would
+ * follow that one into its history, and after the promotion its position would not show which commits it has.
+ */
+export const LEAVE_THE_SOURCE: CommonRule<Standby> = {
+  name: 'leave-the-source',
+  about: 'A standby that has all commits stops following its source.',
+  move: (situation) => situation.source && once(situation, { kind: 'follow', source: undefined }),
+};
+
 /** Without the mark, this would look like a promotion by hand, and koi would remove the commits that follow it. */
 export const PROMOTE: CommonRule<Standby> = {
   name: 'promote',
