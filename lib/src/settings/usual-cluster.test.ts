@@ -31,6 +31,11 @@ const HOSTS: readonly (readonly [string, readonly string[], string])[] = [
   ['that has only the old data left', [data('15/main'), ...whole(17)], '15/main'],
   ["that has only koi's old mark left", [data('15/main.koi'), ...whole(17)], '15/main'],
   ['in the middle of a major upgrade', [...whole(17), ...whole(18)], '17/main'],
+  [
+    'with marks of both',
+    [...whole(15), data('15/main.koi'), ...whole(17), data('17/main.koi')],
+    '15/main',
+  ],
   ['with a cluster that is too old for koi', [...whole(13), ...whole(17)], '17/main'],
   ['that gets older programs later', [programs(15), ...whole(17)], '17/main'],
   ['with an older cluster of another name', [configuration('15/shop'), ...whole(17)], '17/main'],
@@ -43,6 +48,14 @@ for (const [title, paths, cluster] of HOSTS) {
     t.is(await usualCluster(hostWith(t, paths)), cluster);
   });
 }
+
+test('an older cluster that is created later does not replace the one that koi runs', async (t) => {
+  const root = hostWith(t, [...whole(17), data('17/main.koi'), ...whole(16)]);
+  await t.throwsAsync(usualCluster(root), {
+    instanceOf: ConfigError,
+    message: /koi has run 17\/main on this host, but 16\/main is older: name one/,
+  });
+});
 
 test('a place that cannot be read leads to no newer cluster', async (t) => {
   const root = hostWith(t, whole(17));

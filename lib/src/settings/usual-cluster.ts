@@ -10,6 +10,7 @@ const OLDEST_VERSION = 15;
 /** It changes when a host gets a further version. */
 export const CONFIGURATIONS = '/etc/postgresql';
 const PROGRAMS = '/usr/lib/postgresql';
+const DATA = '/var/lib/postgresql';
 
 /** With one of these, the file decides: its server may have none of Debian's places. */
 const OWN_PLACES = ['cluster', 'programs', 'data', 'configuration'];
@@ -36,7 +37,8 @@ function versionOf(key: string): number {
 
 /**
  * The oldest cluster `main` of which this host has the configuration, the data or koi's mark. Without any, it is that
- * of the oldest server that is installed.
+ * of the oldest server that is installed. Throws if koi has marked only a newer one: somebody may have created the
+ * older one since, or the newer one may belong to another service.
  */
 export async function usualCluster(root = '/'): Promise<string> {
   const oldest = `${OLDEST_VERSION}/main`;
@@ -45,14 +47,26 @@ export async function usualCluster(root = '/'): Promise<string> {
   );
   const keys = mainsByAge([oldest, ...names.flat().map((name) => `${name}/main`)]);
   const has = (path: string) => access(join(root, path)).then(() => true, ifAbsent(path, false));
-  for (const key of keys) {
-    const data = `/var/lib/postgresql/${key}`;
-    // The configuration comes first: the disk with the data may hang.
-    for (const trace of [join(CONFIGURATIONS, key), data, `${data}.koi`])
-      if (await has(trace)) return key;
-  }
-  for (const key of keys) if (await has(`${PROGRAMS}/${versionOf(key)}/bin/postgres`)) return key;
-  return oldest;
+  // The configuration comes first: the disk with the data may hang.
+  const traces = (key: string) => [join(CONFIGURATIONS, key), join(DATA, key), markOf(key)];
+  const firstWith = async (among: readonly string[], paths: (key: string) => readonly string[]) => {
+    for (const key of among) for (const path of paths(key)) if (await has(path)) return key;
+    return undefined;
+  };
+  const found = await firstWith(keys, traces);
+  if (found === undefined)
+    return (
+      (await firstWith(keys, (key) => [`${PROGRAMS}/${versionOf(key)}/bin/postgres`])) ?? oldest
+    );
+  const marked = await firstWith(keys.slice(keys.indexOf(found) + 1), (key) => [markOf(key)]);
+  if (marked === undefined || (await has(markOf(found)))) return found;
+  const cause = `koi has run ${marked} on this host, but ${found} is older`;
+  const remedy = `name one in the service, as in cluster: ${marked}`;
+  throw new ConfigError([problemWith(markOf(marked), `${cause}: ${remedy}`)]);
+}
+
+function markOf(key: string): string {
+  return `${DATA}/${key}.koi`;
 }
 
 /** What cannot be seen may be there. */
