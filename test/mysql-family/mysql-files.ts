@@ -70,7 +70,9 @@ export class MysqlFiles {
   install(host: string): void {
     const template = join(tmpdir(), `koi-${this.kind.agent}-template-${process.pid}`);
     if (!existsSync(template)) {
-      run(...this.kind.initialize, '--user=mysql', `--datadir=${template}`);
+      // In /tmp, the installation of another test would delete its temporary tables.
+      const places = [`--datadir=${template}`, `--tmpdir=${join(this.folder, host)}`];
+      run(...this.kind.initialize, '--user=mysql', ...places);
       // Each MySQL server needs an identity of its own.
       rmSync(join(template, 'auto.cnf'), { force: true });
       process.once('exit', () => rmSync(template, { recursive: true, force: true }));
