@@ -60,7 +60,8 @@ async function typeInit(
   return lines.join('\n');
 }
 
-const QUESTION = /^b, c are virtual machines.*\n.*takes 11\.3 s instead of 2\.7 s\n.*yes or no/m;
+const QUESTION =
+  /^b, c are virtual machines.*\n.*takes 11\.3 s instead of 2\.7 s\n.*Redis.*\n.*yes or no/m;
 const ADVICE = /^note: b, c are virtual machines.*`koi-setup set-times patient`/m;
 
 for (const [title, virtual, answer, options, preset, says] of [

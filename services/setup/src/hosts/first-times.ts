@@ -20,6 +20,8 @@ const OFFER =
   `the preset patient holds pauses of up to ${pauseHeld(PRESETS.patient) / 1_000} s, and a failover ` +
   `then takes ${failoverTime(PRESETS.patient)} instead of ${failoverTime(PRESETS.default)}`;
 
+const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.patient.masterLease / 1_000} s of writes`;
+
 export async function chooseTimes(
   executor: Executor,
   session: CommandRun,
@@ -40,7 +42,8 @@ export async function chooseTimes(
   const { ask } = session.terminal;
   if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
     return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times patient\` changes to it` };
-  const answer = (await ask(`${risk}\n${OFFER}\nUse the preset patient? Type yes or no:`)).trim();
+  const question = [risk, OFFER, PRICE, 'Use the preset patient? Type yes or no:'].join('\n');
+  const answer = (await ask(question)).trim();
   if (/^y(es)?$/i.test(answer)) return { preset: 'patient' };
   if (/^no?$/i.test(answer)) return {};
   // Ctrl-C is an empty answer.
