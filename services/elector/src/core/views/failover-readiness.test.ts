@@ -91,6 +91,17 @@ const BLOCKED: readonly {
     says: /: s: it cannot promote the new service database yet$/,
   },
   {
+    title: 'the master has booted, and its lease is not over yet',
+    charter: { masterSession: 'before-the-boot' },
+    runners: { r: {}, s: {} },
+    says: /^the master r has restarted without its lease$/,
+  },
+  {
+    title: 'the master has not come back with the other hosts',
+    runners: { s: {} },
+    says: /^the master r has not reported yet$/,
+  },
+  {
     title: 'nobody else',
     charter: { runners: ['r'] },
     runners: { r: HOLDING },

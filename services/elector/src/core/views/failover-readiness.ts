@@ -12,6 +12,7 @@ import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
+import { mayHold } from '../mastership/assignments.ts';
 import { listenerFailureOf } from './load-balancers.ts';
 import {
   failedCheckOn,
@@ -64,7 +65,8 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
   ];
 }
 
-function masterFindings(charter: Charter, { mastership, now }: ViewSource): readonly Finding[] {
+function masterFindings(charter: Charter, source: ViewSource): readonly Finding[] {
+  const { mastership, now } = source;
   const { master } = charter;
   if (charter.manual) {
     const elect = commandFor(charter, 'elect');
@@ -80,12 +82,27 @@ function masterFindings(charter: Charter, { mastership, now }: ViewSource): read
     const text = `${master} has not confirmed the end of maintenance: it is not counted out`;
     found.push({ text, short: unplanned(`${master} has not confirmed the end of maintenance`) });
   }
+  found.push(...absenceFindings(charter, source));
   const obstacle = mastership?.selection.successionObstacle(now);
   if (obstacle !== undefined && obstacle.rule !== waiting?.rule) {
     const [clause = ''] = obstacle.text.split(/[:;] /);
     found.push({ text: obstacle.text, short: unplanned(clause) });
   }
   return found;
+}
+
+/**
+ * The charter names a master until its lease is over, also if its host has lost power. A koi-runner that has only
+ * restarted stays in the roster, and continues its epoch.
+ */
+function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Finding[] {
+  const { master } = charter;
+  if (master === undefined) return [];
+  const entry = roster.get(master);
+  if (entry !== undefined && (entry.report === undefined || mayHold(entry, charter))) return [];
+  const cause = entry === undefined ? 'has not reported yet' : 'has restarted without its lease';
+  const text = `the master ${master} ${cause}`;
+  return [{ text, short: unplanned(text) }];
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */
