@@ -99,8 +99,7 @@ export class InputRouter {
     const wasInMaintenance = this.#parts.maintenance;
     const sentAt = reporting.sentAt(assignment.number);
     // This comes first: if the assignment also starts maintenance, the lease would not end any more.
-    if (ownLease.isOvertakenBy(assignment, now))
-      this.#parts.lostLease.cutOff(ownLease.record.epoch, now);
+    if (ownLease.isOvertakenBy(assignment, now)) this.#parts.lostLease.onOvertaken(now);
     if (!ownLease.accept(assignment, sentAt, now)) return;
     reporting.answered(assignment.number, elector, now);
     this.#parts.proxies = assignment.proxies;

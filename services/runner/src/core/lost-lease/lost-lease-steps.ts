@@ -136,7 +136,14 @@ export class LostLeaseSteps {
     return report;
   }
 
-  /** Ends the lease because a later epoch has begun, or by the deadman's clock, whose steps are coarser. */
+  /** Ends the lease because another host is master of a later epoch. */
+  onOvertaken(now: Instant): void {
+    if (!this.#ownLease.cutOff(now)) return;
+    this.#margins.overtaken(this.#ownLease.record.epoch);
+    this.#begin(now);
+  }
+
+  /** Ends the lease by the deadman's clock, whose steps are coarser. */
   cutOff(epoch: number, now: Instant): void {
     if (epoch === this.#ownLease.record.epoch && this.#ownLease.cutOff(now)) this.#begin(now);
   }

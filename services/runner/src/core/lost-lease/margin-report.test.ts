@@ -38,6 +38,17 @@ test('M4: the margin is reported although the epoch is released as soon as the s
   t.is(trial.report?.released, 1);
 });
 
+test('M4: a master that hears of its successor while its lease seems to run claims no margin', (t) => {
+  const trial = Trial.master(definition('web'));
+  trial.assign({ target: 'standby', master: 'successor', release: 1, lease: undefined });
+  trial.finish();
+  const { lostLease, text = '' } =
+    trial.report?.failures.find(({ action }) => action === 'lease') ?? {};
+  t.regex(text, /^epoch 1: down \d+ ms after it heard of its successor, which may have been/);
+  t.like(lostLease, { epoch: 1, margin: undefined, late: true });
+  t.like(lostLeaseIn(text), { epoch: 1, margin: undefined });
+});
+
 for (const [down, margin, late] of [
   [310, 690, false],
   [1_040, 40, true],

@@ -1,5 +1,5 @@
 // M4: measures how much time was left when all services were down after a lost lease.
-import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
+import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
 import { type FailureReport, LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { Supervision } from '../service/supervision.ts';
@@ -13,6 +13,12 @@ export class Margins {
   /** The last epoch whose lease ended with services promoted. */
   #lostEpoch = 0;
   #reportedEpoch = 0;
+  /** The last epoch whose lease still ran by this host's clock when another host was master. */
+  #overtakenEpoch = 0;
+
+  overtaken(epoch: number): void {
+    this.#overtakenEpoch = epoch;
+  }
 
   deadmanFinished(at: Instant): void {
     this.#downAt = at;
@@ -32,20 +38,33 @@ export class Margins {
     this.#downAt = NEVER;
     if (this.#lostEpoch !== epoch || this.#reportedEpoch === epoch) return undefined;
     this.#reportedEpoch = epoch;
-    const late = down > demoteGrace;
-    const margin = Math.abs(demoteGrace - down);
-    // Electors of earlier releases read the epoch and the margin from this wording.
-    const took = `down ${describeDuration(down)} after the lease ended`;
-    const side = late ? 'after somebody else could be' : 'before anybody else could be';
-    const left = `${describeDuration(margin)} ${side} promoted`;
-    const summary = `${took}, ${left}${describeUnseen(services.unseen)}`;
+    const { margin, late, clause } =
+      epoch === this.#overtakenEpoch ? withoutMargin(down) : withMargin(down, demoteGrace);
+    const summary = `${clause}${describeUnseen(services.unseen)}`;
     return {
       service: '',
       action: LOST_LEASE_ACTION,
       text: `epoch ${epoch}: ${summary}`,
-      lostLease: { epoch, margin: Math.round(margin), late, summary },
+      lostLease: { epoch, margin, late, summary },
     };
   }
+}
+
+function withMargin(down: Duration, demoteGrace: Duration) {
+  const late = down > demoteGrace;
+  const margin = Math.abs(demoteGrace - down);
+  // Electors of earlier releases read the epoch and the margin from this wording.
+  const took = `down ${describeDuration(down)} after the lease ended`;
+  const side = late ? 'after somebody else could be' : 'before anybody else could be';
+  const clause = `${took}, ${describeDuration(margin)} ${side} promoted`;
+  return { margin: Math.round(margin), late, clause };
+}
+
+/** A clock that has stood still cannot tell how late it is. Earlier electors find no margin in this wording. */
+function withoutMargin(down: Duration) {
+  const took = `down ${describeDuration(down)} after it heard of its successor`;
+  const clause = `${took}, which may have been promoted long before`;
+  return { margin: undefined, late: true, clause };
 }
 
 /**
