@@ -12,7 +12,7 @@ import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settin
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { checkDns } from './check-dns.ts';
 import { checkNamedFiles } from './check-named-files.ts';
-import { checkInterface, checkVirtualAddresses } from './check-virtual-ip.ts';
+import { checkInterface, checkProviderTimes, checkVirtualAddresses } from './check-virtual-ip.ts';
 
 /** What the settings of services are compared with. */
 interface Surroundings {
@@ -87,6 +87,7 @@ async function mistakesIn(
       ...hosts.errors,
       ...(await checkInterface(file, settings, warn)),
       ...(await checkVirtualAddresses(file, settings, config.electors)),
+      ...(await checkProviderTimes(file, settings)),
       ...(await checkDns(file, settings, config.name)),
       ...(await checkNamedFiles(file, settings, warn)),
     ];

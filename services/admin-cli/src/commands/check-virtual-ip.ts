@@ -8,6 +8,9 @@ import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
 import type { ServiceSettings } from '@koi/lib/settings/service-file';
+import { variableOf } from '@koi/lib/settings/setting';
+
+const PROVIDER_TIME_MIN = 1_000;
 
 /**
  * Finds virtual addresses that koi.yaml lists as those of a host. koi would remove such an address when the service is
@@ -55,4 +58,13 @@ export async function checkInterface(
   const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
   const text = `this host has no interface ${written}, only ${names.join(', ')}: correct the name`;
   return [source.atValue(['interface'], text)];
+}
+
+/** Shorter times would use up the rate limit of the hoster's API, or end each call before its answer. */
+export async function checkProviderTimes(file: string, settings: ServiceSettings) {
+  if (agentNameOf(settings) !== 'virtual-ip') return [];
+  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  return ['provider-interval', 'provider-timeout']
+    .filter((name) => Number(settings.variables[variableOf({ name })]) < PROVIDER_TIME_MIN)
+    .map((name) => source.atValue([name], 'must be at least 1s'));
 }
