@@ -16,6 +16,7 @@ import {
   type ServerOptions,
   untilText,
 } from '../dns/name-server.ts';
+import { TrialService } from './trial-service.ts';
 
 const test = skipIfMissing(anyTest.serial, missingNameServers());
 
@@ -59,6 +60,20 @@ function holdUpdates(host: DnsHost, server: NameServer) {
     release: () => writeFileSync(`${file}.free`, ''),
   };
 }
+
+test('a promotion succeeds while files take no data, and the name follows later', async (t) => {
+  const { a } = await open(t, 'knot');
+  const { service } = a;
+  // As in a full /run, files can be created but not filled.
+  const full = ['sh', '-c', 'trap "" XFSZ; ulimit -f 0; exec "$@"', 'sh'];
+  const enter = [...network.enter('a'), ...full];
+  const options = { agent: 'dns', settings: service.settings, enter, needsScripts: true };
+  a.service = new TrialService(options, service.folder);
+  t.is(a.promote(1).code, 0);
+  t.is(a.run('status').code, 90);
+  a.service = service;
+  t.is(await a.verdict(), '90 passed');
+});
 
 for (const product of PRODUCTS) {
   test(`${product}: the update of a late master changes nothing`, async (t) => {
