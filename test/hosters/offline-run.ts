@@ -2,6 +2,8 @@
 // anywhere else, and get none of this machine's variables or credentials.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { ROOT } from '../agents/trial-service.ts';
@@ -23,9 +25,12 @@ export function runOffline(
   variables: Readonly<Record<string, string>>,
 ) {
   const [command = '', ...parameters] = [...network.enter(member), ...words];
-  const env = { PATH, HOME: '/nonexistent', AWS_EC2_METADATA_DISABLED: 'true', ...variables };
+  // Newer versions of aws write a cache there.
+  const HOME = mkdtempSync(join(tmpdir(), 'koi-hoster-home-'));
+  const env = { PATH, HOME, AWS_EC2_METADATA_DISABLED: 'true', ...variables };
   const options = { env, encoding: 'utf8', timeout: waitMax } as const;
   const { error, status, stdout, stderr } = spawnSync(command, parameters, options);
+  rmSync(HOME, { recursive: true });
   if (error !== undefined) throw error;
   return { code: status, output: stdout.trim(), errors: stderr.trim() };
 }
