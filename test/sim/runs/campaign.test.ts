@@ -11,7 +11,8 @@ const dyingWorker = fileURLToPath(new URL('./dying-worker.fixture.ts', import.me
 const small: Campaign = {
   from: 1,
   seeds: 7,
-  seconds: 60,
+  // The seeds end these campaigns, however slow the machine is.
+  seconds: Number.POSITIVE_INFINITY,
   hours: Number.POSITIVE_INFINITY,
   workers: 2,
   failures: 20,

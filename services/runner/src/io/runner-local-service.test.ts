@@ -17,7 +17,8 @@ import { createRunnerLocalService, type RunnerLocalOptions } from './runner-loca
 
 const localDefinition = grpcDefinition(LocalService);
 
-const clock = createClock();
+/** It stands still, so that the ages do not depend on the speed of the machine. */
+const clock = { ...createClock(), now: () => 100_000 };
 
 const core: RunnerLocalOptions['core'] = {
   description: 'master of epoch 4',
