@@ -1,6 +1,6 @@
 // Tests `koi-admin try` while koi-runner runs: it is only permitted in maintenance, it promotes only on the
 // master, and afterwards everything is as before.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
@@ -127,14 +127,14 @@ test.serial('no other host is promoted before the trial has ended', async (t) =>
   await setMaintenance(true);
   const { master: holder } = await cluster.untilSettled();
   const [backup = ''] = cluster.others(holder);
+  rmSync(join(memories.get(holder) ?? '', 'sleeps'), { force: true });
   writeFileSync(join(memories.get(holder) ?? '', 'slow'), '');
   const running = startKoiAdmin(words(holder));
   await running.until('  promote ');
   while (!existsSync(join(memories.get(holder) ?? '', 'sleeps'))) await sleep(10);
-  let isOver = false;
-  const ended = running.result.then(() => {
-    isOver = true;
-  });
+  const trials = join(cluster.host(holder).stateDirectory, 'trials/shop');
+  const locks = () => readdirSync(trials).filter((name) => name.startsWith('lock.'));
+  t.not(locks().length, 0);
   const { admin } = cluster;
   await admin.of(holder).setMaintenance({ on: false });
   await cluster.until(`${backup} can be master`, ({ runners }) => {
@@ -142,7 +142,8 @@ test.serial('no other host is promoted before the trial has ended', async (t) =>
   });
   await admin.of(holder).promoteRunner({ runner: backup });
   while (memoryOf(backup, 'role') === '') await sleep(5);
-  t.true(isOver);
+  // The trial has run its last script when it gives up its lock. The command returns a moment later.
+  t.deepEqual(locks(), []);
   t.is(memoryOf(holder, 'role'), '');
-  await ended;
+  t.regex((await running.result).out, /^the trial ends early: maintenance has ended/m);
 });
