@@ -1,7 +1,7 @@
 // Tests the guide to containers by typing its commands on Debian 13, with a container that ignores SIGTERM.
 
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { permitContainers, saveWebImage, writing } from './podman-guests.ts';
@@ -12,6 +12,7 @@ const here = skipIfMissing(test.serial, missingForGuests(), missingProgram('busy
 const page = new MarkedPage('guides/containers.md', PAIR);
 const QUADLETS = '/etc/containers/systemd';
 const UNITS = '/etc/systemd/system';
+const FORWARDS_PORT = 'nft list ruleset | grep 8080';
 let desk: Workstation;
 
 test.before('install', async (t) => {
@@ -50,6 +51,18 @@ async function runAgent(script: string, unit: string): Promise<string> {
   const variables = `KOI_AGENT=${agent} KOI_SET_UNIT=${unit}.service KOI_SERVICE=${unit} KOI_TIME=120000`;
   return await desk.host('a').type(`tell=$(mktemp -d) && touch $tell/health $tell/cgroups
     ${variables} KOI_TELL=$tell ${agent}/${script} 2>&1; echo "ended with $?"; cat $tell/*`);
+}
+
+/** Starts a stop on a, for which the container takes long. */
+async function beginStop(unit: string): Promise<void> {
+  await desk.host('a').type(`systemctl stop --no-block ${unit}`);
+  await untilSucceeds('a', 'podman ps --all | grep Stopping');
+}
+
+/** Kills a unit on a together with its commands for the stop, as koi does if the demotion is late. */
+async function killWithPodman(unit: string): Promise<void> {
+  await desk.host('a').type(`for _ in $(seq 500); do
+    echo 1 >/sys/fs/cgroup/system.slice/${unit}.service/cgroup.kill || break; sleep 0.01; done`);
 }
 
 here('a container outlives a killed podman run, so add-service refuses that command', async (t) => {
@@ -129,17 +142,38 @@ here('koi sees where a container really runs', async (t) => {
 here('a container starts again after podman was killed while it stopped it', async (t) => {
   t.timeout(600_000);
   const quadlet = writing(`${QUADLETS}/killed.container`, `${page.block('quadlet')}StopTimeout=60`);
-  await desk.host('a').type(`${quadlet}systemctl daemon-reload && systemctl start killed &&
-    systemctl stop --no-block killed`);
-  await untilSucceeds('a', 'podman ps --all | grep Stopping');
-  // As koi does if the demotion is late.
-  await desk.host('a').type(`for _ in $(seq 500); do
-    echo 1 >/sys/fs/cgroup/system.slice/killed.service/cgroup.kill || break; sleep 0.01; done`);
+  await desk.host('a').type(`${quadlet}systemctl daemon-reload && systemctl start killed`);
+  await beginStop('killed');
+  await killWithPodman('killed');
   t.regex(await runAgent('promote', 'killed'), /ended with 0$/m);
   await untilServes('a');
   await desk.host('a').type('podman kill systemd-killed');
   t.regex(await runAgent('stop', 'killed'), /ended with 0$/m);
 });
+
+for (const [moment, lines, prepare] of [
+  ['ran', '', async () => undefined],
+  ['was stopping', '[Service]\nExecStopPost=true', beginStop],
+] as const) {
+  here(
+    `no port stays forwarded after podman was killed while its container ${moment}`,
+    async (t) => {
+      t.timeout(600_000);
+      const unit = moment.replace(' ', '-');
+      const text = `${page.block('quadlet')}StopTimeout=60\n${lines}`;
+      await desk
+        .host('a')
+        .type(`${writing(`${QUADLETS}/${unit}.container`, text)}systemctl daemon-reload`);
+      t.regex(await runAgent('promote', unit), /ended with 0$/m);
+      t.regex(await runAgent('status', unit), /ended with 90$/m);
+      await prepare(unit);
+      await killWithPodman(unit);
+      await desk.host('a').type(FORWARDS_PORT);
+      t.regex(await runAgent('stop', unit), /ended with 0$/m);
+      await untilSucceeds('a', `! ${FORWARDS_PORT}`);
+    },
+  );
+}
 
 here(
   'a container runs on the master alone, and a standby without its image is not READY',
@@ -158,20 +192,38 @@ here(
   },
 );
 
-here('with koi-runner dead, the container is gone before another host is master', async (t) => {
-  t.timeout(600_000);
-  const master = await desk.untilReady();
+/** Kills the master's koi-runner, and starts it again when its container has moved. Returns the unit's journal. */
+async function failOverWithoutRunner(t: ExecutionContext, master: string): Promise<string> {
   const other = otherThan(master);
   const dropIn = '/run/systemd/system/koi-runner.service.d/dead.conf';
+  const since = Date.now();
   await desk.host(master).type(`${writing(dropIn, '[Service]\nRestart=no')}systemctl daemon-reload
     systemctl kill --kill-whom=main --signal=KILL koi-runner`);
   await desk.guests.until(`${other} is master`, (cluster) => cluster.master === other);
   t.false(await hasContainer(master));
   await untilServes(other);
-  await untilSucceeds(master, '! nft list ruleset | grep 8080');
+  await untilSucceeds(master, `! ${FORWARDS_PORT}`);
   await desk
     .host(master)
     .type(`rm ${dropIn} && systemctl daemon-reload && systemctl start koi-runner`);
+  return await desk.host(master).journal('web', since);
+}
+
+here('with koi-runner dead, the container is gone before another host is master', async (t) => {
+  t.timeout(600_000);
+  await failOverWithoutRunner(t, await desk.untilReady());
+});
+
+here('that holds too if the demotion is so late that podman is killed', async (t) => {
+  t.timeout(600_000);
+  const master = await desk.untilReady();
+  const slow = '/usr/local/sbin/systemctl';
+  const script = `#!/bin/sh
+/usr/bin/systemctl "$@" || exit
+[ "$KOI_ACTION" != demote ] || sleep 5`;
+  await desk.host(master).type(`${writing(slow, script)}chmod +x ${slow}`);
+  t.regex(await failOverWithoutRunner(t, master), /Main process exited, code=killed/);
+  await desk.host(master).type(`rm ${slow}`);
 });
 
 here('a host that lost its power does not start the container at its boot', async (t) => {
