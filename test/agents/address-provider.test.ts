@@ -9,6 +9,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -238,7 +239,8 @@ test('soon after a takeover the master undoes a late call, whatever the interval
   host.write('before-owner', 'rm before-owner; echo "the old master" >"owner-$2"');
   host.promote();
   await until('the second take', () => host.calls('take').length === 2 && host.owner === 'here');
-  t.pass();
+  const [first = 0, second = 0] = host.calls('take').map(({ at }) => at);
+  t.true(second - first >= 1_000, 'it leaves the provider time for the first move');
 });
 
 test('a woken master whose lease is not renewed leaves the address to its successor', async (t) => {
@@ -331,6 +333,19 @@ test('a call that exceeds its time is killed, and repeated', async (t) => {
     return host.calls('check').length > 1;
   });
   t.false(isAlive(first?.id ?? ''));
+});
+
+test('a passed check stops counting a minute after its successor should have ended', async (t) => {
+  const host = new Host(t, { 'provider-interval': HOUR, 'provider-timeout': '20000' });
+  await host.untilReport(/^check serves-same-clients passed /m, {});
+  host.write('before-check', HANG);
+  const reportIfDue = (ago: Duration) => {
+    const due = Math.round(uptime() * 1_000) - ago;
+    writeFileSync(`${host.service.memory}.provider/checker/result`, `passed ${due} ${due} 0\n`);
+    return host.status({}).health;
+  };
+  t.regex(reportIfDue(65_000), /^check serves-same-clients passed /m);
+  t.regex(reportIfDue(81_000), /^check serves-same-clients failed \d+ has not been tried lately/m);
 });
 
 test("T5: a standby only checks, and reports the provider's time for a takeover", async (t) => {
