@@ -32,15 +32,15 @@ import {
   writeList,
   writeTimes,
 } from '../hosts/elector-list.ts';
-import { type Facts, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
+import { copyFence, copyReceivers } from '../hosts/hook-copy.ts';
+import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
 import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
-import { meetHost, nodeByLogin } from '../hosts/new-host.ts';
+import { meetHost, type Newcomer, nodeByLogin, type ReachedHost } from '../hosts/new-host.ts';
 import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
-import { remark } from '../hosts/setup-steps.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
@@ -54,20 +54,6 @@ interface AddOptions extends SurveyOptions {
   readonly vote?: boolean;
   readonly voteOnly?: boolean;
   readonly without?: string;
-}
-
-interface ReachedHost extends Host {
-  readonly facts: Facts;
-}
-
-/** The host that is added. */
-interface Newcomer extends ReachedHost {
-  /** Whether it lacks the cluster's configuration or its certificate. */
-  readonly isBlank: boolean;
-  /** Whether it keeps a koi.yaml whose protocol times are not the cluster's. */
-  readonly hasOtherTimes: boolean;
-  readonly votes: boolean;
-  readonly runsServices: boolean;
 }
 
 /** The host that has the CA. */
@@ -158,7 +144,7 @@ function planAddition(
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),
-    ...copyFence(host, seen, authority),
+    ...copyFence(host, seen, authority?.holder),
     ...ownHttp(host, via, written.includes('=')),
     ...(copy === undefined ? [] : copyServices(copy, seen, options)),
     ...(changesList
@@ -396,47 +382,6 @@ function configureStandby(
         : `gives ${host.name} the configuration of ${service} on ${from.name}`,
     }));
   });
-}
-
-/** Any elector may lead, and then runs the programs of `notify`. Those outside /etc/koi may belong to a package. */
-function copyReceivers(host: Newcomer, { via, members }: Survey): readonly Step[] {
-  const from = [via, ...members].find(({ facts }) => runs(facts, 'elector'));
-  if (!host.votes || from === undefined) return [];
-  const { notify } = (host.isBlank ? undefined : host.facts.config) ?? from.config;
-  const files = [notify?.people, ...(notify?.decisions ?? [])].flatMap((receiver) =>
-    receiver?.kind === 'program' && receiver.file.startsWith('/etc/koi/') ? receiver.file : [],
-  );
-  return [...new Set(files)].map((file) => ({
-    kind: 'copy-program',
-    host,
-    from,
-    file,
-    title: `copies ${file} to ${host.name}, unless it is there`,
-  }));
-}
-
-/** A new koi.yaml is a copy of the one next to the CA, so it names that host's self-fence hook. */
-function copyFence(
-  host: Newcomer,
-  seen: Survey,
-  authority: Authority | undefined,
-): readonly Step[] {
-  const from = modelHost(seen);
-  if (!host.runsServices || runs(host.facts, 'runner') || from === undefined) return [];
-  const holder = seen.members.find(({ name }) => name === authority?.holder.name);
-  const file = (host.isBlank ? holder?.config : host.facts.config)?.runner.fence;
-  const { fence } = from.config.runner;
-  if (file === undefined && fence === undefined) return [];
-  if (file === undefined)
-    return [
-      remark(
-        `warning: ${from.name} has a self-fence hook, and ${host.name} none: set runner.fence there`,
-      ),
-    ];
-  if (!file.startsWith('/etc/koi/') || file !== fence)
-    return [remark(`note: koi does not copy the self-fence hook ${file}: ${host.name} needs it`)];
-  const title = `copies the self-fence hook ${file} to ${host.name}, unless it is there: check that it fits that host`;
-  return [{ kind: 'copy-program', host, from, file, title }];
 }
 
 /** A bundle cannot know a new host's address, and a host that has moved still has its old one. */

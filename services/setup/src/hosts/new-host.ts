@@ -4,9 +4,24 @@ import { hostOf, isLoopback } from '@koi/lib/config/config-address';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { readNode, type WantedNode } from '../pki/node-address.ts';
+import type { Facts } from './host-facts.ts';
 import { type Attempt, hasUnknownKey, type Login, logIn } from './host-login.ts';
 import type { Executor } from './host-work.ts';
 import type { Host } from './shell-host.ts';
+
+export interface ReachedHost extends Host {
+  readonly facts: Facts;
+}
+
+/** The host that is added. */
+export interface Newcomer extends ReachedHost {
+  /** Whether it lacks the cluster's configuration or its certificate. */
+  readonly isBlank: boolean;
+  /** Whether it keeps a koi.yaml whose protocol times are not the cluster's. */
+  readonly hasOtherTimes: boolean;
+  readonly votes: boolean;
+  readonly runsServices: boolean;
+}
 
 /** At a terminal, ssh may ask whether the host's key is right. `address`: host:port from the command line. */
 export async function meetHost(
