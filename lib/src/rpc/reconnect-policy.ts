@@ -1,5 +1,5 @@
-// How long daemons wait for each other. The times follow the heartbeat, as leases are: if a stream takes
-// longer to reopen than a lease lasts, that causes an unnecessary failover.
+// How long daemons wait for each other. Like the leases, these times grow with the heartbeat: a stream that
+// takes longer to reopen than a lease lasts causes an unnecessary failover.
 import type { Duration } from '../base/time.ts';
 
 export type ReconnectPolicy = Readonly<ReturnType<typeof reconnectPolicyOf>>;
