@@ -1,7 +1,9 @@
 // Interrupts `koi-setup continue-without` at every moment.
 import assert from 'node:assert/strict';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
 import { prepare } from '../../../services/setup/src/commands/continue-without.ts';
+import { prepare as setTimes } from '../../../services/setup/src/commands/set-times.ts';
 import { dataKept, oneMajority, requireMembers, wholeServices } from './host-invariants.ts';
 import { quietSession } from './interruptions.ts';
 import { turnMaintenance } from './memory-admin.ts';
@@ -68,4 +70,23 @@ test('continue-without: while the hosts are still heard, it says to wait', async
   const world = clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'c' });
   const failure = await t.throwsAsync(without('ab').type(world, quietSession()));
   t.regex(Object(failure).hints.join(), /wait some seconds and try again/);
+});
+
+test('continue-without: electors with different times are refused until their files agree', async (t) => {
+  const world = clusterOf({ voters: 'abcde', runners: 'abcde', typedOn: 'd' });
+  world.host('e').cutPower();
+  settle(world);
+  await command(setTimes, ['patient'], {})(world, quietSession());
+  world.host('e').boot(world.now);
+  lose(world, 'abc');
+  const { type } = without('abc');
+  const failure = await t.throwsAsync(type(world, quietSession()), {
+    message: /^timing\.\w+ in koi\.yaml differs between d and e/,
+  });
+  t.regex(Object(failure).hints.join(), /^edit koi\.yaml/);
+  const { disk } = world.host('e');
+  disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}\ntiming: patient\n`);
+  await type(world, quietSession());
+  settle(world);
+  requireMembers(world, 'de', 'de');
 });

@@ -19,7 +19,14 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { describeData } from '../hosts/data-report.ts';
-import { dropNotes, leftOut, noteChange, restart, writeList } from '../hosts/elector-list.ts';
+import {
+  dropNotes,
+  leftOut,
+  noteChange,
+  requireSameTimes,
+  restart,
+  writeList,
+} from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -30,6 +37,8 @@ import { agentsIn } from '../hosts/tree-changes.ts';
 import { requireName } from '../pki/node-address.ts';
 
 const JUST_NOW = 'if the hosts have failed just now, wait some seconds and try again';
+const EDIT_TIMES =
+  'edit koi.yaml so that all hosts that are left have the same times, and try again';
 
 interface ContinueOptions extends SurveyOptions {
   readonly yes?: boolean;
@@ -68,8 +77,11 @@ async function plan(
       `repair ${silent.name}, or name it as lost, too`,
     );
   if (!continues) requireLost(seen, lost);
-  if (wanted.length === 0)
+  const [first] = voters;
+  if (first === undefined)
     throw refused('no elector would be left', 'set up a new cluster with `koi-setup init`');
+  // Otherwise they would not vote for each other (P1), and `set-times` needs a majority.
+  requireSameTimes({ via: first, members: voters }, EDIT_TIMES);
   const risks = [...risksOf(lost, seen.cluster), ...(await lastData(executor, seen))];
   if (!options.yes && !options.dryRun)
     await confirmByTyping(session, { word: lost.join(' '), needs: 'continue-without', risks });

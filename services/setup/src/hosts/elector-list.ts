@@ -117,14 +117,14 @@ function startElector(host: Host): readonly Step[] {
 }
 
 /** The restarts would put an edited file in force, and electors with other times do not vote for each other. */
-export function requireSameTimes({ via, members }: Survey): void {
+export function requireSameTimes(
+  { via, members }: Pick<Survey, 'via' | 'members'>,
+  remedy = 'make it the same on all hosts first, with `koi-setup set-times`',
+): void {
   for (const { name, config } of members) {
     const [key] = differingKeys(config.timing, via.config.timing);
     if (key === undefined) continue;
-    throw refused(
-      `timing.${key} in koi.yaml differs between ${via.name} and ${name}`,
-      'make it the same on all hosts first, with `koi-setup set-times`',
-    );
+    throw refused(`timing.${key} in koi.yaml differs between ${via.name} and ${name}`, remedy);
   }
 }
 
