@@ -89,16 +89,17 @@ test('an elector notifies systemd: ready, status, watchdog, reload and stop', as
   const systemd = await listenForNotices(join(folder, 'notify'));
   t.teardown(() => systemd.close());
   const elector = start(t, folder, 'elector');
+  const exit = once(elector, 'exit');
   await systemd.hear(/READY=1/);
   t.true(existsSync(join(folder, 'elector.sock')), 'it listens before it is ready');
-  await systemd.hear(/WATCHDOG=1/);
   await systemd.hear(/^STATUS=leader, term 1: a leads, no master$/);
+  await systemd.hear(/WATCHDOG=1/);
   elector.kill('SIGHUP');
   await systemd.hear(/RELOADING=1/);
   await systemd.hear(/READY=1/);
   elector.kill('SIGTERM');
   await systemd.hear(/STOPPING=1/);
-  const [code] = await once(elector, 'exit');
+  const [code] = await exit;
   t.is(code, 0);
 });
 
@@ -107,6 +108,7 @@ test('no child of koi-runner inherits the notification socket', async (t) => {
   const systemd = await listenForNotices(join(folder, 'notify'));
   t.teardown(() => systemd.close());
   const runner = start(t, folder, 'runner');
+  const exit = once(runner, 'exit');
   await systemd.hear(/READY=1/);
   await systemd.hear(/^STATUS=disconnected: no services$/);
   await systemd.hear(/WATCHDOG=1/);
@@ -118,7 +120,7 @@ test('no child of koi-runner inherits the notification socket', async (t) => {
   );
   runner.kill('SIGUSR2');
   await systemd.hear(/STOPPING=1/);
-  const [code] = await once(runner, 'exit');
+  const [code] = await exit;
   t.is(code, 0);
 });
 

@@ -4,8 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
+/** It ends by itself, so a wait for a missing notice fails, and a killed test leaves no process. */
 const LISTENER = `
 use Socket;
+alarm 120;
 $| = 1;
 socket(my $socket, AF_UNIX, SOCK_DGRAM, 0) or die $!;
 bind($socket, pack_sockaddr_un($ARGV[0])) or die $!;
