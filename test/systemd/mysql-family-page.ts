@@ -145,6 +145,9 @@ export function testMysqlPage(
     t.timeout(600_000);
     const master = await untilReady();
     await cluster.guest('a').type('koi-setup hand-back mariadb --keep-standbys --yes');
+    // As after an interruption just before a host has noted that it is done.
+    const again = JSON.stringify({ step: 'release', services: ['mariadb'] });
+    await cluster.typeEverywhere(() => `koi-setup hand-back-step '${again}'`);
     await cluster.guest(master).type('mariadb -e "insert into shop.deed values (5)"');
     for (const guest of cluster.others()) {
       t.is(await guest.property('mariadb', 'ActiveState'), 'active');

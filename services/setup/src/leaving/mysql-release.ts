@@ -98,10 +98,10 @@ class MysqlRelease implements Release {
       return [];
     }
     enableUnit(unit);
-    const login = () => this.#call(leaver, places, ['select 1']);
+    const login = () => this.#call(leaver, places, ['select current_user()']);
     await startUnit(unit, () => !/^ERROR 2002\b/m.test(login().errors));
     // The mark goes just before the account, and so shows that nothing else was left to do.
-    if (!isMarked && ACCESS_DENIED.test(login().errors)) return [];
+    if (!isMarked && isAccountGone(login())) return [];
     if (leaver.role === 'follower') this.#follow(leaver, places);
     this.#change(leaver, places, this.#tidying(leaver, places));
     OWN.remove(mark);
@@ -109,15 +109,22 @@ class MysqlRelease implements Release {
     return [`${file} has the options that only koi's start gave`];
   }
 
-  /** The account that stays may ask for this. */
+  /**
+   * The account that stays may ask for this, unless an anonymous account for localhost hides it. `mariadb-install-db`
+   * creates such a one, and also an account for the server's own user.
+   */
   follows(leaver: Leaver, { places }: Findings): boolean {
-    const { out } = this.#call(
-      leaver,
-      places,
-      [`show ${replicaWord(this.#flavor)} status`],
-      ['--vertical', '--column-names'],
+    const status = `show ${replicaWord(this.#flavor)} status`;
+    for (const account of ['koi', user]) {
+      const options = [`--user=${account}`, '--vertical', '--column-names'];
+      const { out, errors } = this.#call(leaver, places, [status], options);
+      if (!ACCESS_DENIED.test(errors))
+        return out.match(/^\s*(Slave|Replica)_(IO|SQL)_Running: Yes$/gm)?.length === 2;
+    }
+    throw refused(
+      `koi can no longer log in on ${leaver.host}, so it cannot see whether the server follows`,
+      `\`${status}\` shows that. Drop the anonymous account ''@localhost, if there is one`,
     );
-    return out.match(/^\s*(Slave|Replica)_(IO|SQL)_Running: Yes$/gm)?.length === 2;
   }
 
   #follow(leaver: Leaver, places: Findings['places']): void {
@@ -198,6 +205,11 @@ class MysqlRelease implements Release {
       },
     );
   }
+}
+
+/** Without koi@localhost, a login gets the account of the standbys, if that has stayed. */
+function isAccountGone({ out, errors }: Said): boolean {
+  return ACCESS_DENIED.test(errors) || out === 'koi@%';
 }
 
 /** A file that the server reads after all others: in the last directory that it includes, or else by a new line. */
