@@ -17,6 +17,7 @@ const postgresql = new MarkedPage('guides/postgresql.md');
 const page = new MarkedPage('guides/backups.md', PAIR);
 const restoring = new MarkedPage('operation/restoring.md', PAIR);
 const SERVICE = '/etc/koi/services/50-postgresql/koi-service.yaml';
+const SLOW_ARCHIVE = '/usr/local/bin/pgbackrest';
 let desk: Workstation;
 let cluster: GuestCluster;
 
@@ -48,14 +49,28 @@ async function ask(host: string, statement: string): Promise<string> {
   return (await cluster.guest(host).type(line)).trim();
 }
 
+/** Makes pgBackRest take longer for a file than koi waits when it stops a server. */
+async function slowArchive(host: string): Promise<void> {
+  await cluster.guest(host).type(`install -m 755 /dev/stdin ${SLOW_ARCHIVE} <<'END'
+#!/bin/sh
+case $* in *archive-push*) sleep 25 ;; esac
+exec /usr/bin/pgbackrest "$@"
+END`);
+}
+
 async function restoreCluster(tool: Tool, moment: string): Promise<void> {
   const a = cluster.guest('a');
   await desk.typeOnPair('rm -rf /var/lib/postgresql/*/main.before-restore');
   await desk.typeLines(restoring.lines('stop'));
+  await desk.typeOnPair(`rm -f ${SLOW_ARCHIVE}`);
   for (const { host, line } of restoring.lines('restore')) {
     if (line.includes(tool)) await cluster.guest(host).type(line.replace(/2026-[^']+/, moment));
   }
-  await desk.typeLines([...restoring.lines('replay'), ...restoring.lines('hand-over')]);
+  await desk
+    .typeLines([...restoring.lines('replay'), ...restoring.lines('hand-over')])
+    .catch(async (cause) => {
+      throw new Error(await a.type('tail -n 20 /var/log/postgresql/restore.log'), { cause });
+    });
   await cluster.until('a stands by', ({ runners }) =>
     runners.some(({ name, state }) => name === a.name && state === RunnerState.STANDBY),
   );
@@ -86,6 +101,7 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
   await ask(primary, 'insert into deed values (1)');
   const moment = await ask(primary, 'select clock_timestamp()');
   await ask(primary, 'select pg_sleep(1)');
+  if (tool === 'pgbackrest') await slowArchive(primary);
   await ask(primary, 'drop table deed');
 
   const setting = page.block(`setting-${tool}`);
