@@ -1,4 +1,4 @@
-// Tests that a copy for a read replica does not keep the primary locked when the link between them breaks.
+// Tests MariaDB's copies over a link that is slow or breaks.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -29,4 +29,19 @@ test('D10: clients do not wait for a copy whose link has broken', async (t) => {
     '1',
   );
   t.true(existsSync(copy), 'the copy is not complete');
+});
+
+test('a copy arrives whole although its end is on the way long after the primary has sent it', async (t) => {
+  const trial = await MysqlTrial.openFor(t, MARIADB);
+  trial.run('a', 'start');
+  trial.mustPromote('a');
+  // The kernel takes the whole copy at once, and needs seconds to deliver it. A slow disk at the other end does the same.
+  trial.network.run('a', 'sysctl', '-w', 'net.ipv4.tcp_wmem=4096 67108864 67108864');
+  const slow = 'tc qdisc add dev eth0 root tbf rate 20mbit burst 128k latency 100ms'.split(' ');
+  trial.network.run('a', 'env', ...slow);
+  const hasEnded = () =>
+    /incomplete/.test(trial.said('b')) || trial.leader.set?.members.length === 2;
+  await trial.until('the copy ends', hasEnded, ['a', 'b']);
+  t.notRegex(trial.said('b'), /incomplete/);
+  t.notRegex(trial.said('a'), /cannot send/);
 });

@@ -130,7 +130,7 @@ export function testTakeovers(kind: ServerKind): void {
     writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);
     await trial.untilHas(c, a);
     trial.sql(a, 'set global max_statement_time = 0');
-    t.notRegex(trial.said(c), /incomplete|sends no copy/);
+    t.notRegex(trial.said(c), /incomplete|sends no copy/, trial.said(a));
   });
 
   test('T4: a switchover is declined while a large transaction is open', async (t) => {

@@ -111,7 +111,7 @@ export async function receiveCopy(
     await once(listener.listen(port), 'listening');
     const statement = `do 'koi copy ${instance.invocation.host} ${port} ${key.toString('hex')}', sleep(86400)`;
     const hasEnded = () => sender?.destroySoon();
-    // It ends when the primary has sent everything, has given up, or has died.
+    // It ends after the copy has arrived, or when the primary has given up or died.
     const asked = request.run(statement, DAY).then(hasEnded, hasEnded);
     const arrival = once(listener, 'secureConnection').then(([socket]) => socket as TLSSocket);
     sender = await unlessAborted(Promise.race([arrival, asked.then(() => undefined)]), task.signal);
@@ -222,7 +222,10 @@ export async function sendCopy(
     });
     socket.setTimeout(silenceMax, () => socket?.destroy(new Error('it takes no more data')));
     await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
+    const closed = new Promise((resolve) => socket?.once('close', resolve));
     await sendBackup(instance, name, socket.resume(), task);
+    // The receiver gives up when its request ends, and megabytes may still wait for a slow link or disk.
+    await unlessAborted(closed, task.signal);
     await pause(earlierReceiverNeeds, task.signal);
   } catch (error) {
     task.signal.throwIfAborted();
