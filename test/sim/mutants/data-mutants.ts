@@ -43,6 +43,18 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     promise,
   },
   {
+    name: 'each burst of writes takes back the offer of a standby outside the set',
+    rule: 'A8',
+    edits: [
+      common('rules/replication-progress.ts')(
+        'if (awaited === undefined) return mayJoin;',
+        'if (awaited === undefined) return false;',
+      ),
+    ],
+    story: 'a-passive-standby-of-a-busy-primary',
+    promise: 'in calm messages keep their rate',
+  },
+  {
     name: 'the proposed hosts are members before commits wait for them',
     rule: 'D2',
     edits: [keeper('return change({ next: aim });', 'return change({ members: aim });')],

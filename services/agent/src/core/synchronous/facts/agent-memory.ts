@@ -12,8 +12,8 @@ export interface FollowerMemory {
   readonly owesSince: Instant | undefined;
   /** An earlier end of the primary's log that it has not reached yet, and when the log ended there. */
   readonly awaited: { readonly offset: bigint; readonly since: Instant } | undefined;
-  /** How long it has needed for the last such end; undefined before the first. */
-  readonly lastDelay: Duration | undefined;
+  /** Whether it streams, and gets the log so quickly that commits could begin to wait for it. */
+  readonly mayJoin: boolean;
 }
 
 /** The look at which the present sample of a standby's replay has started, and the samples before it. */

@@ -65,6 +65,26 @@ const ROWS: readonly Row[] = [
     { before: [[0, joining(0n, 10n * MB)]], now: 8_000 },
   ],
   [
+    'still offers one that had everything before a burst',
+    joining(5_000n, 10n * MB),
+    ALONE,
+    joins('b'),
+    { before: [[0, joining(5_000n, 5_000n)]] },
+  ],
+  [
+    'offers it no longer if the burst takes it too long',
+    joining(2n * MB, 10n * MB),
+    ALONE,
+    joins(),
+    {
+      before: [
+        [0, joining(5_000n, 5_000n)],
+        [1_000, joining(1n * MB, 10n * MB)],
+      ],
+      now: 3_500,
+    },
+  ],
+  [
     'judges one by bytes whose offsets count transactions',
     joining(0n, 3n, { bytes: { received: 0n, unflushed: 900n * MB, unreplayed: 900n * MB } }),
     ALONE,

@@ -25,27 +25,18 @@ export function delayOf({ memory, now }: Situation, host: string): Duration {
   return now - (memory.followers.get(host)?.awaited?.since ?? now);
 }
 
-function mayJoin(situation: Situation<Primary>, follower: Follower): boolean {
-  if (!follower.isStreaming) return false;
-  if (lagOf(situation.server, follower).unflushed.count <= SMALL_LAG.count) return true;
-  const lastDelay = situation.memory.followers.get(follower.host)?.lastDelay ?? Infinity;
-  return Math.max(lastDelay, delayOf(situation, follower.host)) <= joiningDelayMax;
-}
-
 /** The standbys that commits may wait for. One that is in sync stays, however far behind it is, while it works (A8). */
 export function workingStandbys(situation: Situation<Primary>): readonly string[] {
   const { invocation, server, memory, inSync, now, dbms } = situation;
-  const working = server.followers.filter((follower) => {
-    const { host, isPaused, isCutOff } = follower;
+  const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
+  const working = server.followers.filter(({ host, isPaused, isCutOff }) => {
     if (isCutOff || invocation.readReplicas.includes(host)) return false;
-    const owesSince = memory.followers.get(host)?.owesSince;
+    const { owesSince, mayJoin = false } = memory.followers.get(host) ?? {};
     // One whose replay is paused has everything on disk, but could not become the primary.
     if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
-    if (inSync.members.includes(host) || inSync.next.includes(host)) return true;
-    return mayJoin(situation, follower);
+    return isListed(host) || mayJoin;
   });
   const hosts = working.map(({ host }) => host);
-  const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
   const room = dbms.inSyncMax - Math.max(1, new Set([...inSync.members, ...inSync.next]).size);
   // The leader adds one host at a time, and may pass over a passive one (D10). So it has to know all that could join.
   return room > 0 ? hosts : hosts.filter(isListed);
@@ -91,23 +82,31 @@ export function remember(situation: Situation): CommonMemory {
   }
 }
 
-function rememberFollower(
-  { server, memory, now }: Situation<Primary>,
-  { host, flushed, bytes }: Follower,
-): FollowerMemory {
+/**
+ * One that may join stays so until it is too late with a part of the log. Otherwise a standby that remains outside the
+ * set, such as a passive one, would come and go with each burst of writes, and the runner would report every change.
+ */
+function keepsUp({ server, memory, now }: Situation<Primary>, follower: Follower): boolean {
+  if (lagOf(server, follower).unflushed.count <= SMALL_LAG.count) return true;
+  const { awaited, mayJoin = false } = memory.followers.get(follower.host) ?? {};
+  if (awaited === undefined) return mayJoin;
+  const isInTime = now - awaited.since <= joiningDelayMax;
+  return follower.flushed >= awaited.offset ? mayJoin || isInTime : mayJoin && isInTime;
+}
+
+function rememberFollower(situation: Situation<Primary>, follower: Follower): FollowerMemory {
+  const { server, memory, now } = situation;
+  const { host, flushed, bytes, isStreaming } = follower;
   const { offset } = server.position;
   const before = memory.followers.get(host);
+  const mayJoin = isStreaming && keepsUp(situation, follower);
   // A large transaction takes a while to arrive.
   const reached = bytes?.received ?? flushed;
-  if (flushed >= offset)
-    return { reached, owesSince: undefined, awaited: undefined, lastDelay: undefined };
+  if (flushed >= offset) return { reached, owesSince: undefined, awaited: undefined, mayJoin };
   const owesSince = (before?.reached === reached ? before.owesSince : undefined) ?? now;
-  const { awaited, lastDelay } = before ?? {};
-  if (awaited !== undefined && flushed < awaited.offset)
-    return { reached, owesSince, awaited, lastDelay };
-  // A follower that had everything at the last look says nothing about the burst since.
-  const delay = awaited && now - awaited.since;
-  return { reached, owesSince, awaited: { offset, since: now }, lastDelay: delay };
+  const isStillAwaited = before?.awaited !== undefined && flushed < before.awaited.offset;
+  const awaited = isStillAwaited ? before.awaited : { offset, since: now };
+  return { reached, owesSince, awaited, mayJoin };
 }
 
 function rememberPrimary(situation: Situation<Primary>): CommonMemory {
