@@ -1,8 +1,7 @@
 // Advises `timing: patient` if hosts that were only paused or busy have cost a lease, or nearly so. No times help
 // against a death, so whatever a death or a restart can explain does not count.
 import { type Duration, describeDuration, type WallTime } from '@koi/lib/base/time';
-import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
-import { PRESETS } from '@koi/lib/config/timing-rules';
+import { failover, PRESETS } from '@koi/lib/config/timing-rules';
 import { type Roster, uptimeNow } from '../choice/roster.ts';
 import type { Decision } from '../facts/charter.ts';
 import { CHANGE, type EventRule } from '../facts/rule-names.ts';
@@ -12,11 +11,9 @@ import type { ViewSource } from './view-source.ts';
 
 const { patient } = PRESETS;
 
-const FAILOVER: Duration = patient.masterLease + lostLeaseTimes(patient).promotion;
-
 const REMEDY =
   'If hosts pause or are busy, `timing: patient` suits them: `koi-setup set-times patient` sets it. ' +
-  `A failover then takes about ${Math.round(FAILOVER / 1_000)} s`;
+  `A failover then takes about ${Math.round(failover(patient, 1).masterDies / 1_000)} s`;
 
 /** Older setbacks say little about the hosts of today. */
 const AGE_MAX: Duration = 7 * 86_400_000;
