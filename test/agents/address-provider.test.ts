@@ -335,7 +335,7 @@ test('a call that exceeds its time is killed, and repeated', async (t) => {
   t.false(isAlive(first?.id ?? ''));
 });
 
-test('a passed check stops counting a minute after its successor should have ended', async (t) => {
+test('a passed check stops counting if the next one is a minute late', async (t) => {
   const host = new Host(t, { 'provider-interval': HOUR, 'provider-timeout': '20000' });
   await host.untilReport(/^check serves-same-clients passed /m, {});
   host.write('before-check', HANG);

@@ -36,12 +36,17 @@ function status(changes: Readonly<Record<string, string>> = {}, settings: Settin
   return `${code} ${readFileSync(file, 'utf8').trim()}${said}`;
 }
 
+/** Returns the first status that matches. */
 async function untilStatus(expected: RegExp, changes?: Readonly<Record<string, string>>) {
-  await site
-    .until(`${expected}`, () => expected.test(status(changes)))
-    .catch((cause) => {
-      throw new Error(`the last status was ${status(changes)}`, { cause });
-    });
+  let last = '';
+  const matches = () => {
+    last = status(changes);
+    return expected.test(last);
+  };
+  await site.until(`${expected}`, matches).catch((cause) => {
+    throw new Error(`the last status was ${last}`, { cause });
+  });
+  return last;
 }
 
 const PASSES = /^0 check serves-same-clients passed 0$/;
@@ -76,18 +81,17 @@ test("a standby names each mistake in BIRD's configuration", async (t) => {
     ['KOI_IPV4', 'MINE', PASSES],
   ] as const) {
     site.configure('a', (text) => text.replaceAll(old, changed));
-    await untilStatus(expected);
+    t.regex(await untilStatus(expected), /^0 /, 'only the check fails, not the standby');
   }
   site.configure('a');
-  t.pass();
 });
 
 test('a standby notices a session that the router has ended', async (t) => {
   site.birdc(ROUTER, 'disable a6');
-  await untilStatus(/^0 .* failed 0 2001:\S+ cannot be announced: uplink6 is down \(\w+, .+\)/);
+  const isDown = /^0 .* failed 0 2001:\S+ cannot be announced: uplink6 is down \(\w+, .+\)/;
+  t.notRegex(await untilStatus(isDown), /uplink4/, 'the other session is not blamed');
   site.birdc(ROUTER, 'enable a6');
   await untilStatus(PASSES);
-  t.pass();
 });
 
 test('a master whose route is not exported says so, and stays', async (t) => {

@@ -214,7 +214,7 @@ here('with koi-runner dead, the container is gone before another host is master'
   await failOverWithoutRunner(t, await desk.untilReady());
 });
 
-here('that holds too if the demotion is so late that podman is killed', async (t) => {
+here('a demotion that is so late that podman is killed leaves no container or port', async (t) => {
   t.timeout(600_000);
   const master = await desk.untilReady();
   const slow = '/usr/local/sbin/systemctl';
