@@ -220,12 +220,16 @@ export async function sendCopy(
       pskCallback,
       checkServerIdentity: () => undefined,
     });
+    // Without a listener, an error would end the agent. It is read from `errored`.
+    socket.on('error', () => {});
     socket.setTimeout(silenceMax, () => socket?.destroy(new Error('it takes no more data')));
     await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
     const closed = new Promise((resolve) => socket?.once('close', resolve));
     await sendBackup(instance, name, socket.resume(), task);
     // The receiver gives up when its request ends, and megabytes may still wait for a slow link or disk.
     await unlessAborted(closed, task.signal);
+    if (socket.errored)
+      task.say(`cannot tell whether ${name} has the whole copy: ${messageOf(socket.errored)}`);
     await pause(earlierReceiverNeeds, task.signal);
   } catch (error) {
     task.signal.throwIfAborted();
