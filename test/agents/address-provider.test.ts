@@ -345,7 +345,10 @@ test('a passed check stops counting if the next one is a minute late', async (t)
     return host.status({}).health;
   };
   t.regex(reportIfDue(65_000), /^check serves-same-clients passed /m);
-  t.regex(reportIfDue(81_000), /^check serves-same-clients failed \d+ has not been tried lately/m);
+  t.regex(
+    reportIfDue(81_000),
+    /^check serves-same-clients failed \d+ has not been tried lately: let status run at least once a minute, and look for errors of provider-checker/m,
+  );
 });
 
 test("T5: a standby only checks, and reports the provider's time for a takeover", async (t) => {
