@@ -17,17 +17,27 @@ const WATCHED_FOR: Duration = 3_000;
 const released = new ReleasedHosts();
 let servers: MysqlCluster;
 
+function processesOf(host: string): string {
+  const ids = hostProcesses(servers.koi.name, host).join();
+  return execFileSync('ps', ['-ww', '-o', 'pid=,user=,args=', '-p', ids], { encoding: 'utf8' });
+}
+
+function agentOf(host: string): string | undefined {
+  return /\d+(?= mysql .*\/koi-agent\.js )/.exec(processesOf(host))?.[0];
+}
+
 async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   const { koi, files } = servers;
   const look = async () => [await servers.untilReady(), ...hosts.map((one) => files.serverOf(one))];
   const before = await look();
   await released.upgrade(koi, host, () => servers.untilReady());
+  // The servers are ready all the time, also while a busy host is still starting the new agent.
+  await koi.until(`the agent of ${host} runs as mysql`, () => agentOf(host) !== undefined);
+  const agent = agentOf(host);
   await sleep(WATCHED_FOR);
   t.deepEqual(await look(), before, koi.tell());
-  const ids = hostProcesses(koi.name, host).join();
-  const listed = execFileSync('ps', ['-ww', '-o', 'user=,args=', '-p', ids], { encoding: 'utf8' });
-  t.regex(listed, /^mysql .*\/koi-agent\.js /m);
-  t.is(listed.match(/\/watch$/gm)?.length, 1, "only the server's parent stays");
+  t.is(agentOf(host), agent, koi.tell());
+  t.is(processesOf(host).match(/\/watch$/gm)?.length, 1, "only the server's parent stays");
 }
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {
