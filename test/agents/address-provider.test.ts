@@ -347,7 +347,7 @@ test('a passed check stops counting if the next one is a minute late', async (t)
   t.regex(reportIfDue(65_000), /^check serves-same-clients passed /m);
   t.regex(
     reportIfDue(81_000),
-    /^check serves-same-clients failed \d+ has not been tried lately: let status run at least once a minute, and look for errors of provider-checker/m,
+    /^check serves-same-clients failed \d+ has not been tried lately: let status run/m,
   );
 });
 

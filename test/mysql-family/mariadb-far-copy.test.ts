@@ -39,7 +39,7 @@ test('a copy arrives whole although its end is on the way long after the primary
   const trial = await MysqlTrial.openFor(t, MARIADB);
   trial.run('a', 'start');
   trial.mustPromote('a');
-  // The kernel takes the whole copy at once, and needs seconds to deliver it. A slow disk at the other end does the same.
+  // The kernel takes the whole copy at once, and needs seconds to deliver it, as it does to a slow disk.
   trial.network.run('a', 'sysctl', '-w', 'net.ipv4.tcp_wmem=4096 67108864 67108864');
   slowDown(trial, '20mbit');
   const hasEnded = () =>
