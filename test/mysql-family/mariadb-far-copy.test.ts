@@ -46,7 +46,7 @@ test('a copy arrives whole although its end is on the way long after the primary
     /incomplete/.test(trial.said('b')) || trial.leader.set?.members.length === 2;
   await trial.until('the copy ends', hasEnded, ['a', 'b']);
   t.notRegex(trial.said('b'), /incomplete/);
-  t.notRegex(trial.said('a'), /cannot send/);
+  t.notRegex(trial.said('a'), /cannot (send|tell whether)/);
 });
 
 test("the primary's agent outlives a copy whose receiver dies, and says so", async (t) => {
