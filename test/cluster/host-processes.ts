@@ -2,6 +2,7 @@
 // the host, and children inherit it even if they change their group or session. koi-deadman and waiting wrappers have
 // no such environment, so they are found by the state directory (host-run.ts). Each test cluster has a unique name.
 // Processes are killed only by their ids.
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** The environment of a host's daemons and all their children. */
@@ -23,6 +24,18 @@ export function hostProcesses(cluster: string, host?: string): readonly number[]
       if (!entries.includes(`KOI_CLUSTER=${cluster}`)) return false;
       return host === undefined || entries.includes(`KOI_NODE=${host}`);
     });
+}
+
+/** A line for each process of a host, with its id, its user and its command. */
+export function listProcesses(cluster: string, host: string): string {
+  const ids = hostProcesses(cluster, host).join();
+  return execFileSync('ps', ['-ww', '-o', 'pid=,user=,args=', '-p', ids], { encoding: 'utf8' });
+}
+
+/** The ids of a host's resident agents that run as this user. */
+export function agentProcesses(cluster: string, host: string, user: string): readonly number[] {
+  const agents = listProcesses(cluster, host).matchAll(/^ *(\d+) (\S+) .*\/koi-agent\.js /gm);
+  return [...agents].filter(([, , owner]) => owner === user).map(([, id]) => Number(id));
 }
 
 function wordsOf(id: number, file: 'cmdline' | 'environ'): readonly string[] {

@@ -1,10 +1,9 @@
 // Tests the upgrade from the last release, whose agents are scripts, while clients write all the time.
-import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import anyTest, { type ExecutionContext } from 'ava';
-import { hostProcesses } from '../cluster/host-processes.ts';
+import { agentProcesses, listProcesses } from '../cluster/host-processes.ts';
 import { ReleasedHosts } from '../cluster/released-hosts.ts';
 import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
 import { survive } from './failover-stories.ts';
@@ -17,13 +16,8 @@ const WATCHED_FOR: Duration = 3_000;
 const released = new ReleasedHosts();
 let servers: MysqlCluster;
 
-function processesOf(host: string): string {
-  const ids = hostProcesses(servers.koi.name, host).join();
-  return execFileSync('ps', ['-ww', '-o', 'pid=,user=,args=', '-p', ids], { encoding: 'utf8' });
-}
-
-function agentOf(host: string): string | undefined {
-  return /\d+(?= mysql .*\/koi-agent\.js )/.exec(processesOf(host))?.[0];
+function agentOf(host: string): number | undefined {
+  return agentProcesses(servers.koi.name, host, 'mysql')[0];
 }
 
 async function upgrade(t: ExecutionContext, host: string): Promise<void> {
@@ -37,7 +31,8 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   await sleep(WATCHED_FOR);
   t.deepEqual(await look(), before, koi.tell());
   t.is(agentOf(host), agent, koi.tell());
-  t.is(processesOf(host).match(/\/watch$/gm)?.length, 1, "only the server's parent stays");
+  const watchers = listProcesses(koi.name, host).match(/\/watch$/gm);
+  t.is(watchers?.length, 1, "only the server's parent stays");
 }
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {
