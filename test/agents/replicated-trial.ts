@@ -138,11 +138,12 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     } while (!isSo());
   }
 
-  /** Waits until exactly these hosts are in sync. */
+  /** Waits until exactly these hosts are in sync and keep up. After a promotion they are members before they follow. */
   async untilInStep(...hosts: readonly Host[]): Promise<void> {
     const wanted = [...hosts].toSorted().join(' ');
-    const inSync = () => this.leader.set?.members.toSorted().join(' ');
-    await this.until(`in sync: ${wanted}`, () => inSync() === wanted, hosts);
+    const areInStep = () =>
+      this.leader.set?.members.toSorted().join(' ') === wanted && this.leader.leaving.length === 0;
+    await this.until(`in sync: ${wanted}`, areInStep, hosts);
     // The server applies the set that the cluster has now.
     if (this.master !== '') this.run(this.master, 'status');
   }

@@ -82,6 +82,17 @@ export class TrialLeader {
     return this.#charter.inSync[0];
   }
 
+  /** The members that are about to be removed, or will be unless the master reports them soon. */
+  get leaving(): readonly string[] {
+    const { master } = this.#charter;
+    if (master === undefined || this.set === undefined) return [];
+    const { members, next } = this.set;
+    const { replicas = [] } = this.#roster.get(master)?.report?.services[0]?.replication ?? {};
+    const stays = (host: string) =>
+      host === master || (replicas.includes(host) && (next.length === 0 || next.includes(host)));
+    return members.filter((host) => !stays(host));
+  }
+
   /** A leader of a release that keeps no sets has taken over, and has dropped those that there were. */
   set isEarlier(isEarlier: boolean) {
     this.#isEarlier = isEarlier;

@@ -1,4 +1,5 @@
 // Three hosts with koi, all or some of them with a database, and a fourth host for its clients.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
@@ -7,6 +8,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import type { ServedDatabase, Servers } from './served-databases.ts';
@@ -74,7 +76,11 @@ export class DatabaseSite {
 
   /** Returns the master. */
   async untilInSync(): Promise<string> {
-    const { master } = await this.koi.until('all hosts are in sync', (now) => this.isInSync(now));
+    const areInSync = stayInSync(this.dataHosts);
+    const { master } = await this.koi.until(
+      'all hosts are in sync',
+      (now) => areInSync(now) && this.isInSync(now),
+    );
     return master;
   }
 

@@ -1,4 +1,5 @@
 // Three hosts with koi and one database: a and b can be master, and c is a read replica.
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,6 +10,7 @@ import { KoiError } from '@koi/lib/rpc/errors';
 import { Status } from 'nice-grpc';
 import type { Settings } from '../agents/trial-service.ts';
 import { writeAgentFolder } from './agent-folder.ts';
+import { stayInSync } from './in-sync.ts';
 import { TestCluster } from './test-cluster.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -64,10 +66,10 @@ export class ReplicaCluster {
 
   /** Waits until this host is master, exactly a and b are in sync, and c has this state, if one is given. */
   async untilReady(master: string, state?: ReadReplicaState): Promise<void> {
+    const areInSync = stayInSync(['a', 'b']);
     await this.koi.until(`${master} is master, and has a standby`, (now) => {
       const standby = runnerOf(now, master === 'a' ? 'b' : 'a');
-      const isInSync = now.replicated[0]?.inSync.toSorted().join() === 'a,b';
-      return isPromoted(now, master) && standby?.state === RunnerState.STANDBY && isInSync;
+      return areInSync(now) && isPromoted(now, master) && standby?.state === RunnerState.STANDBY;
     });
     if (state !== undefined) await this.untilState(state);
   }

@@ -1,4 +1,5 @@
 // Three hosts with koi and MariaDB or MySQL, and a client on each that writes all the time.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +13,7 @@ import {
 } from '../bench/host-writer.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import { stayInSync } from '../cluster/in-sync.ts';
 import type { ReleasedHosts } from '../cluster/released-hosts.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
@@ -154,6 +156,7 @@ export class MysqlCluster {
   }
 
   async #untilInSync(): Promise<string> {
+    const areInSync = stayInSync(hosts);
     const { master } = await this.koi.until('all hosts are in sync', (now) => {
       // A host that has just died is in the set for a moment.
       const areReady = hosts.every((host) => {
@@ -162,7 +165,7 @@ export class MysqlCluster {
           return name === host && one.state === state && one.promoted === (host === now.master);
         });
       });
-      return areReady && now.replicated[0]?.inSync.length === hosts.length;
+      return areInSync(now) && areReady;
     });
     return master;
   }

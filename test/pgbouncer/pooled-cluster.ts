@@ -1,4 +1,5 @@
 // Three hosts with PostgreSQL and PgBouncer, and a host `app` with PgBouncer alone, for tests and measurements.
+
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
@@ -6,6 +7,7 @@ import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1
 import { koiAdmin } from '../cli/koi-admin.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { PostgresFiles } from '../postgresql/postgres-files.ts';
@@ -123,6 +125,7 @@ export class PooledCluster {
   }
 
   untilReady(): Promise<Cluster> {
+    const areInSync = stayInSync(SERVERS);
     return this.koi.until(
       'all servers are in sync, and all poolers reach the primary',
       (cluster) => {
@@ -139,9 +142,7 @@ export class PooledCluster {
           ({ name, rejected }) => name === 'app' || rejected === '',
         );
         const isSettled =
-          cluster.blocked.length === 0 &&
-          cluster.target === '' &&
-          cluster.replicated[0]?.inSync.length === 3;
+          areInSync(cluster) && cluster.blocked.length === 0 && cluster.target === '';
         const isPromoted = cluster.runners.some(
           ({ name, services }) =>
             name === cluster.master &&

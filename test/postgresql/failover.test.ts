@@ -31,7 +31,8 @@ useWrittenCluster(patience);
 
 /** Waits for a healthy cluster, causes a failure of the primary, and checks that every confirmed row is there. */
 async function survive(t: ExecutionContext, happens: (master: string) => unknown): Promise<void> {
-  const { master } = await cluster.untilSettled();
+  await cluster.untilSettled();
+  const { master } = await untilInSync();
   await writer.untilWrites(performance.now(), patience);
   const moment = performance.now();
   await happens(master);

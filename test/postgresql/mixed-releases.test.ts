@@ -14,14 +14,16 @@ async function refuseAsReadReplica(t: ExecutionContext): Promise<void> {
   // Just after a switchover the host is rejected for another reason: it is not in sync yet.
   await untilReady();
   const undo = await changeFile(first, '{', `{"read-replicas":"${first}",`);
-  const { leader } = await cluster.until(`${first} is rejected`, ({ runners }) =>
-    runners.some(({ name, rejected }) => name === first && rejected !== ''),
-  );
-  t.not(leader, first);
-  await t.throwsAsync(cluster.admin.of(leader).promoteRunner({ runner: first }), {
-    message: /not promotable/,
-  });
-  await undo();
+  try {
+    const message = /not promotable/;
+    const { leader } = await cluster.until(`${first} is not promotable`, ({ runners }) =>
+      runners.some(({ name, rejected }) => name === first && message.test(rejected)),
+    );
+    t.not(leader, first);
+    await t.throwsAsync(cluster.admin.of(leader).promoteRunner({ runner: first }), { message });
+  } finally {
+    await undo();
+  }
 }
 
 test('the primary is upgraded before its standbys, and no server restarts', async (t) => {

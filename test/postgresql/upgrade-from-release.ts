@@ -1,14 +1,21 @@
 // The steps of the tests of upgrades, each with its checks. The client of the written cluster writes all the time.
-import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
 import { koiAdmin } from '../cli/koi-admin.ts';
-import { hostProcesses } from '../cluster/host-processes.ts';
+import { agentProcesses } from '../cluster/host-processes.ts';
 import { assertWithin, timeoutError } from '../deadline.ts';
 import { upgradeHost } from './host-installations.ts';
-import { cluster, cutPower, hosts, missingRows, serverOf, writer } from './written-cluster.ts';
+import {
+  cluster,
+  cutPower,
+  hosts,
+  missingRows,
+  serverOf,
+  untilInSync,
+  writer,
+} from './written-cluster.ts';
 
 export const patience: Duration = 60_000;
 
@@ -35,12 +42,8 @@ export async function upgrade(t: ExecutionContext, host: string): Promise<void> 
   assertWithin('the longest wait for a row', gap, UPGRADE_GAP_MAX);
 }
 
-function agentsOf(host: string): readonly string[] {
-  const ids = hostProcesses(cluster.name, host).join();
-  const listed = execFileSync('ps', ['-ww', '-o', 'pid=,user=,args=', '-p', ids], {
-    encoding: 'utf8',
-  });
-  return listed.match(/\d+(?= postgres .*\/koi-agent\.js )/g) ?? [];
+function agentsOf(host: string): readonly number[] {
+  return agentProcesses(cluster.name, host, 'postgres');
 }
 
 export async function switchOver(t: ExecutionContext, target: string): Promise<void> {
@@ -67,11 +70,10 @@ export async function failOver(t: ExecutionContext): Promise<string> {
 /** Waits until each standby can take over, and monitoring is told READY. */
 export async function untilReady(): Promise<Cluster> {
   await cluster.untilSettled();
-  await cluster.until('each standby can take over', ({ runners, replicated: [service] }) => {
-    return (
-      service?.inSync.length === hosts.length && runners.every(({ rejected }) => rejected === '')
-    );
-  });
+  await untilInSync();
+  await cluster.until('each standby can take over', ({ runners }) =>
+    runners.every(({ rejected }) => rejected === ''),
+  );
   const deadline = performance.now() + patience;
   const words = ['--elector', `unix:${cluster.socket('a', 'elector')}`, 'get-cluster', '--check'];
   for (let end = await koiAdmin(words); end.exit !== 0; end = await koiAdmin(words)) {

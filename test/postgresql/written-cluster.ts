@@ -1,11 +1,13 @@
 // Three hosts with PostgreSQL and koi, made from nothing before the tests of a file, and a client that writes all the
 // time.
+
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import anyTest from 'ava';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { PostgresFiles } from './postgres-files.ts';
@@ -102,9 +104,7 @@ export function sql(host: string, statement: string): string {
 }
 
 export function untilInSync(): Promise<Cluster> {
-  return cluster.until('all hosts are in sync', ({ replicated: [service] }) => {
-    return service?.inSync.length === 3;
-  });
+  return cluster.until('all hosts are in sync', stayInSync(hosts));
 }
 
 /** Replaces a text in the service's file of one host. Resolves with a function that undoes that. */

@@ -7,6 +7,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { recommendedProxy } from '../applications/applications-page.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { ask, infoOf, missing, RedisFiles } from './redis-files.ts';
@@ -64,6 +65,7 @@ async function settle(): Promise<string> {
       );
     });
   });
+  await cluster.until('all hosts are in sync', stayInSync(hosts));
   return master;
 }
 

@@ -1,8 +1,10 @@
 // Tests a read replica of Redis with koi: a and b can be master, and c only follows. Each test continues the
 // one before.
+
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { ReplicaCluster } from '../cluster/replica-cluster.ts';
 import { ask, infoOf, missing, RedisFiles } from './redis-files.ts';
 
@@ -25,10 +27,7 @@ async function untilHas(key: string): Promise<void> {
 }
 
 test('D10: it follows from afar with a known lag, and cannot be promoted', async (t) => {
-  const { master } = await cluster.koi.until(
-    'two hosts are in sync',
-    (now) => now.replicated[0]?.inSync.length === 2,
-  );
+  const { master } = await cluster.koi.until('two hosts are in sync', stayInSync(['a', 'b']));
   await cluster.untilReady(master, ReadReplicaState.SERVING);
   await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
     message: /read replica/,

@@ -3,9 +3,10 @@
 
 import { type Missing, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
+import { GuestCluster, guestNames, PATIENT_TIMES } from './guest-cluster.ts';
 import { trialPackage } from './trial-package.ts';
 
 const page = new MarkedPage('guides/mysql.md');
@@ -16,7 +17,7 @@ let cluster: GuestCluster;
 /** Waits until both standbys have every confirmed commit. Returns the primary's host. */
 async function untilReady(): Promise<string> {
   const { master } = await cluster.untilSettled();
-  await cluster.until('all hosts are in sync', (now) => now.replicated[0]?.inSync.length === 3);
+  await cluster.until('all hosts are in sync', stayInSync(guestNames));
   await cluster.untilTrue('a failover is possible', async () => {
     const { out } = await cluster.guest(master).attempt('koi-admin get-cluster');
     return out.includes('automatic failover: READY') || undefined;

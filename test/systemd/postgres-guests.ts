@@ -1,6 +1,8 @@
 // Debian's PostgreSQL on booted hosts, with a client that writes all the time and a watch for two primaries.
+
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { SteadyWriter } from '../postgresql/steady-writer.ts';
 import { DEBIANS } from './debian-release.ts';
 import { type GuestCluster, guestNames } from './guest-cluster.ts';
@@ -69,11 +71,12 @@ export class PostgresGuests {
 
   /** Resolves with the primary once exactly these hosts are in sync, and have replayed what it has. */
   async untilInSync(names: readonly string[] = guestNames): Promise<string> {
+    const areInSync = stayInSync(names);
     const { master } = await this.guests.until(`${names.join(', ')} are in sync`, (cluster) => {
       const [set] = cluster.replicated;
       const own = cluster.runners.find(({ name }) => name === cluster.master)?.services ?? [];
       const isInForce = own.some(({ replication }) => replication?.inForce === set?.number);
-      return isInForce && `${set?.inSync.toSorted()}` === `${names}`;
+      return areInSync(cluster) && isInForce;
     });
     const end = await this.sql(master, 'select pg_current_wal_lsn()');
     for (const name of names.filter((one) => one !== master)) {

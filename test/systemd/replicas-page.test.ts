@@ -1,9 +1,11 @@
 // Tests the guide to replicas by typing its commands on a workstation: new replicas, rows that come back after a
 // mistake, the loss of the main site, and the way back.
 // To save time there is no host c.
+
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { MarkedPage, type TypedLine } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import type { GuestCluster } from './guest-cluster.ts';
@@ -42,11 +44,12 @@ async function untilOrders(host: string, orders: string): Promise<void> {
 
 /** Waits until a and b are in sync, and d and e only follow. */
 function untilAsPlanned() {
+  const areInSync = stayInSync(['a', 'b']);
   return cluster.until('a and b are in sync, d serves, e is delayed', (now) => {
     const stateOf = (host: string) =>
       now.runners.find(({ name }) => name === host)?.services[0]?.replication?.readReplica;
     return (
-      now.replicated[0]?.inSync.toSorted().join('') === 'ab' &&
+      areInSync(now) &&
       stateOf('d') === ReadReplicaState.SERVING &&
       stateOf('e') === ReadReplicaState.DELAYED
     );
