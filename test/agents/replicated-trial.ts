@@ -141,11 +141,14 @@ export class ReplicatedTrial<Files extends ServerFiles> {
   /** Waits until exactly these hosts are in sync and keep up. After a promotion they are members before they follow. */
   async untilInStep(...hosts: readonly Host[]): Promise<void> {
     const wanted = [...hosts].toSorted().join(' ');
-    const areInStep = () =>
-      this.leader.set?.members.toSorted().join(' ') === wanted && this.leader.leaving.length === 0;
+    const keepUp = () => this.leader.leaving.length === 0;
+    const areInStep = () => {
+      if (this.leader.set?.members.toSorted().join(' ') !== wanted || !keepUp()) return false;
+      // The server applies the set that the cluster has now, and sees whether the last statuses have stopped a standby.
+      if (this.master !== '') this.run(this.master, 'status');
+      return keepUp();
+    };
     await this.until(`in sync: ${wanted}`, areInStep, hosts);
-    // The server applies the set that the cluster has now.
-    if (this.master !== '') this.run(this.master, 'status');
   }
 
   /** Pauses a whole host. `runStatus` tells its agent what was true before the pause, and the leader hears nothing. */

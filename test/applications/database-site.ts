@@ -1,5 +1,4 @@
 // Three hosts with koi, all or some of them with a database, and a fourth host for its clients.
-
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';

@@ -1,5 +1,4 @@
 // Three hosts with koi and one database: a and b can be master, and c is a read replica.
-
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

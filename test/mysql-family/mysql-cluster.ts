@@ -1,5 +1,4 @@
 // Three hosts with koi and MariaDB or MySQL, and a client on each that writes all the time.
-
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,5 +1,4 @@
 // Three hosts with PostgreSQL and PgBouncer, and a host `app` with PgBouncer alone, for tests and measurements.
-
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';

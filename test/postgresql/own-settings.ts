@@ -89,6 +89,9 @@ test('a standby has at least as many connections as its primary, until a planned
   trial.master = '';
   await trial.untilStatus(a, 91);
   trial.mustPromote(a);
+  // A standby follows until it replays the new values. Then it is restarted, and confirms nothing for a moment.
+  for (const host of [b, c])
+    await trial.untilSaid(host, /needs max_connections = 60: koi restarts/);
   await trial.untilInStep(a, b, c);
   trial.write(a, '1');
   for (const host of [b, c]) {

@@ -1,6 +1,5 @@
 // Three hosts with PostgreSQL and koi, made from nothing before the tests of a file, and a client that writes all the
 // time.
-
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';

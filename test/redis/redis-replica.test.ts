@@ -1,6 +1,5 @@
 // Tests a read replica of Redis with koi: a and b can be master, and c only follows. Each test continues the
 // one before.
-
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';

@@ -1,5 +1,4 @@
 // Debian's PostgreSQL on booted hosts, with a client that writes all the time and a watch for two primaries.
-
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
 import { stayInSync } from '../cluster/in-sync.ts';

@@ -1,7 +1,6 @@
 // Tests the guide to replicas by typing its commands on a workstation: new replicas, rows that come back after a
 // mistake, the loss of the main site, and the way back.
 // To save time there is no host c.
-
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
