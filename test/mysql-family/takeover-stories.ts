@@ -1,6 +1,6 @@
 // Obstacles to a takeover. These tests use the shared cluster.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
@@ -130,7 +130,9 @@ export function testTakeovers(kind: ServerKind): void {
     writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);
     await trial.untilHas(c, a);
     trial.sql(a, 'set global max_statement_time = 0');
-    t.notRegex(trial.said(c), /incomplete|sends no copy/, trial.said(a));
+    const log = `${trial.recordOf(a)}.agent/backup.log`;
+    const why = `${trial.said(a)}${existsSync(log) ? readFileSync(log, 'utf8') : ''}`;
+    t.notRegex(trial.said(c), /incomplete|sends no copy/, why);
   });
 
   test('T4: a switchover is declined while a large transaction is open', async (t) => {

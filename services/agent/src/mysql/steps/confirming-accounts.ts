@@ -23,6 +23,7 @@ import {
   dropStatement,
   noteAccounts,
 } from './accounts.ts';
+import { endLateConfirmers } from './late-confirmers.ts';
 import { endBackups, withRightOfWay } from './right-of-way.ts';
 
 /** A replica that connects or leaves is not counted everywhere at once. */
@@ -87,11 +88,10 @@ export async function dismissOthers(
   const { others } = await wrongUsers(session, hosts);
   if (others.length === 0) return;
   await instance.execute(others.map((user) => dropStatement({ user, host: '%' })));
-  // Some of them may be logging in.
-  for (const one of await connectionsOf(session)) {
-    const mayConfirm = isConfirmer(one) || one.user.startsWith('unauth');
-    if (mayConfirm && !hosts.map(confirmerUser).includes(one.user)) await session.kill(`${one.id}`);
-  }
+  await endLateConfirmers(
+    { connections: () => connectionsOf(session), kill: (id) => session.kill(`${id}`) },
+    hosts.map(confirmerUser),
+  );
 }
 
 export async function admitMissing(

@@ -1,0 +1,47 @@
+// Ends the connections that could still confirm a commit after their accounts are dropped. A login that has already
+// read its account succeeds, and until then the server does not show whose it is.
+import type { Duration } from '@koi/lib/base/time';
+import { becomesTrue } from '../../io/waiting.ts';
+import { type Connection, isConfirmer } from '../server/server-look.ts';
+
+/** A login through the socket needs no network, so it takes milliseconds. */
+const localLoginMax: Duration = 500;
+
+type Login = Pick<Connection, 'id' | 'user' | 'host'>;
+
+interface Server {
+  connections(): Promise<readonly Login[]>;
+  kill(id: Login['id']): Promise<void>;
+}
+
+function isLoggingIn({ user }: Login): boolean {
+  return user.startsWith('unauth');
+}
+
+/** Over TCP the host has a port. */
+function isLocalLogin(one: Login): boolean {
+  return isLoggingIn(one) && one.host === 'localhost';
+}
+
+/**
+ * `users`: those that may go on confirming. A local login gets time to show its user: it may be mariadb-backup, which
+ * sends a copy to the very host that is dismissed.
+ */
+export async function endLateConfirmers(server: Server, users: readonly string[]): Promise<void> {
+  const endAmong = async (logins: readonly Login[]) => {
+    for (const one of logins)
+      if (isLoggingIn(one) || (isConfirmer(one) && !users.includes(one.user)))
+        await server.kill(one.id);
+  };
+  const all = await server.connections();
+  await endAmong(all.filter((one) => !isLocalLogin(one)));
+  let local = all.filter(isLocalLogin);
+  if (local.length === 0) return;
+  const haveUsers = async () => {
+    local = (await server.connections()).filter(({ id }) => local.some((one) => one.id === id));
+    return !local.some(isLoggingIn);
+  };
+  // Nothing interrupts the wait: without the accounts, no later step would look for these logins.
+  await becomesTrue(haveUsers, { limit: localLoginMax, signal: new AbortController().signal });
+  await endAmong(local);
+}
