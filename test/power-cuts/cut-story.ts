@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Missing,
   missingNamespaces,
@@ -21,7 +22,15 @@ const NEEDS = [
   missingProgram('perl'),
 ];
 
+const MUTANT_PLAYS_MAX = 3;
+
 export const test = skipIfMissing(anyTest.serial, ...NEEDS);
+
+interface CutMutant<Found> {
+  readonly edits: readonly Edit[];
+  /** Exactly what it leaves, so that a story that fails for another reason proves nothing. */
+  readonly leaves: Found;
+}
 
 export interface CutStory<Found> {
   /** What it needs besides disks. */
@@ -29,8 +38,7 @@ export interface CutStory<Found> {
   /** Resolves with what is there after the cut. */
   play(t: ExecutionContext, edits: readonly Edit[]): Promise<Found>;
   readonly survives: Found;
-  /** Each names exactly what it leaves, so that a story that fails for another reason proves nothing. */
-  readonly mutants: Readonly<Record<string, { edits: readonly Edit[]; leaves: Found }>>;
+  readonly mutants: Readonly<Record<string, CutMutant<Found>>>;
 }
 
 export function cutStory<Found>(title: string, story: CutStory<Found>): void {
@@ -39,11 +47,36 @@ export function cutStory<Found>(title: string, story: CutStory<Found>): void {
   test(title, async (t) => {
     t.deepEqual(await play(t, []), survives);
   });
-  for (const [name, { edits, leaves }] of Object.entries(mutants)) {
+  for (const [name, mutant] of Object.entries(mutants)) {
     test(`${title}: this fails ${name}`, async (t) => {
-      t.notDeepEqual(leaves, survives);
-      t.deepEqual(await play(t, edits), leaves);
+      t.notDeepEqual(mutant.leaves, survives);
+      await playMutant(t, play, mutant);
     });
+  }
+}
+
+/**
+ * The kernel may write at any time what nobody has synced: when the machine has many unwritten pages, or when any
+ * program calls sync(2). So a mutant may need another play to show its damage. The production code has only one.
+ */
+export async function playMutant<Found>(
+  t: ExecutionContext,
+  play: CutStory<Found>['play'],
+  { edits, leaves }: CutMutant<Found>,
+): Promise<void> {
+  for (let count = 1; ; count += 1) {
+    let isRepeated = false;
+    // An attempt has teardowns of its own, so its servers end before the next one.
+    const attempt = await t.try(async (t) => {
+      const found = await play(t, edits);
+      const mayRepeat = count < MUTANT_PLAYS_MAX && !isDeepStrictEqual(found, leaves);
+      if (!mayRepeat) return void t.deepEqual(found, leaves);
+      isRepeated = true;
+      t.log(`play ${count} has left`, found);
+      t.pass();
+    });
+    attempt.commit();
+    if (!isRepeated) return;
   }
 }
 
