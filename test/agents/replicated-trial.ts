@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
@@ -29,6 +30,8 @@ export interface ServerFiles {
 
 /** A copy is written to disk file by file, which is slow on a busy machine. */
 export const waitMax: Duration = 120_000;
+
+const ONE_LINE = { compact: true, breakLength: Number.POSITIVE_INFINITY };
 
 export class ReplicatedTrial<Files extends ServerFiles> {
   readonly files: Files;
@@ -240,13 +243,21 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     this.#service(host).emptyLog();
   }
 
+  /** For the message of a failure. The reports come first, since the summary of a run has only its start. */
   tell(): string {
-    return HOSTS.map((host) => {
+    const reports = HOSTS.map((host) => {
+      const troubles = this.health(host).checks.filter(({ result }) => result !== 'passed');
+      const texts = troubles.map(({ name, text }) => `  ${name}: ${text}`);
+      return [`${host} reports ${inspect(this.leader.reportOf(host), ONE_LINE)}`, ...texts];
+    });
+    const logs = HOSTS.map((host) => {
       const file = this.files.logOf(host);
       const log = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(-15) : [];
       const said = this.said(host).split('\n').slice(-15);
-      return [`--- ${host}, value "${this.value}"`, ...said, ...log].join('\n');
-    }).join('\n');
+      return [`--- ${host}, value "${this.value}"`, ...said, ...log];
+    });
+    const set = `the set is ${inspect(this.leader.set, ONE_LINE)}`;
+    return [set, ...reports.flat(), ...logs.flat()].join('\n');
   }
 
   /** Stops all processes, and removes all files. */

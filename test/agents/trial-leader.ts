@@ -2,7 +2,7 @@
 // rules decide which hosts are in sync, which one may be promoted, and with which data.
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration, Instant } from '@koi/lib/base/time';
-import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import { Roster } from '../../services/elector/src/core/choice/roster.ts';
 import { SealRequest } from '../../services/elector/src/core/choice/seal-request.ts';
@@ -82,12 +82,17 @@ export class TrialLeader {
     return this.#charter.inSync[0];
   }
 
+  /** What a host has last reported about its replication. */
+  reportOf(host: string): ReplicationReport | undefined {
+    return this.#roster.get(host)?.report?.services[0]?.replication;
+  }
+
   /** The members that are about to be removed, or will be unless the master reports them soon. */
   get leaving(): readonly string[] {
     const { master } = this.#charter;
     if (master === undefined || this.set === undefined) return [];
     const { members, next } = this.set;
-    const { replicas = [] } = this.#roster.get(master)?.report?.services[0]?.replication ?? {};
+    const { replicas = [] } = this.reportOf(master) ?? {};
     const stays = (host: string) =>
       host === master || (replicas.includes(host) && (next.length === 0 || next.includes(host)));
     return members.filter((host) => !stays(host));
