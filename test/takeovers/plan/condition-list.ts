@@ -88,8 +88,6 @@ export const MYSQL_CONDITIONS = {
   dump: { on: 'standby', words: HELD_UP },
   'tmp-disk-full': FULL,
   ...DISKS,
-  // The server may cease to answer. Then a look takes 3 s: one delays the try of the disk, and the next one its report.
-  'data-disk-full': { ...DISKS['data-disk-full'], noticedWithin: FULL.noticedWithin + 6_000 },
 } as const satisfies Record<string, Condition>;
 
 export const REDIS_CONDITIONS = {

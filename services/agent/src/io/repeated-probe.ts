@@ -59,6 +59,13 @@ export class RepeatedProbe<Value = void> {
     return (last === undefined ? this.#running?.end : undefined) ?? Promise.resolve();
   }
 
+  /** The same, but it also waits for an attempt that it begins. One that hangs already holds nobody up again. */
+  async refreshAndWait(every: Duration): Promise<void> {
+    const wasRunning = this.#running !== undefined;
+    const firstResult = this.refresh(every);
+    await (wasRunning ? firstResult : this.#running?.end);
+  }
+
   /** The result says nothing about what comes next, as after a restart of the server. */
   forget(): void {
     this.#result = undefined;

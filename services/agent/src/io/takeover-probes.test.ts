@@ -1,8 +1,15 @@
 // Tests which probes are tried, kept and forgotten.
 import { setImmediate as settled } from 'node:timers/promises';
-import test from 'ava';
+import anyTest from 'ava';
 import { Refusal } from './repeated-probe.ts';
 import { awaitFirstResults, type Schedules, TakeoverProbes } from './takeover-probes.ts';
+
+// The tests set the clock of the whole process.
+const test = anyTest.serial;
+
+/** The clock stands still, unless a test lets time pass. */
+let time = 0;
+performance.now = () => time;
 
 function schedulesWith(password: string): Schedules {
   const every = Number.POSITIVE_INFINITY;
@@ -12,10 +19,13 @@ function schedulesWith(password: string): Schedules {
   };
 }
 
-function probesOfHosts() {
+function probesOfHosts(disk = async () => {}) {
   const tried: string[] = [];
   const attempts = {
-    disk: async () => void tried.push('disk'),
+    disk() {
+      tried.push('disk');
+      return disk();
+    },
     client: async () => tried.push('client'),
     async logIn(host: string) {
       tried.push(host);
@@ -54,6 +64,31 @@ test('with a silent server only the disks are tried, and the result of its clien
   await probes.refresh(['b'], schedulesWith('one'));
   await probes.refresh(['b'], undefined);
   t.deepEqual([probes.results.client, probes.peer('b')], [undefined, 'answer of b']);
+});
+
+test('the look that finds a server silent also finds that its disk has just filled up', async (t) => {
+  let isFull = false;
+  const { probes } = probesOfHosts(async () => {
+    await settled();
+    if (isFull) throw new Refusal('it is full');
+  });
+  await probes.refresh([], schedulesWith('one'));
+  isFull = true;
+  time += 1_000;
+  await probes.refresh([], undefined);
+  t.is(probes.results.disk?.failure?.why, 'it is full');
+});
+
+test('with a silent server, only the first look waits for a disk that hangs', async (t) => {
+  let hangs = false;
+  const { probes, tried } = probesOfHosts(() => (hangs ? new Promise(() => {}) : settled()));
+  await probes.refresh([], undefined);
+  hangs = true;
+  const look = () => {
+    time += 1_000;
+    return Promise.race([probes.refresh([], undefined).then(() => 'ends'), settled('waits')]);
+  };
+  t.deepEqual([await look(), await look(), tried], ['waits', 'ends', ['disk', 'disk']]);
 });
 
 test('a status does not wait for a dead peer', async (t) => {

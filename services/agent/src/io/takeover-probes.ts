@@ -7,6 +7,9 @@ import { NoAnswer, within } from './waiting.ts';
 
 export const diskEvery: Duration = 5_000;
 
+/** The disk may be why a server is silent. A look at such a server takes seconds, so the next one would say it late. */
+const suspectDiskEvery: Duration = 1_000;
+
 /** Each rejects if it fails: with a `Refusal` if that will not change by itself. */
 export interface Attempts<Peer> {
   /** Absent if a takeover writes nothing. */
@@ -54,14 +57,17 @@ export class TakeoverProbes<Peer = void> {
     return this.#logins.get(host ?? '')?.value;
   }
 
-  /** Resolves when each probe has a result. Without `schedules`, as for a silent server, it tries only the disks. */
+  /**
+   * Resolves when each probe has a result. Without `schedules`, as for a silent server, it tries only the disks, and
+   * waits for what they say now.
+   */
   async refresh(peers: readonly string[], schedules: Schedules | undefined): Promise<void> {
-    const disk = this.#disk?.refresh(diskEvery);
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
     if (schedules === undefined) {
       this.forgetClient();
-      return await disk;
+      return await this.#disk?.refreshAndWait(suspectDiskEvery);
     }
+    const disk = this.#disk?.refresh(diskEvery);
     const client = this.#client.refresh(schedules.client.every, schedules.client.circumstances);
     const logins = peers.map((host) => this.#refreshLogin(host, schedules.login(host)));
     await Promise.all([disk, client, ...logins]);
