@@ -41,7 +41,7 @@ export async function endLateConfirmers(server: Server, users: readonly string[]
     local = (await server.connections()).filter(({ id }) => local.some((one) => one.id === id));
     return !local.some(isLoggingIn);
   };
-  // Nothing interrupts the wait: without the accounts, no later step would look for these logins.
+  // The accounts are gone already, so a step that ended here would leave these logins open.
   await becomesTrue(haveUsers, { limit: localLoginMax, signal: new AbortController().signal });
   await endAmong(local);
 }
