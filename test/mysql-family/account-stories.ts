@@ -1,7 +1,9 @@
 // Changes that administrators make to koi's accounts. These tests use the shared cluster.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
+import { literal } from '../../services/agent/src/mysql/server/mysql-session.ts';
 import type { Host } from '../agents/replicated-trial.ts';
+import { PASSWORD } from './mysql-files.ts';
 import type { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
@@ -23,6 +25,27 @@ export function testAccounts(kind: ServerKind): void {
     await trial.untilFollowed();
     trial.write(a, 'confirmed');
     t.is(trial.rows(a), 'confirmed');
+  });
+
+  // That may happen at a standby's first start, since MySQL creates an account before it grants the rights.
+  test('a primary whose login to a standby has no rights says so, and logs in again', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const address = trial.network.addressOf(a);
+    trial.sql(a, `create user koi@'${address}' identified by ${literal(PASSWORD)}`);
+    await trial.untilHas(b, a);
+    const ofPrimary = `user = 'koi' and host like '${address}:%'`;
+    const id = trial.sql(
+      b,
+      `select min(id) from information_schema.processlist where ${ofPrimary}`,
+    );
+    trial.sql(b, `kill ${id}`);
+    t.regex(
+      await trial.untilCheck(a, 'sees-standbys', 'warning', [a, b]),
+      new RegExp(`^the primary cannot ask ${b} .Access denied; you need`),
+    );
+    trial.sql(a, `drop user koi@'${address}'`);
+    await trial.untilFollowed();
+    await trial.untilCheck(a, 'sees-standbys', 'passed');
   });
 
   if (kind.agent !== 'mariadb') return;

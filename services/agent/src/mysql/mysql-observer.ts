@@ -297,6 +297,7 @@ export class MysqlObserver {
       deadEnds: this.#standbys.deadEnds,
       stuck: this.#standbys.stuckIn(look),
       lapsing: this.#standbys.lapsing,
+      unseen: this.#standbys.unseen(replication.connections),
       highest: highest([this.#highest, this.#standbys.highest]),
       accounts: this.#accounts,
     });

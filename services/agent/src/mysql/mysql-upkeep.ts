@@ -11,6 +11,7 @@ import { type AccountReading, lastingFault } from './core/account-reading.ts';
 import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
 import { planEvents } from './core/event-plan.ts';
 import { mysqlChecks } from './core/mysql-checks.ts';
+import type { Unseen } from './core/unseen-standbys.ts';
 import { FormatWatch } from './format-watch.ts';
 import type { Import } from './import-watch.ts';
 import { isAnswer, literal } from './server/mysql-session.ts';
@@ -67,6 +68,7 @@ export interface PrimaryFacts extends Replication {
   readonly stuck: readonly string[];
   /** The hosts that follow it without the account with which they should confirm commits. */
   readonly lapsing: readonly string[];
+  readonly unseen: readonly Unseen[];
   /** The most transactions that any server has been seen to have. */
   readonly highest: bigint;
   readonly accounts: AccountReading;
@@ -178,6 +180,7 @@ export class MysqlUpkeep {
       },
       refusal: this.#lastingRefusal(look),
       suspects: primary && suspectsIn(primary)?.users,
+      unseen: primary?.unseen ?? [],
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? instance.tables.unsafe : [],

@@ -1,13 +1,15 @@
 // A primary does not know how far its standbys have got. So its agent asks their servers at each look.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { otherMembers } from '../core/facts/invocation.ts';
 import type { Follower } from '../core/synchronous/facts/snapshot.ts';
 import { confirmersOfSet } from '../core/synchronous/rules/confirmers.ts';
 import { now, within } from '../io/waiting.ts';
 import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
+import { type Failures, type Unseen, unseenAmong, withFailure } from './core/unseen-standbys.ts';
 import { binaryLogsOf, bytesAfter, endsOf } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/mysql-instance.ts';
-import type { Look } from './server/server-look.ts';
+import { type Connection, isConfirmer, isReplica, type Look } from './server/server-look.ts';
 import { confirmerUser } from './steps/confirming-accounts.ts';
 
 /** A look waits so long for hosts that have answered before. */
@@ -29,7 +31,7 @@ interface Peer {
   asking?: Promise<void> | undefined;
   /** `purged`: what the primary's binary logs lacked before the question. */
   answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
-  hasFailed?: boolean;
+  failures?: Failures | undefined;
   lapse?: Lapse | undefined;
 }
 
@@ -51,20 +53,23 @@ export class StandbyWatch {
       const peer = this.#peers.get(name) ?? {};
       this.#peers.set(name, peer);
       peer.asking ??= this.#ask(name, peer, purged);
-      if (peer.hasFailed) return undefined;
+      if (peer.failures !== undefined) return undefined;
       return within(readReplicas.includes(name) ? replicaWaitMax : waitMax, peer.asking);
     });
     // A late answer counts at the next look.
     await Promise.allSettled(expected);
   }
 
-  /** Why a host does not answer is the matter of the check `logs-in-to-peers`. */
   async #ask(name: string, peer: Peer, purged: string): Promise<void> {
-    const look = await this.#instance.lookAtPeer(name).catch(() => undefined);
+    let failures: Failures | undefined;
+    const look = await this.#instance.lookAtPeer(name).catch((error) => {
+      failures = withFailure(peer.failures, messageOf(error), now());
+      return undefined;
+    });
     Object.assign(peer, {
       asking: undefined,
       answer: look && { look, at: now(), purged },
-      hasFailed: look === undefined,
+      failures,
       lapse: nextLapse(peer.lapse, this.#confirmationOf(name, look), rejoinAfter, now()),
     });
   }
@@ -85,6 +90,21 @@ export class StandbyWatch {
   /** The hosts that should confirm commits, and follow without doing so. */
   get lapsing(): readonly string[] {
     return [...this.#peers].flatMap(([host, { lapse }]) => (lapse ? [host] : []));
+  }
+
+  /** `connections`: the primary's. */
+  unseen(connections: readonly Connection[]): readonly Unseen[] {
+    const { readReplicas } = this.#instance.invocation;
+    const peers = [...this.#peers].map(([host, { answer, failures }]) => ({
+      host,
+      failures,
+      isReadReplica: readReplicas.includes(host),
+      isReceiving: answer?.look.channel?.receives === 'yes',
+    }));
+    const own = connections.filter(
+      (one) => isReplica(one) && (one.user === 'koi' || isConfirmer(one)),
+    );
+    return unseenAmong(peers, own.length, now());
   }
 
   /** The accounts of connected hosts that lack transactions which no log has. MySQL checks that only at a login. */

@@ -2,6 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../../core/facts/check.ts';
 import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import type { Unseen } from './unseen-standbys.ts';
 
 export interface MysqlFacts {
   readonly passwordFault: string | undefined;
@@ -20,6 +21,8 @@ export interface MysqlFacts {
   readonly suspects: readonly string[] | undefined;
   /** The accounts that koi has shut out for that reason. */
   readonly shutOut: readonly string[];
+  /** Of a primary: the standbys that may follow it, but do not answer its agent. */
+  readonly unseen: readonly Unseen[];
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
@@ -116,6 +119,17 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       refusal &&
       `it confirms no commit, since the primary refuses its account: ${refusal}. ` +
         "koi restores that account for the host '%': drop any other of that name",
+  },
+  {
+    name: 'sees-standbys',
+    isWarning: true,
+    failure: ({ unseen }) =>
+      ifAny(
+        unseen.map(({ host, why }) => `${host} (${why})`),
+        (names) =>
+          `the primary cannot ask ${names}, and such a host cannot be in sync. ` +
+          'If it runs, check its firewall, its bind-address and its account koi',
+      ),
   },
   {
     name: 'sql-thread-runs',

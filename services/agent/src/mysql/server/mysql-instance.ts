@@ -259,7 +259,7 @@ export class MysqlInstance {
   async lookAtPeer(host: string): Promise<Look> {
     const kept = this.#peers.get(host) ?? keptSession(() => this.openPeer(host));
     this.#peers.set(host, kept);
-    const look = await lookAt(await kept.get(), this.dialect, peerAnswerMax);
+    const look = await this.#lookBy(kept, peerAnswerMax);
     this.#hasTls.set(host, look.hasTls);
     return look;
   }
@@ -281,7 +281,18 @@ export class MysqlInstance {
   }
 
   async look(limit?: Duration): Promise<Look> {
-    return await lookAt(await this.looks.get(), this.dialect, limit);
+    return await this.#lookBy(this.looks, limit);
+  }
+
+  /** A connection keeps the rights that its account had at the login. So only a new one gets those that came later. */
+  async #lookBy(kept: KeptConnection<MysqlSession>, limit: Duration | undefined): Promise<Look> {
+    const session = await kept.get();
+    try {
+      return await lookAt(session, this.dialect, limit);
+    } catch (error) {
+      if (numberOf(error) === ERRORS.lacksRight) session.close();
+      throw error;
+    }
   }
 
   /** From this host's server. A copy may be using the other connections. */
