@@ -98,6 +98,7 @@ for (const dialect of [MARIADB, MYSQL]) {
     });
     t.deepEqual([backlogOf(snapshot), faultsIn(snapshot)], [0n, []]);
     t.true(snapshot.checks.some(({ name }) => name === 'serves-same-clients'));
+    t.false(snapshot.checks.some(({ name }) => name === 'sees-standbys'));
   });
 
   test(`${dialect.name}: a sealed standby follows nobody, and has executed everything`, async (t) => {

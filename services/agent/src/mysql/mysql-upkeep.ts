@@ -180,7 +180,7 @@ export class MysqlUpkeep {
       },
       refusal: this.#lastingRefusal(look),
       suspects: primary && suspectsIn(primary)?.users,
-      unseen: primary?.unseen ?? [],
+      unseen: primary?.unseen,
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? instance.tables.unsafe : [],

@@ -22,7 +22,7 @@ export interface MysqlFacts {
   /** The accounts that koi has shut out for that reason. */
   readonly shutOut: readonly string[];
   /** Of a primary: the standbys that may follow it, but do not answer its agent. */
-  readonly unseen: readonly Unseen[];
+  readonly unseen: readonly Unseen[] | undefined;
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
@@ -123,7 +123,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   {
     name: 'sees-standbys',
     isWarning: true,
-    failure: ({ unseen }) =>
+    applies: ({ unseen }) => unseen !== undefined,
+    failure: ({ unseen = [] }) =>
       ifAny(
         unseen.map(({ host, why }) => `${host} (${why})`),
         (names) =>
