@@ -73,6 +73,7 @@ export async function playMutant<Found>(
       if (!mayRepeat) return void t.deepEqual(found, leaves);
       isRepeated = true;
       t.log(`play ${count} has left`, found);
+      // The last play has the assertion. This one must pass, so that its commit reports only errors of its teardowns.
       t.pass();
     });
     attempt.commit();

@@ -7,7 +7,7 @@ import { NoAnswer, within } from './waiting.ts';
 
 export const diskEvery: Duration = 5_000;
 
-/** The disk may be why a server is silent. A look at such a server takes seconds, so the next one would say it late. */
+/** While the server is silent. Its disk may be the cause, and the next look would report that seconds later. */
 const suspectDiskEvery: Duration = 1_000;
 
 /** Each rejects if it fails: with a `Refusal` if that will not change by itself. */

@@ -1,18 +1,14 @@
 // A standby gets in sync only if the primary's agent can ask its server. One whose port is closed still follows, so
 // all its own checks pass.
 import type { Duration, Instant } from '@koi/lib/base/time';
-
-/** A server that starts has no account for other hosts at first. */
-const failureMax: Duration = 5_000;
+import { hasLasted, type Lapse } from './confirmation-lapse.ts';
 
 /** Longer than a question and the pause before it. */
 const askedWithin: Duration = 10_000;
 
-/** Questions in a row that have all failed. */
-export interface Failures {
+/** Questions in a row that have all failed. That is normal for a moment when a server starts. */
+export interface Failures extends Lapse {
   readonly why: string;
-  readonly since: Instant;
-  readonly lastAt: Instant;
 }
 
 /** Only a primary asks, so failures may be left from an earlier time in that role. */
@@ -38,8 +34,8 @@ export interface Unseen {
 }
 
 /**
- * `connected`: how many replicas use koi's accounts on the primary. It shows their names by DNS, so only their number
- * is compared. If those that answer account for all, the others are down, which koi says elsewhere.
+ * `connected`: how many replicas use koi's accounts on the primary. The server lists them by their DNS names, so koi
+ * only counts them. If every one of them has answered, the silent hosts do not follow, and koi says that elsewhere.
  */
 export function unseenAmong(
   peers: readonly AskedPeer[],
@@ -49,6 +45,6 @@ export function unseenAmong(
   if (connected <= peers.filter(({ isReceiving }) => isReceiving).length) return [];
   return peers.flatMap(({ host, isReadReplica, failures }) => {
     if (isReadReplica || !areRecent(failures, now)) return [];
-    return failures.lastAt - failures.since < failureMax ? [] : [{ host, why: failures.why }];
+    return hasLasted(failures) ? [{ host, why: failures.why }] : [];
   });
 }
