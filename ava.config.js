@@ -47,11 +47,18 @@ function placeOf(path) {
 
 const elsewhere = process.env[TOGETHER] === '1' ? QUICK : [];
 
+/** The milliseconds in which ava prints its summary. */
+const LAST_OUTPUT_MAX = 3_000;
+
 // For test/run-parts.ts. ava calls this interface an experiment, so test/suite.test.ts checks that it still works.
 const resultsFile = process.env[RESULTS_FILE];
 const recording = {
   nonSemVerExperiments: { observeRunsFromConfig: true },
-  observeRun: (run) => recordResults(run, resultsFile),
+  observeRun: async (run) => {
+    await recordResults(run, resultsFile);
+    // ava would wait for ever for a process that a test has left behind with its output.
+    setTimeout(() => process.exit(), LAST_OUTPUT_MAX).unref();
+  },
 };
 
 export default {

@@ -1,5 +1,5 @@
 // Tests with the real ava, on small projects of test files, which results and times a run gets.
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
@@ -16,8 +16,15 @@ const fine = (t) => t.is(1, 1);
 const wrong = (t) => t.is(1, 2);
 `;
 
-/** Runs test files, given by name and code, with koi's configuration of ava. */
-async function run(t: ExecutionContext, files: Readonly<Record<string, string>>): Promise<LaneRun> {
+/** The code of test files, by their names. */
+type Files = Readonly<Record<string, string>>;
+
+function run(t: ExecutionContext, files: Files): Promise<LaneRun> {
+  return runLane(['ava', '--concurrency=2'], projectWith(t, files));
+}
+
+/** Creates a directory with these files and koi's configuration of ava. */
+function projectWith(t: ExecutionContext, files: Files): string {
   const cwd = mkdtempSync(join(tmpdir(), 'koi-suite-'));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
@@ -29,7 +36,7 @@ async function run(t: ExecutionContext, files: Readonly<Record<string, string>>)
   for (const [name, code] of Object.entries(files)) {
     writeFileSync(join(cwd, `${name}.test.ts`), PRELUDE + code);
   }
-  return await runLane(['ava', '--concurrency=2'], cwd);
+  return cwd;
 }
 
 async function runLane(command: Command, cwd = ROOT): Promise<LaneRun> {
@@ -50,6 +57,23 @@ test.serial('a failed test, a failed hook and a crash each count as failed', asy
   });
   const failed = results.filter(({ outcome }) => outcome === 'failed').map(({ file }) => file);
   t.deepEqual([...new Set(failed)].toSorted(), ['crash.test.ts', 'hook.test.ts', 'test.test.ts']);
+});
+
+test.serial('a run ends although a killed test has left a process behind', async (t) => {
+  // That process keeps ava's pipe open. It ends by itself if this test fails.
+  const killed = `
+    import { spawn } from 'node:child_process';
+    import { writeFileSync } from 'node:fs';
+    test('a', () => {
+      writeFileSync('left', String(spawn('sleep', ['90'], { stdio: 'inherit' }).pid));
+      process.kill(process.pid, 'SIGKILL');
+    });`;
+  const cwd = projectWith(t, { killed });
+  const { results } = await runLane(['ava'], cwd);
+  const left = Number(readFileSync(join(cwd, 'left'), 'utf8'));
+  t.regex(readFileSync(`/proc/${left}/cmdline`, 'utf8'), /^sleep/, 'it still runs');
+  process.kill(left);
+  t.like(results, [{ file: 'killed.test.ts', outcome: 'failed' }]);
 });
 
 test.serial('a test has its duration, and that of its file includes the hooks', async (t) => {

@@ -279,7 +279,8 @@ export class TestNetwork implements HostNetwork {
       const member = this.#members[Number(port) - 1];
       if (member !== undefined) members.set(number, member);
     }
-    const words = ['ip', '-o', 'monitor', 'all-nsid', 'address'];
+    // It would outlive a test file that is killed.
+    const words = ['setpriv', '--pdeathsig=KILL', 'ip', '-o', 'monitor', 'all-nsid', 'address'];
     const monitor = this.start(switchName, ...words);
     if (monitor.stdout === null) throw new Error('the monitor has no output');
     createInterface({ input: monitor.stdout }).on('line', (line) => {
