@@ -15,6 +15,7 @@ import {
   lengthFindings,
   lineLengthMax,
   noteFindings,
+  waitFindings,
 } from './tidy/text-rule.ts';
 
 const project = readProject();
@@ -76,6 +77,20 @@ test('escapes from the type checker are found unless explained', (t) => {
 
 test('every escape from the type checker is explained', (t) => {
   t.is(none(project.flatMap(escapeFindings)), '');
+});
+
+test('a wait without a limit is found in a test', (t) => {
+  const text = [
+    'while (!isThere()) await sleep(20);',
+    'while (!isThere() && performance.now() < deadline) await sleep(20);',
+    '  while (!isThere()) {\n    await delay(pause);\n  }',
+  ].join('\n');
+  t.deepEqual(lines(waitFindings({ path: 'test/a.ts', text })), [1, 3]);
+  t.deepEqual(waitFindings({ path: 'lib/src/a.ts', text }), []);
+});
+
+test('no test sleeps in a loop without a limit', (t) => {
+  t.is(none(project.flatMap(waitFindings)), '');
 });
 
 test('long lines are found', (t) => {

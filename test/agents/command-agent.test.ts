@@ -14,6 +14,7 @@ import {
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { type Settings, TrialService } from './trial-service.ts';
 
@@ -35,7 +36,7 @@ function open(t: ExecutionContext, program: string, settings: Settings = {}): Tr
   return service;
 }
 
-async function until(service: TrialService, what: RegExp): Promise<void> {
+async function untilLogs(service: TrialService, what: RegExp): Promise<void> {
   const deadline = performance.now() + waitMax;
   while (!what.test(service.log)) {
     if (performance.now() > deadline) throw new Error(`never said ${what}:\n${service.log}`);
@@ -56,7 +57,7 @@ asRoot('the program runs only on the master, and no process is left after a demo
   t.is(service.runPromoted('status').code, 91);
   t.is(processesOf(service), 0);
   for (const _ of [1, 2]) t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^runs with 3: two words, , \*$/m);
+  await untilLogs(service, /^runs with 3: two words, , \*$/m);
   t.is(service.runPromoted('status').code, 90);
   t.is(service.run('status').code, 90, 'a backup on which the program runs reports that');
   for (const _ of [1, 2]) t.deepEqual(service.runPromoted('demote'), { code: 0, said: '' });
@@ -69,7 +70,7 @@ asRoot('with `when: always` the program runs on every host', async (t) => {
   const service = open(t, 'echo runs; exec sleep 1000', { when: 'always' });
   t.is(service.run('status').code, 92);
   t.is(service.run('start').code, 0);
-  await until(service, /^runs$/m);
+  await untilLogs(service, /^runs$/m);
   t.is(service.run('status').code, 91);
   t.is(service.runPromoted('promote').code, 0);
   t.is(service.runPromoted('status').code, 90);
@@ -83,9 +84,9 @@ asRoot('with `when: always` the program runs on every host', async (t) => {
 asRoot('a program that exits has failed, and koi learns of it at once', async (t) => {
   const service = open(t, 'sleep 1000 & exit 3');
   t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^\/bin\/sh has ended with 3$/m);
+  await untilLogs(service, /^\/bin\/sh has ended with 3$/m);
   const asked = join(service.folder, 'tell/ask/50-trial');
-  while (!existsSync(asked) || processesOf(service) > 0) await sleep(20);
+  await until(() => existsSync(asked) && processesOf(service) === 0, { every: 20 });
   t.deepEqual(service.runPromoted('status'), { code: 1, said: 'the program has ended' });
   t.is(service.runPromoted('stop').code, 0);
   t.is(service.run('status').code, 0);
@@ -96,7 +97,7 @@ asRoot(
   async (t) => {
     const service = open(t, "trap '' TERM; sleep 1000 & echo runs; while :; do sleep 1000; done");
     t.is(service.runPromoted('promote').code, 0);
-    await until(service, /^runs$/m);
+    await untilLogs(service, /^runs$/m);
     const began = performance.now();
     const { code } = service.runPromoted('demote', { KOI_TIME: '2000', KOI_REASON: 'lost-lease' });
     const took = performance.now() - began;
@@ -109,7 +110,7 @@ asRoot(
 asRoot('a program is still found if its watcher was killed', async (t) => {
   const service = open(t, 'echo runs; sleep 1000');
   t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^runs$/m);
+  await untilLogs(service, /^runs$/m);
   const [watcher] = readFileSync(service.memory, 'utf8').split(' ');
   process.kill(Number(watcher), 'SIGKILL');
   t.is(service.runPromoted('status').code, 90);
@@ -121,7 +122,7 @@ asRoot('the program gets its stop signal, even one that shells make it ignore', 
   const program = "trap 'echo ends by INT; exit' INT; echo runs; while :; do sleep 0.05; done";
   const service = open(t, program, { 'stop-signal': 'INT' });
   t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^runs$/m);
+  await untilLogs(service, /^runs$/m);
   t.deepEqual(service.runPromoted('demote'), { code: 0, said: 'ends by INT' });
 });
 
@@ -134,7 +135,7 @@ asRoot('the program runs as its user, in its directory, with its environment', a
   const service = open(t, program, settings);
   t.deepEqual(service.run('start'), { code: 0, said: '' });
   t.is(service.runPromoted('promote').code, 0);
-  await until(service, /^daemon:daemon:\/usr:\/usr\/sbin:a b=\$HOME:c d:1$/m);
+  await untilLogs(service, /^daemon:daemon:\/usr:\/usr\/sbin:a b=\$HOME:c d:1$/m);
 });
 
 asRoot('the environment may come from Windows, and a wrong line is not repeated', async (t) => {
@@ -143,11 +144,11 @@ asRoot('the environment may come from Windows, and a wrong line is not repeated'
   const changes = { KOI_SET_ENVIRONMENT_FILE: file };
   writeFileSync(file, '\ufeffONE="1"\r\n\r\nexport TWO=2\r\n');
   service.runPromoted('promote', changes);
-  await until(service, /^got 1,2\.$/m);
+  await untilLogs(service, /^got 1,2\.$/m);
   service.runPromoted('demote');
   writeFileSync(file, 'ONE=1\nhush-hush=\n');
   service.runPromoted('promote', changes);
-  await until(service, /^line 2 of .*env is not of the form NAME=value$/m);
+  await untilLogs(service, /^line 2 of .*env is not of the form NAME=value$/m);
   t.notRegex(service.log, /hush/);
 });
 
@@ -165,12 +166,12 @@ asRoot("the program's user gets nothing of root's by a link", async (t) => {
   const directory = { KOI_SET_DIRECTORY: place('home/current') };
   t.regex(service.run('start', file).said, /leads through a link .* daemon may not read its/);
   service.runPromoted('promote', directory);
-  await until(service, /can't cd to/);
+  await untilLogs(service, /can't cd to/);
   service.runPromoted('demote');
   // What the user may open anyway goes on working.
   chmodSync(place('private'), 0o755);
   service.runPromoted('promote', { ...file, ...directory });
-  await until(service, /^got hush in env$/m);
+  await untilLogs(service, /^got hush in env$/m);
 });
 
 test('settings that cannot work are refused before the program is needed', (t) => {

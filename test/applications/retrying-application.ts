@@ -1,7 +1,9 @@
 // An application with one connection and the loop of docs/guides/applications.md: it repeats a statement after each
 // error.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import type { ClientProcess, Target } from './client-process.ts';
 
 const pause: Duration = 50;
@@ -23,7 +25,7 @@ export class RetryingApplication {
 
   /** Returns the time of the confirmation. */
   async untilConfirmed(statement: string): Promise<Instant> {
-    while (!(await this.#attempt(statement))) await sleep(pause);
+    await until(() => this.#attempt(statement), { limit: 120_000, every: pause });
     return performance.now();
   }
 

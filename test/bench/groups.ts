@@ -1,9 +1,11 @@
 // Measures service groups, with two groups whose masters are on different hosts. When one host dies, it measures how
 // long that group has no master, and checks that the other group is not disturbed. It also measures what a second
 // group costs an idle host.
+
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { GroupFolders } from '../cluster/group-folders.ts';
 import { handoversIn, overlapsIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { killedLine } from '../cluster/promotion-log.ts';
@@ -54,7 +56,7 @@ export const groupFailoverFigure: Figure = {
         const before = handoversIn(folders.log()).length;
         const lostAt = cluster.host(group).kill();
         appendFileSync(folders.logFile, killedLine(group, lostAt));
-        while (handoversIn(folders.log()).length === before) await sleep(20);
+        await until(() => handoversIn(folders.log()).length !== before, { every: 20 });
         times.push((handoversIn(folders.log())[before]?.at ?? Number.NaN) - lostAt);
         cluster.host(group).start();
         // If one host is now master of both groups, move one of them. The next round would otherwise kill both

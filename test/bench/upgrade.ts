@@ -1,7 +1,9 @@
 // Measures upgrades of the master's koi-runner on a busy machine. They are planned restarts, like those of the
 // package, and must neither run a script nor move the role.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { startBusyLoops } from '../cluster/busy-loops.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -25,7 +27,7 @@ export const upgradeFigure: Figure = {
         const { master, epoch } = await cluster.untilSettled();
         const host = cluster.host(master);
         const since = host.signal('runner', 'SIGUSR2');
-        while (host.runs('runner')) await sleep(5);
+        await until(() => !host.runs('runner'));
         const gone = Date.now();
         host.startDaemon('runner');
         await sleep(AFTERWARDS);

@@ -4,9 +4,9 @@
 import { spawn } from 'node:child_process';
 import { chmodSync, chownSync, cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { freePorts } from '../cluster/free-port.ts';
@@ -227,7 +227,7 @@ test.serial('a starting koi-runner ends the trial, and waits for its end', async
     out,
     /^the trial ends early: koi-runner is being started\n {2}demote .*\n {2}stop +succeeded/m,
   );
-  while (!log.includes('reports to 1 electors') && runner.exitCode === null) await sleep(20);
+  await until(() => log.includes('reports to 1 electors') || runner.exitCode !== null);
   // A dry run does not disturb it.
   host.write('30-disk/dry-run', '#!/bin/sh\necho "$KOI_STATE"\n');
   t.is((await koiAdmin(['--config', host.config, 'try', 'disk', '--dry-run'])).exit, 0);

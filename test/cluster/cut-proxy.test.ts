@@ -1,8 +1,10 @@
 // Tests the proxy that simulates a network cable: it forwards data until it is cut, then neither delivers nor
 // refuses anything, and works again after its repair.
+
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { CutProxy } from './cut-proxy.ts';
 
@@ -19,7 +21,7 @@ test('a connection is cut and repaired', async (t) => {
   });
   const first = connect(wire.port, '127.0.0.1');
   first.write('one');
-  while (heard.length < 1) await sleep(5);
+  await until(() => heard.length >= 1);
   wire.cut();
   first.write('two');
   const second = connect(wire.port, '127.0.0.1');
@@ -34,7 +36,7 @@ test('a connection is cut and repaired', async (t) => {
   await Promise.all(closed);
   const third = connect(wire.port, '127.0.0.1');
   third.write('four');
-  while (heard.length < 2) await sleep(5);
+  await until(() => heard.length >= 2);
   t.deepEqual(heard, ['one', 'four']);
   third.destroy();
 });

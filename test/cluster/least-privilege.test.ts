@@ -16,6 +16,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { builtPrograms } from './built-programs.ts';
 import { freePorts } from './free-port.ts';
@@ -213,8 +214,7 @@ while [ -e '${folder}/wait' ]; do sleep 0.05; done\n`;
     await elector.says(/listening on/);
     const runner = start(t, 'runner', file, { mask: '000' });
     await runner.says(/web: start: it should run/);
-    while (!['mask', 'run/copies/web'].every((name) => existsSync(join(folder, name))))
-      await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => ['mask', 'run/copies/web'].every((name) => existsSync(join(folder, name))));
     const seen = [join(folder, 'elector'), join(folder, 'run'), join(folder, 'e')].flatMap(
       modesBelow,
     );

@@ -1,6 +1,8 @@
 // Tests a planned restart of the master's koi-runner (SIGUSR2) in which the next one starts much later than the
 // lease allows. A stand-in keeps the lease, and no script except `status` runs.
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -19,7 +21,7 @@ test.serial('the next koi-runner may take several leases to start', async (t) =>
   const before = await cluster.untilSettled();
   const host = cluster.host(before.master);
   const since = host.signal('runner', 'SIGUSR2');
-  while (host.runs('runner')) await sleep(10);
+  await until(() => !host.runs('runner'));
   const gone = Date.now();
   // Four times the lease.
   await sleep(6_500);

@@ -1,8 +1,10 @@
 // Tests that services continue if only koi-runner dies, hangs or is replaced, and that they stay promoted
 // exactly as long as the lease permits. The script log shows both.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { handoversIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -40,7 +42,7 @@ test.serial(
 test.serial('a runner that is detached and restarted affects no service', async (t) => {
   const before = await cluster.untilSettled();
   const since = cluster.host(before.master).signal('runner', 'SIGUSR2');
-  while (cluster.host(before.master).runs('runner')) await sleep(10);
+  await until(() => !cluster.host(before.master).runs('runner'));
   cluster.host(before.master).startDaemon('runner');
   const after = await cluster.untilSettled(before.master);
   // Longer than the rest of its lease.

@@ -1,8 +1,10 @@
 // Tests `koi-admin try` while koi-runner runs: it is only permitted in maintenance, it promotes only on the
 // master, and afterwards everything is as before.
+
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { koiAdmin, startKoiAdmin } from '../cli/koi-admin.ts';
 import { serviceText, writeExecutable } from '../cli/trial-host.ts';
@@ -113,7 +115,7 @@ test.serial(
     writeFileSync(join(memory, 'slow'), '');
     const running = startKoiAdmin(words(master));
     await running.until('  promote ');
-    while (!existsSync(join(memory, 'sleeps'))) await sleep(10);
+    await until(() => existsSync(join(memory, 'sleeps')));
     await cluster.admin.of(master).setMaintenance({ on: false });
     const { exit, out, err } = await running.result;
     t.is(exit, 1, out + err);
@@ -131,7 +133,7 @@ test.serial('no other host is promoted before the trial has ended', async (t) =>
   writeFileSync(join(memories.get(holder) ?? '', 'slow'), '');
   const running = startKoiAdmin(words(holder));
   await running.until('  promote ');
-  while (!existsSync(join(memories.get(holder) ?? '', 'sleeps'))) await sleep(10);
+  await until(() => existsSync(join(memories.get(holder) ?? '', 'sleeps')));
   const trials = join(cluster.host(holder).stateDirectory, 'trials/shop');
   const locks = () => readdirSync(trials).filter((name) => name.startsWith('lock.'));
   t.not(locks().length, 0);
@@ -141,7 +143,7 @@ test.serial('no other host is promoted before the trial has ended', async (t) =>
     return runners.some(({ name, rejected }) => name === backup && rejected === '');
   });
   await admin.of(holder).promoteRunner({ runner: backup });
-  while (memoryOf(backup, 'role') === '') await sleep(5);
+  await until(() => memoryOf(backup, 'role') !== '');
   // The trial has run its last script when it gives up its lock. The command returns a moment later.
   t.deepEqual(locks(), []);
   t.is(memoryOf(holder, 'role'), '');

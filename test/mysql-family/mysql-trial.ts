@@ -1,8 +1,10 @@
 // Runs the scripts of the agent `mariadb` or `mysql` on three hosts with real servers, as koi would.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import type { ExecutionContext } from 'ava';
 import { HOSTS, type Host, ReplicatedTrial } from '../agents/replicated-trial.ts';
 import type { Settings } from '../agents/trial-service.ts';
@@ -135,7 +137,7 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
     await this.untilAnswer(host, 'select 1', '1');
     return async () => {
       server.kill('SIGTERM');
-      while (server.exitCode === null && server.signalCode === null) await sleep(50);
+      await until(() => server.exitCode !== null || server.signalCode !== null, { limit: 60_000 });
     };
   }
 

@@ -1,9 +1,10 @@
 // Tests that backups and archives of other tools can be restored after a change of the primary.
+
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { missingNetwork } from '../cluster/test-network.ts';
@@ -141,7 +142,8 @@ async function rowsOf(trial: PostgresTrial, data: string): Promise<string> {
   const options = settings.map((setting) => `-c ${setting}`).join(' ');
   asPostgres(`${BIN}/pg_ctl`, '-w', '-D', data, '-l', `${data}.log`, '-o', options, 'start');
   try {
-    while (runSql(sockets, 'select pg_is_in_recovery()') === 't') await sleep(100);
+    const hasRecovered = () => runSql(sockets, 'select pg_is_in_recovery()') !== 't';
+    await until(hasRecovered, { limit: 60_000, every: 100 });
     return runSql(sockets, "select string_agg(text, ' ' order by text) from deed");
   } finally {
     asPostgres(`${BIN}/pg_ctl`, '-w', '-m', 'immediate', '-D', data, 'stop');

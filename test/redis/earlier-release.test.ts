@@ -1,5 +1,4 @@
 // Tests the upgrade from the release whose agent decided by the value in the cluster which hosts may be master.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -31,7 +30,7 @@ test('the hosts that kept up count if the master dies before the cluster knows t
   t.is(trial.run('b', 'start').code, 0);
   await trial.untilInSync();
   ask(network, 'a', 'set', 'deed', '1');
-  while (ask(network, 'b', 'get', 'deed') !== '1') await sleep(20);
+  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   trial.leader.isEarlier = true;
   trial.cut('a');
   trial.leader.lose('a');

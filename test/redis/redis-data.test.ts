@@ -1,9 +1,11 @@
 // Tests that the agent `redis` never ignores data on disk when it starts a server, even after changes of the
 // configuration, and that no empty server replaces data.
+
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
@@ -13,10 +15,8 @@ const get = (): string => ask(network, 'a', 'get', 'deed');
 
 /** Waits until the log of a's server is complete. */
 async function untilLogged(): Promise<void> {
-  while (infoOf(network, 'a', 'aof_rewrite_in_progress') !== '0') await sleep(20);
-  while (!/^OK|^ERR/.test(ask(network, 'a', 'config', 'set', 'appendfsync', 'always'))) {
-    await sleep(20);
-  }
+  await until(() => infoOf(network, 'a', 'aof_rewrite_in_progress') === '0');
+  await until(() => /^OK|^ERR/.test(ask(network, 'a', 'config', 'set', 'appendfsync', 'always')));
 }
 
 test('no write is lost if appendonly changes in the configuration and the power fails', async (t) => {
@@ -123,7 +123,7 @@ test('after an outage of all hosts the first one waits, and a log is preferred t
   t.is(trial.run('b', 'start').code, 0);
   await trial.untilInSync();
   ask(network, 'a', 'set', 'deed', '1');
-  while (ask(network, 'b', 'get', 'deed') !== '1') await sleep(20);
+  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'save');
   ask(network, 'a', 'set', 'deed', '2');
   trial.run('a', 'status');

@@ -3,6 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -13,16 +14,18 @@ test('a master that cannot save its data is replaced only by a replica that can'
   trial.begin();
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
-  while (infoOf(network, 'b', 'master_link_status') !== 'up') await sleep(20);
+  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
   ask(network, 'a', 'set', 'deed', '1');
+  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   const fill = async (host: 'a' | 'b') => {
     trial.files.lock(host);
-    ask(network, host, 'bgsave');
-    while (!ask(network, host, 'ping').startsWith('MISCONF')) await sleep(20);
+    // For a moment after a copy, the master refuses to save: it has not yet noticed that the sending process has ended.
+    await trial.until(`${host} saves`, () => !ask(network, host, 'bgsave').startsWith('ERR'));
+    await trial.until('the save fails', () => ask(network, host, 'ping').startsWith('MISCONF'));
   };
   await fill('a');
   t.regex(ask(network, 'a', 'set', 'deed', '2'), /^MISCONF/);
-  while (trial.run('a', 'status').code !== 1) await sleep(20);
+  await trial.until('a gives way', () => trial.run('a', 'status').code === 1);
   trial.value = '1 + a b';
   await fill('b');
   t.is(trial.run('b', 'status').code, 93);
@@ -41,20 +44,21 @@ test('a healthy server needs few statuses, but one as soon as its state changes'
   const trial = new RedisTrial(t);
   trial.begin();
   const isAsked = () => trial.told('a', '../ask/50-trial') !== undefined;
-  do {
+  await until(async () => {
     trial.run('a', 'status');
     await sleep(200);
-  } while (trial.told('a', 'rest') !== '10000');
+    return trial.told('a', 'rest') === '10000';
+  });
   // On a busy machine the server may answer late, which is a change too.
-  do {
+  const isQuiet = async () => {
     isAsked();
     await sleep(2500);
-  } while (isAsked());
+    return !isAsked();
+  };
+  await until(isQuiet, { limit: 60_000 });
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
-  const deadline = performance.now() + 10_000;
-  while (!isAsked() && performance.now() < deadline) await sleep(100);
-  t.true(performance.now() < deadline, 'b follows');
+  await until(isAsked, { limit: 10_000 });
   await sleep(2500);
   isAsked();
   const id = Number(infoOf(network, 'a', 'process_id'));

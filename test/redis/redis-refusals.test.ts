@@ -1,7 +1,6 @@
 // Tests that the agent `redis` explains problems, and never replaces data that koi does not know.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Settings } from '../agents/trial-service.ts';
 import { network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
@@ -58,10 +57,7 @@ test('a server that runs with the same configuration on another port is refused'
   trial.files.configure('a', 'port 6380');
   const old = network.start('a', 'redis-server', join(trial.files.folder, 'a.conf'));
   t.teardown(() => old.kill('SIGKILL'));
-  while (ask(network, 'a', '-p', '6380', 'ping') !== 'PONG') {
-    if (old.exitCode !== null) throw new Error('the old server has ended');
-    await sleep(20);
-  }
+  await trial.until('it answers', () => ask(network, 'a', '-p', '6380', 'ping') === 'PONG');
   const { code, said } = trial.run('a', 'start');
   t.is(code, 1);
   t.regex(said, new RegExp(`^process ${old.pid} is a server for .* that koi has not started`));
@@ -92,7 +88,7 @@ test('data that koi does not know are replaced only if an administrator accepts 
   t.regex(said, /^has data of its own, .*: accept-loss: 1$/);
   t.is(ask(network, 'b', 'get', 'deed'), '1');
   trial.run('b', 'status', { 'accept-loss': '1' });
-  while (infoOf(network, 'b', 'master_link_status') !== 'up') await sleep(50);
+  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
   t.is(ask(network, 'b', 'get', 'deed'), '');
 });
 

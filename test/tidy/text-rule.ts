@@ -59,6 +59,17 @@ export function escapeFindings(file: SourceFile): readonly Finding[] {
   });
 }
 
+/** Finds the usual form of a wait without a limit in a test: a loop that only sleeps, and looks at no clock. */
+export function waitFindings(file: SourceFile): readonly Finding[] {
+  if (!/^test\/.*\.ts$|\.(test|fixture)\.ts$/.test(file.path)) return [];
+  const loops = file.text.matchAll(/^ *while (\(.*\))[\s{]+await (?:sleep|delay)\(\w+\);/gm);
+  return [...loops].flatMap(({ 1: condition = '', index }) => {
+    if (condition.includes('now()')) return [];
+    const message = 'this wait has no limit: use `until` of lib/src/base/until.fixture.ts';
+    return [{ path: file.path, line: file.text.slice(0, index).split('\n').length, message }];
+  });
+}
+
 /** Finds lines that are too long for two windows next to each other. */
 export function lengthFindings(file: SourceFile): readonly Finding[] {
   if (!/\.(ts|sh)$/.test(file.path)) return [];

@@ -1,14 +1,15 @@
 // Tests how fast the server reads from a caller with a valid certificate, over real TLS on loopback.
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { toBinary } from '@bufbuild/protobuf';
 import { StringValueSchema } from '@bufbuild/protobuf/wkt';
+import { until } from '@koi/lib/base/until.fixture';
 import { FakeClock } from '@koi/lib/loop/fake-clock.fixture';
 import { MESSAGES_PER_SECOND_MAX } from '@koi/lib/rpc/limits';
 import test from 'ava';
 import { Status } from 'nice-grpc';
 import { grpcMessage } from '../attacks/raw-frame.ts';
 import { CHECK, call, ECHO, endOf, open, serveBounded } from './bounded-server.ts';
-import { WAIT_MAX } from './tls-stage.ts';
 
 /** What a caller may send at once if all its messages are large. */
 const BYTES_AT_ONCE = 4_096 * MESSAGES_PER_SECOND_MAX;
@@ -18,15 +19,6 @@ const EMPTY = grpcMessage(new Uint8Array());
 function text(value: string): Buffer {
   const message = { $typeName: 'google.protobuf.StringValue', value } as const;
   return grpcMessage(toBinary(StringValueSchema, message));
-}
-
-/** Waits until a condition is true. */
-async function until(holds: () => boolean): Promise<void> {
-  const end = performance.now() + WAIT_MAX;
-  while (!holds()) {
-    if (performance.now() > end) throw new Error('it did not come to pass');
-    await delay(5);
-  }
 }
 
 test('messages that come too fast are read later, and none is lost', async (t) => {

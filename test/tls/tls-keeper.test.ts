@@ -1,11 +1,13 @@
 // Tests the automatic reload of certificates with real files: which changes a daemon accepts, and which it refuses.
+
 import { appendFileSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
 import { TlsFileError } from '@koi/lib/tls/tls-files';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import test, { type ExecutionContext } from 'ava';
 import { makeTestPki, type TestTls } from '../cluster/test-pki.ts';
-import { CLUSTER, clock, folder, pkiWith, recordingLog, WAIT_MAX } from './tls-stage.ts';
+import { CLUSTER, clock, folder, pkiWith, recordingLog } from './tls-stage.ts';
 
 const WANTED = { role: 'elector', name: 'a' } as const;
 
@@ -17,14 +19,6 @@ function keep(t: ExecutionContext, files: TestTls) {
   keeper.onChange(({ leaf }) => changes.push(leaf.serialNumber));
   keeper.start();
   return { keeper, lines, changes };
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = clock.now() + WAIT_MAX;
-  while (!condition()) {
-    if (clock.now() > deadline) throw new Error('it did not come to pass');
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }
 
 test('changed files are loaded automatically once they belong together', async (t) => {

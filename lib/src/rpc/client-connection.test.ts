@@ -11,6 +11,7 @@ import { create } from '@bufbuild/protobuf';
 import { StringValueSchema } from '@bufbuild/protobuf/wkt';
 import test, { type ExecutionContext } from 'ava';
 import { ClientError, ServerError, Status } from 'nice-grpc-common';
+import { until } from '../base/until.fixture.ts';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { createServer, listen } from '../server/server.ts';
 import { LostAnswer } from './call-error.ts';
@@ -85,7 +86,7 @@ test('if a reader stops or a signal is aborted, the stream ends at the server', 
     t.is(value, 'begun');
     break;
   }
-  while (!state.ended) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => state.ended);
   const stop = new AbortController();
   const stream = client.countUp({ value: 0 }, { signal: stop.signal })[Symbol.asyncIterator]();
   await stream.next();

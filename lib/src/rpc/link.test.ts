@@ -1,6 +1,8 @@
 // Tests links over loopback sockets: the first messages, silence, refusals, losses, and a clean stop.
+
 import type { StringValueSchema } from '@bufbuild/protobuf/wkt';
 import test, { type ExecutionContext } from 'ava';
+import { until } from '../base/until.fixture.ts';
 import { createClock } from '../loop/clock.ts';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { type ServedStream, serveStream } from '../server/served-stream.ts';
@@ -79,24 +81,16 @@ function startLink(
   return { link, events };
 }
 
-async function until(t: ExecutionContext, condition: () => boolean): Promise<void> {
-  const deadline = clock.now() + 10_000;
-  while (!condition()) {
-    if (clock.now() > deadline) return t.fail('it did not come to pass within 10 s');
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
 test('messages sent when the link opens go out first, and replies arrive', async (t) => {
   const peer = await startPeer(t, (word) => `re: ${word}`);
   const { link, events } = startLink(t, peer.address, 'hello', BUSY);
-  await until(t, () => events.includes('re: hello'));
+  await until(() => events.includes('re: hello'));
   t.true(link.open);
   const { openedAt = Number.NaN } = link;
   t.true(openedAt <= clock.now());
   t.true(openedAt <= (link.lastHeard ?? 0));
   t.true(link.send({ value: 'more' }));
-  await until(t, () => events.includes('re: more'));
+  await until(() => events.includes('re: more'));
   t.deepEqual(peer.heard, ['hello', 'more']);
 });
 
@@ -104,20 +98,20 @@ test('the link reconnects to a silent peer', async (t) => {
   let speaks = false;
   const peer = await startPeer(t, () => (speaks ? 'here' : undefined));
   const { events } = startLink(t, peer.address);
-  await until(t, () => events.includes('lost'));
+  await until(() => events.includes('lost'));
   t.deepEqual(events.slice(0, 3), [
     'open',
     `trouble: it was not heard for ${SILENCE_MAX} ms`,
     'lost',
   ]);
   speaks = true;
-  await until(t, () => events.includes('here'));
+  await until(() => events.includes('here'));
 });
 
 test('P11: a link to which nothing is owed stays open', async (t) => {
   const peer = await startPeer(t, () => 'here');
   const { link, events } = startLink(t, peer.address);
-  await until(t, () => events.includes('here'));
+  await until(() => events.includes('here'));
   await new Promise((resolve) => setTimeout(resolve, 2 * SILENCE_MAX));
   t.true(link.open);
   t.deepEqual(events, ['open', 'here']);
@@ -130,18 +124,18 @@ test('a refusal is reported with its sentence, and the link keeps trying', async
     return 'welcome';
   });
   const { events } = startLink(t, peer.address);
-  await until(t, () => events.includes('lost'));
+  await until(() => events.includes('lost'));
   t.deepEqual(events.slice(0, 3), ['open', 'refused: this is cluster "shop", not "shed"', 'lost']);
   refuses = false;
-  await until(t, () => events.includes('welcome'));
+  await until(() => events.includes('welcome'));
 });
 
 test('if the peer ends the stream, the link reports it and reconnects', async (t) => {
   const peer = await startPeer(t, () => 'here');
   const { events } = startLink(t, peer.address);
-  await until(t, () => events.includes('here'));
+  await until(() => events.includes('here'));
   for (const stream of peer.streams) stream.end();
-  await until(t, () => events.filter((event) => event === 'open').length === 2);
+  await until(() => events.filter((event) => event === 'open').length === 2);
   t.deepEqual(events.slice(0, 4), ['open', 'here', 'trouble: it ended the stream', 'lost']);
 });
 
@@ -151,10 +145,10 @@ test('a peer that accepts and then refuses is called less and less often', async
   const { events } = startLink(t, peer.address);
   const opened = () => events.filter((event) => event === 'open').length;
   for (let count = 1; count <= 4; count += 1) {
-    await until(t, () => opened() === count && peer.streams.size > 0);
+    await until(() => opened() === count && peer.streams.size > 0);
     for (const stream of peer.streams) stream.refuse(koiError('NAME_TAKEN', 'somebody else'));
   }
-  await until(t, () => opened() === 5);
+  await until(() => opened() === 5);
   const { waitMin } = reconnectPolicyOf(200);
   t.true(clock.now() - began >= (1 + 2 + 4 + 8) * waitMin);
 });
@@ -162,7 +156,7 @@ test('a peer that accepts and then refuses is called less and less often', async
 test('a clean stop sends the waiting messages and reports no trouble', async (t) => {
   const peer = await startPeer(t, (word) => word);
   const { link, events } = startLink(t, peer.address);
-  await until(t, () => link.lastHeard !== undefined);
+  await until(() => link.lastHeard !== undefined);
   for (let n = 0; n < 50; n += 1) link.send({ value: `${n}` });
   await link.stop(5_000);
   t.is(peer.heard.length, 51);
@@ -177,7 +171,7 @@ test('a clean stop sends the waiting messages and reports no trouble', async (t)
 
 test('a stop does not wait for an absent peer', async (t) => {
   const { link, events } = startLink(t, '127.0.0.1:1');
-  await until(t, () => events.length > 0);
+  await until(() => events.length > 0);
   await link.stop(60_000);
   t.false(events.includes('open'));
   t.regex(events[0] ?? '', /^trouble: the connection was refused/);
@@ -209,7 +203,7 @@ async function startTwo(t: ExecutionContext) {
   const other = await startPeer(t, () => 'welcome');
   const first = startLink(t, strict.address, 'hello', BUSY);
   const second = startLink(t, other.address, 'hello', BUSY);
-  await until(t, () => [first, second].every(({ events }) => events.includes('welcome')));
+  await until(() => [first, second].every(({ events }) => events.includes('welcome')));
   return { state, first, second };
 }
 
@@ -220,10 +214,10 @@ test('after a change of certificates each stream is answered before the next one
   state.refuses = true;
   tls.change('old', 'new');
   const refused = (event: string) => event.startsWith('refused');
-  await until(t, () => first.events.filter(refused).length === 2);
+  await until(() => first.events.filter(refused).length === 2);
   t.false(second.events.includes('lost'));
   state.refuses = false;
-  await until(t, () => second.events.filter((event) => event === 'welcome').length === 2);
+  await until(() => second.events.filter((event) => event === 'welcome').length === 2);
   t.true(second.events.includes('lost'));
 });
 
@@ -233,8 +227,8 @@ test('if a CA is removed all streams are closed, even if peers refuse the new on
   renewOnChange(tls, [first.link, second.link]);
   state.refuses = true;
   tls.change('old', 'new', 'newer');
-  await until(t, () => first.events.includes('lost'));
+  await until(() => first.events.includes('lost'));
   tls.change('newer');
-  await until(t, () => second.events.includes('lost'));
+  await until(() => second.events.includes('lost'));
   t.false(second.events.some((event) => event.startsWith('trouble: it was not heard')));
 });

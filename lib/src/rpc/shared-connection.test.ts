@@ -1,6 +1,8 @@
 // Tests links that share a connection, over loopback sockets.
+
 import { connect, createServer as createProxy } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
+import { until } from '../base/until.fixture.ts';
 import { createClock } from '../loop/clock.ts';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { type ServedStream, serveStream } from '../server/served-stream.ts';
@@ -16,14 +18,6 @@ interface Word {
 const clock = createClock();
 const SILENCE_MAX = 300;
 const WAIT_MAX = 10_000;
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = clock.now() + WAIT_MAX;
-  while (!condition()) {
-    if (clock.now() > deadline) throw new Error(`it did not come to pass within ${WAIT_MAX} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
 
 /** Answers every link except the silent ones, and counts connections and the streams of each link. */
 async function startPeer(t: ExecutionContext, mute: readonly string[] = []) {

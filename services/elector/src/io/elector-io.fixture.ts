@@ -1,4 +1,4 @@
-// Helpers for tests of the elector's I/O: a clock, a silent log, and a wait with a time limit.
+// Helpers for tests of the elector's I/O: a clock and a silent log.
 
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
@@ -20,13 +20,4 @@ export function quietLog(): {
   const log = { info: say, warn: say, error: say };
   const refusals = { note: (_peer: string, reason: string) => void said.push(reason) };
   return { log, refusals, said };
-}
-
-/** Waits until a condition holds. Throws if that takes too long. */
-export async function until(condition: () => boolean): Promise<void> {
-  const deadline = clock.now() + WAIT_MAX;
-  while (!condition()) {
-    if (clock.now() > deadline) throw new Error(`the condition did not hold within ${WAIT_MAX} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }

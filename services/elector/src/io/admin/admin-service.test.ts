@@ -1,10 +1,10 @@
 // Tests the admin API as electors serve it: the leader answers, and other electors relay a call to it once.
 
+import { until } from '@koi/lib/base/until.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import test from 'ava';
 import { Metadata } from 'nice-grpc';
 import type { Input } from '../../core/facts/input.ts';
-import { until } from '../elector-io.fixture.ts';
 import { electors, emptyView, serveAdmin as serve } from './admin-stage.fixture.ts';
 import { RELAYED_KEY } from './call-author.ts';
 

@@ -1,10 +1,10 @@
 // Tests that a watch of events survives changes of the leader: it receives every committed event once, in
 // order, and no event that was never committed.
 
+import { until } from '@koi/lib/base/until.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import test, { type ExecutionContext } from 'ava';
 import { Metadata } from 'nice-grpc';
-import { until } from '../elector-io.fixture.ts';
 import { eventOf, type StagedElector, serveAdmin } from './admin-stage.fixture.ts';
 import { RELAYED_KEY } from './call-author.ts';
 

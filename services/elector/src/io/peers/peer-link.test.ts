@@ -5,6 +5,7 @@ import {
   ConverseRequestSchema,
   ElectionService,
 } from '@koi/gen/koi/election/v1/election_service_pb';
+import { until } from '@koi/lib/base/until.fixture';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
@@ -12,7 +13,7 @@ import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body } from '../../core/facts/message.ts';
-import { clock, quietLog, until } from '../elector-io.fixture.ts';
+import { clock, quietLog } from '../elector-io.fixture.ts';
 import { type Identity, messageToWire } from '../wire/wire.ts';
 import { createPeerLink } from './peer-link.ts';
 import { createPeerService, type PeerService, sayableByUnlisted } from './peer-service.ts';

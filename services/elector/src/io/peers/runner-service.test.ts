@@ -2,6 +2,7 @@
 
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
+import { until } from '@koi/lib/base/until.fixture';
 import { PROTOCOL } from '@koi/lib/base/version';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
@@ -10,7 +11,7 @@ import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
-import { clock, quietLog, until } from '../elector-io.fixture.ts';
+import { clock, quietLog } from '../elector-io.fixture.ts';
 import { createRunnerService, type RunnerAttachments } from './runner-service.ts';
 
 const runnerDefinition = grpcDefinition(RunnerService);

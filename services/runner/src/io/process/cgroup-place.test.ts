@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { CgroupTrees, readPopulated, removeCgroup } from './cgroup.ts';
 import { missingCgroups } from './cgroup-need.fixture.ts';
@@ -95,7 +95,7 @@ withCgroups('the previous directory is kept while a process runs in its cgroups'
     await gone;
     trees.close();
   });
-  while (!readPopulated(last)) await sleep(5);
+  await until(() => readPopulated(last) === true);
   writeFileSync(join(stateDirectory, 'cgroup'), `${last}\n`);
   t.is(openCgroupPlace(stateDirectory), last);
 });

@@ -15,8 +15,8 @@ import {
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { uptime } from '@koi/lib/loop/uptime';
 import test, { type ExecutionContext } from 'ava';
 import { readProcess } from '../process/living-process.ts';
@@ -141,7 +141,7 @@ class Bench {
 
   async #pause(id: number): Promise<void> {
     process.kill(id, 'SIGSTOP');
-    while (readProcess(id)?.phase !== 'T') await sleep(1);
+    await until(() => readProcess(id)?.phase === 'T', { every: 1 });
   }
 
   /** The content of a file that a wrapper has written. */
@@ -305,7 +305,7 @@ for (const shell of SHELLS) {
     const end = Math.floor(uptime()) + 300;
     bench.keep('lease', `8 ${end} 0\n`);
     const paused = async (): Promise<void> => {
-      while (uptime() < end) await sleep(10);
+      await until(() => uptime() >= end);
     };
     await bench.wrap(1, { file, environment: PROMOTION, paused });
     t.is(bench.left(1, 'exit'), 'no-lease\n');
