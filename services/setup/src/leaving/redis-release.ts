@@ -97,15 +97,8 @@ async function prepare(leaver: Leaver): Promise<void> {
   await waitUntil(() => !isBusy(), 'the server still saves');
   // Without CONFIG the server has the log that its file names. Otherwise that log may be unused after the restart.
   if (settingOf(leaver, 'save') === undefined) return;
+  await waitUntil(() => beginDump(leaver), 'the server still saves');
   const began = performance.now();
-  const commands = [
-    ...(settingOf(leaver, 'save') === '' ? [['config', 'set', 'save', '3600 1']] : []),
-    ['bgsave'],
-  ];
-  for (const command of commands) {
-    const { succeeded, out, errors } = ask(leaver, ...command);
-    if (!succeeded) throw refused(`the server does not save its data: ${errors || out}`);
-  }
   await waitUntil(() => !isBusy(), 'the server still saves');
   if (!shows(leaver, 'rdb_last_bgsave_status:ok'))
     throw refused('the server cannot save its data: its log says why');
@@ -114,6 +107,22 @@ async function prepare(leaver: Leaver): Promise<void> {
       'a dump takes so long that the stop could end the last one, and lose writes',
       'write "appendonly yes" into redis.conf: koi turns the log on within seconds',
     );
+  // Only now: with this setting, a server whose dump has failed would refuse all writes.
+  if (settingOf(leaver, 'save') !== '') return;
+  const said = ask(leaver, 'config', 'set', 'save', '3600 1');
+  if (!said.succeeded) throw doesNotSave(said);
+}
+
+/** Returns false if the server has just begun a dump, a copy or a new log by itself. */
+function beginDump(leaver: Leaver): boolean {
+  const said = ask(leaver, 'bgsave');
+  if (said.succeeded) return true;
+  if (/already in progress|Another child process/.test(said.errors + said.out)) return false;
+  throw doesNotSave(said);
+}
+
+function doesNotSave({ errors, out }: Said): Error {
+  return refused(`the server does not save its data: ${errors || out}`);
 }
 
 function quoted(text: string): string {
