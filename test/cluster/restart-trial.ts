@@ -1,8 +1,10 @@
 // Kills koi-runner again and again at random moments and restarts it, to prove that its death does not affect
 // services. The script log and the lease in the runner's state directory decide what may happen after each
 // kill, never the daemons' own messages.
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { durationMs } from '@bufbuild/protobuf/wkt';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
@@ -236,8 +238,9 @@ class RestartTrial {
       if (cluster.master === '' || cluster.electors.some(({ heard }) => !heard)) return false;
       const standing = hosts.every((host) => {
         const runner = cluster.runners.find(({ name }) => name === host);
-        if (runner?.uptime === undefined) return false;
-        const uptime = Number(runner.uptime.seconds) * 1_000 + runner.uptime.nanos / 1e6;
+        if (runner?.uptime === undefined || runner.reportAge === undefined) return false;
+        // The uptime is that of the last report, and the killed process may have been young too.
+        const uptime = durationMs(runner.uptime) + durationMs(runner.reportAge);
         // This report is still from the killed process.
         if (host === newcomer?.host && uptime > Date.now() - newcomer.at) return false;
         const isMaster = host === cluster.master;
