@@ -51,6 +51,7 @@ test('a healthy server needs few statuses, but one as soon as its state changes'
   });
   // On a busy machine the server may answer late, which is a change too.
   const isQuiet = async () => {
+    trial.run('a', 'status');
     isAsked();
     await sleep(2500);
     return !isAsked();
@@ -59,8 +60,9 @@ test('a healthy server needs few statuses, but one as soon as its state changes'
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
   await until(isAsked, { limit: 10_000 });
-  await sleep(2500);
-  isAsked();
+  // The agent goes on asking until a status has seen the change.
+  await trial.untilInSync();
+  await until(isQuiet, { limit: 60_000 });
   const id = Number(infoOf(network, 'a', 'process_id'));
   process.kill(id, 'SIGSTOP');
   await sleep(5000);

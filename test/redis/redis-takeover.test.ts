@@ -11,6 +11,9 @@ const SERVES = 'serves-same-clients';
 test('T2, T4: a paused replica gets no switchover, but takes over with its writes after a failure', async (t) => {
   const trial = new RedisTrial(t);
   await trial.beginBoth();
+  // After a copy, the master may send nothing until the replica's next acknowledgement.
+  ask(network, 'a', 'set', 'deed', '0');
+  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '0');
   ask(network, 'b', 'client', 'pause', '60000', 'write');
   ask(network, 'a', 'set', 'deed', '1');
   const planned = { KOI_REASON: 'planned', KOI_SUCCESSOR: 'b', KOI_TIME: '2000' };

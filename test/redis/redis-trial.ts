@@ -1,9 +1,11 @@
 // Runs the scripts of the agent `redis` on two hosts, with real servers and without koi. The production rules decide
 // which hosts are in sync.
+
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Action } from '@koi/lib/base/service-action';
+import { UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
 import type { ExecutionContext } from 'ava';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
 import { TrialLeader } from '../agents/trial-leader.ts';
@@ -90,7 +92,7 @@ export class RedisTrial {
         new RegExp(`^check ${name} ${result} \\d+ (.*)$`, 'm').exec(
           this.told(host, 'health') ?? '',
         ) ?? [];
-      return text !== undefined;
+      return text !== undefined && !text.includes(UNTRIED_CHECK_TEXT);
     });
     return text ?? '';
   }
