@@ -20,7 +20,7 @@ test('the primary dies: the next one has every confirmed row, and the old one fo
   t.is(trial.rows(b), '1 2');
   await trial.untilFollows(a);
   await trial.untilInStep(a, b, c);
-  t.is(trial.rows(a), '1 2');
+  t.is(await trial.replayedRows(a), '1 2');
 });
 
 test('a copy that was away is not promoted, until somebody accepts the loss', async (t) => {
@@ -85,7 +85,7 @@ test('two primaries promoted without knowing each other have different timelines
   await trial.untilFollows(a, b);
   trial.write(c, 'later');
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b, c]) t.is(trial.rows(host), 'kept later');
+  for (const host of [a, b, c]) t.is(await trial.replayedRows(host), 'kept later');
 });
 
 test('the remains of a killed server do not stop the next one', async (t) => {
@@ -154,7 +154,7 @@ test('a standby with changes that the new primary lacks confirms nothing, and co
   promoteWithout(t, { trial, a, b, c });
   await trial.untilFollows(a, c);
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b, c]) t.is(trial.rows(host), 'kept');
+  for (const host of [a, b, c]) t.is(await trial.replayedRows(host), 'kept');
 });
 
 test('WAL that a standby has not replayed yet counts before it follows a new primary', async (t) => {
@@ -168,7 +168,7 @@ test('WAL that a standby has not replayed yet counts before it follows a new pri
   trial.sql(c, 'select pg_wal_replay_resume()');
   await trial.untilFollows(a, c);
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b, c]) t.is(trial.rows(host), 'kept');
+  for (const host of [a, b, c]) t.is(await trial.replayedRows(host), 'kept');
 });
 
 test('a primary that dies while its status changes its configuration has failed', async (t) => {

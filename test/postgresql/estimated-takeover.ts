@@ -28,6 +28,8 @@ test('a standby tells how long its takeover would take, also behind a replay tha
   const startup = trial.sql(b, "select pid from pg_stat_activity where backend_type = 'startup'");
   signalProcess(Number(startup), 'SIGSTOP');
   trial.sql(a, "select pg_logical_emit_message(true, 'load', repeat('x', 60000000))");
+  const end = trial.sql(a, 'select pg_current_wal_flush_lsn()');
+  await trial.untilAnswers(b, `select pg_last_wal_receive_lsn() >= '${end}'`, 't');
   await trial.until('b counts its replay', () => total() > 1_800, [b]);
   const { text = '' } = trial.health(b).takeover ?? {};
   signalProcess(Number(startup), 'SIGCONT');

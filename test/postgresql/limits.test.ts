@@ -75,7 +75,7 @@ test('a full disk ends the primary; once there is room it follows the next one',
   onDisk('rm full');
   await trial.untilFollows('a');
   await trial.untilInStep('a', 'b', 'c');
-  t.is(trial.rows('a'), '1 2');
+  t.is(await trial.replayedRows('a'), '1 2');
 
   // A standby in that state may answer and receive, but replays nothing.
   trial.forgetOutput('c');

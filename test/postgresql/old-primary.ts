@@ -36,7 +36,7 @@ test('changes that only the old primary has are removed', async (t) => {
   const before = trial.said(a).length;
   await trial.untilFollows(a);
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b]) t.is(trial.rows(host), '1');
+  for (const host of [a, b]) t.is(await trial.replayedRows(host), '1');
   const said = trial.said(a).slice(before);
   t.regex(said, new RegExp(`removes from .* the changes that ${b} does not have`));
   t.notRegex(said, /copies all data/);
@@ -66,7 +66,7 @@ test('a server that was promoted and killed at once comes back', async (t) => {
   await trial.untilFollows(a, b);
   trial.write(c, '1');
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b, c]) t.is(trial.rows(host), '1');
+  for (const host of [a, b, c]) t.is(await trial.replayedRows(host), '1');
 });
 
 test('an interrupted rewind and copy are started again, and nothing is removed before', async (t) => {
@@ -128,7 +128,7 @@ test('a server whose source has died after its rewind is copied if the next prim
   trial.network.plug(b);
   await trial.untilFollows(a, b);
   await trial.untilInStep(a, b, c);
-  for (const host of [a, b, c]) t.is(trial.rows(host), '1');
+  for (const host of [a, b, c]) t.is(await trial.replayedRows(host), '1');
   t.regex(trial.said(a), new RegExp(`${c} lacks WAL that this server needs`));
 });
 
@@ -140,7 +140,7 @@ async function untilMending(
 ): Promise<void> {
   const deadline = performance.now() + 60_000;
   while (!isThere()) {
-    if (trial.run(host, 'status').code === 92) trial.run(host, 'start');
+    if (trial.run(host, 'status').code === 92 && !isThere()) trial.run(host, 'start');
     if (performance.now() > deadline)
       throw new Error(`${host} does not repair its data\n${trial.tell()}`);
     await sleep(5);

@@ -32,9 +32,13 @@ test("koi's short timeout is on its own connections, whatever the server has for
   t.is(trial.sql(a, 'show wal_sender_timeout'), '1min');
   t.is(trial.sql(a, 'show wal_receiver_timeout'), '1min');
   const undo = trial.configure(a, 'postgresql.conf', 'wal_sender_timeout = 0');
+  const log = () => readFileSync(trial.files.logOf(a), 'utf8');
+  const before = log().length;
   trial.network.unplug(b);
+  // If the primary sends anything meanwhile, koi removes b before the server gives it up.
+  const hasTimedOut = () => log().includes('due to replication timeout', before);
+  await trial.until('the server gives b up', hasTimedOut, [a, c]);
   await trial.untilInStep(a, c);
-  t.regex(readFileSync(trial.files.logOf(a), 'utf8'), /due to replication timeout/);
   trial.network.plug(b);
   undo();
 });

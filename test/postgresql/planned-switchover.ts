@@ -42,7 +42,7 @@ test('a standby follows the next primary before its promotion, and through it', 
   t.is(trial.sql(c, 'select pid from pg_stat_wal_receiver'), receiver);
   await trial.untilFollows(a);
   await trial.untilInStep(a, b, c);
-  t.is(trial.rows(a), '1 2');
+  t.is(await trial.replayedRows(a), '1 2');
 });
 
 test('a query on a standby does not delay its promotion', async (t) => {

@@ -145,6 +145,15 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
     return this.sql(host, "select string_agg(text, ' ' order by text) from deed");
   }
 
+  /** The same, once a standby has replayed what the primary has now. */
+  async replayedRows(host: Host): Promise<string> {
+    if (host !== this.#primary) {
+      const end = this.sql(this.#primary, 'select pg_current_wal_flush_lsn()');
+      await this.untilAnswers(host, `select pg_last_wal_replay_lsn() >= '${end}'`, 't');
+    }
+    return this.rows(host);
+  }
+
   get #primary(): Host {
     if (this.master === '') throw new Error('nobody is master');
     return this.master;

@@ -54,23 +54,23 @@ function untilState(host: string, state: ReadReplicaState): Promise<Cluster> {
   );
 }
 
+function isSoOn(host: string, condition: string): boolean {
+  try {
+    return sql(host, `select ${condition}`) === 't';
+  } catch (error) {
+    // The server is down during a rewind.
+    if (/connection to server|server closed|terminating connection/.test(`${error}`)) return false;
+    throw error;
+  }
+}
+
 /** Resolves with the seconds until a replica has the last confirmed row. */
 async function untilPresent(host: string): Promise<number> {
   await writer.untilWrites(performance.now(), patience, 2);
   const { row = 0, at = 0 } = writer.confirmed.at(-1) ?? {};
-  const has = (statement: string) => {
-    try {
-      return sql(host, `select ${statement}`) === 't';
-    } catch (error) {
-      // The server is down during a rewind.
-      if (/connection to server|server closed|terminating connection/.test(`${error}`))
-        return false;
-      throw error;
-    }
-  };
   while (
-    !has("to_regclass('row') is not null") ||
-    !has(`exists (select from row where number = ${row})`)
+    !isSoOn(host, "to_regclass('row') is not null") ||
+    !isSoOn(host, `exists (select from row where number = ${row})`)
   ) {
     if (performance.now() > at + patience)
       throw new Error(`${host} lacks ${row}\n${cluster.tell()}`);
@@ -204,10 +204,7 @@ test('after an accepted loss, a delayed replica replays all that it has and stay
   t.regex(await admin('d', 'promote', 'e', '--accept-loss', '--yes', '--wait'), /^0: /);
   t.deepEqual(missingRows('e'), []);
   sql('e', 'insert into row values (-1)');
-  const now = await cluster.until(
-    'd follows e',
-    () => sql('d', 'select min(number) from row') === '-1',
-  );
+  const now = await cluster.until('d follows e', () => isSoOn('d', 'min(number) = -1 from row'));
   t.deepEqual([now.master, now.replicated[0]?.inSync], ['e', ['e']]);
   t.deepEqual(cluster.faults(), []);
 });

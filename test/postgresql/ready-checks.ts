@@ -138,6 +138,8 @@ test('the role koi gets back what an administrator or a restored dump has taken'
 
 test('a firewall between two standbys is seen before a takeover needs that way', async (t) => {
   const { trial, b, c } = await settledTrial(t);
+  // A login may have failed in an earlier test.
+  await trial.untilCheck(b, 'logs-in-to-peers', 'passed');
   trial.network.dropBetween(b, c);
   // Logins are tried again when the passfile changes.
   trial.files.write(trial.files.passfile, readFileSync(trial.files.passfile, 'utf8'), 0o600);
