@@ -255,10 +255,20 @@ export function testActs(kind: ServerKind): void {
   test('the primary continues alone although waiting commits have used all connections', async (t) => {
     const [primary, ...standbys] = await trial.untilFollowed();
     for (const host of standbys) trial.kill(host);
-    const clients = Array.from({ length: 32 }, (_, row) =>
-      trial.begin(t, primary, `insert into shop.deed values (${row})`),
-    );
-    await trial.untilAnswer(primary, 'do 1', /Too many connections/);
+    const insert = (row: number) =>
+      trial.begin(t, primary, `insert into shop.deed values (${row})`);
+    const clients = Array.from({ length: 32 }, (_, row) => insert(row));
+    const isFull = () => {
+      try {
+        trial.sql(primary, 'do 1');
+      } catch (error) {
+        return /Too many connections/.test(String(error));
+      }
+      // A client may have been refused because of a connection that has ended since.
+      clients.push(insert(clients.length));
+      return false;
+    };
+    await trial.until('all connections are used', isFull, []);
     await trial.until('all have ended', () => clients.every(({ exitCode }) => exitCode !== null), [
       primary,
     ]);
@@ -282,6 +292,7 @@ export function testActs(kind: ServerKind): void {
     await trial.untilFollowed();
     trial.write(primary, 'new password');
     for (const host of HOSTS) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
+    await trial.untilHas(standby, primary);
     t.regex(trial.rows(standby), /new password/);
   });
 

@@ -157,7 +157,10 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
     const position = this.sql(source, question);
     const has = () => {
       try {
-        return this.files.kind.hasAll(this.sql(host, question), position);
+        if (!this.files.kind.hasAll(this.sql(host, question), position)) return false;
+        // MariaDB counts a transaction before it syncs its log and commits. This statement waits for that sync.
+        this.sql(host, 'show binary logs');
+        return true;
       } catch {
         return false;
       }

@@ -22,7 +22,8 @@ const NEEDS = [
   missingProgram('perl'),
 ];
 
-const MUTANT_PLAYS_MAX = 3;
+/** So often a test may try to lose what nobody has synced. */
+export const PLAYS_MAX = 3;
 
 export const test = skipIfMissing(anyTest.serial, ...NEEDS);
 
@@ -69,7 +70,7 @@ export async function playMutant<Found>(
     // An attempt has teardowns of its own, so its servers end before the next one.
     const attempt = await t.try(async (t) => {
       const found = await play(t, edits);
-      const mayRepeat = count < MUTANT_PLAYS_MAX && !isDeepStrictEqual(found, leaves);
+      const mayRepeat = count < PLAYS_MAX && !isDeepStrictEqual(found, leaves);
       if (!mayRepeat) return void t.deepEqual(found, leaves);
       isRepeated = true;
       t.log(`play ${count} has left`, found);

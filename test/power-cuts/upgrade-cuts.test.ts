@@ -24,7 +24,7 @@ import { becomesTrue } from '../../services/agent/src/io/waiting.ts';
 import { placesText } from '../../services/agent/src/postgresql/server/server-places.ts';
 import { ALONE } from '../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
 import { editorOf } from '../sim/mutants/mutant.ts';
-import { type CutStory, cutStory, folderFor } from './cut-story.ts';
+import { type CutStory, cutStory, folderFor, PLAYS_MAX } from './cut-story.ts';
 import {
   type DiskName,
   installSetup,
@@ -157,10 +157,15 @@ cutStory('a cut late in the conversion leaves the way back open', {
       "throw new Error('halted');",
     );
     const halting = await installSetup(folderFor(t), [halt]);
-    stoppedA.goBack();
-    t.throws(() => a.take(halting, 'convert', stopped), { message: /^halted$/m });
-    a.commitJournals();
-    t.deepEqual(a.cutAndRestart(), ['data', 'wal']);
+    let damaged: readonly string[] = [];
+    // The way back is tried once, but it needs a loss on both disks, and the kernel may have written in time.
+    for (let count = 0; count < PLAYS_MAX && damaged.length < 2; count += 1) {
+      stoppedA.goBack();
+      t.throws(() => a.take(halting, 'convert', stopped), { message: /^halted$/m });
+      a.commitJournals();
+      damaged = a.cutAndRestart();
+    }
+    t.deepEqual(damaged, ['data', 'wal']);
     a.take(setup, 'undo', stopped);
     a.start();
     return a.sql(ROWS);
