@@ -1,5 +1,7 @@
 // Tests the end of a lease while scripts hang or flood their output: promoted services must go down by their
 // scripts, in order and in time, before another host is promoted.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
 import { busyBodies, setBusy, writeBusyService } from '../cluster/busy-service.ts';
 import { readKeptLease } from '../cluster/kept-lease.ts';
@@ -41,7 +43,10 @@ for (const [what, action, body] of cases) {
     const before = await cluster.untilSettled();
     const [other = ''] = cluster.others(before.master);
     const host = action === 'promote' ? other : before.master;
-    setBusy(memories.get(host) ?? '', action, busyBodies[body]);
+    const memory = memories.get(host) ?? '';
+    // A script logs its start before it reads this, so the log does not tell which one is busy.
+    const mark = join(memory, `${action}-${body}`);
+    setBusy(memory, action, `: >'${mark}'; ${busyBodies[body]}`);
     const since = Date.now();
     if (action === 'promote') await cluster.admin.of(host).promoteRunner({ runner: host });
     const isOwn = (line: LogLine, service: string, own: ServiceAction, kind: LogLine['kind']) =>
@@ -51,9 +56,7 @@ for (const [what, action, body] of cases) {
       line.service === service &&
       line.action === own &&
       line.at >= since;
-    await cluster.untilLog(`${action} is busy`, (lines) =>
-      lines.some((line) => isOwn(line, 'busy', action, 'begin')),
-    );
+    await cluster.untilLog(`${action} is busy`, () => existsSync(mark));
     const cutAt = cluster.cut(host);
     await cluster.untilLog('the store is demoted', (lines) =>
       lines.some((line) => isOwn(line, 'store', 'demote', 'end')),

@@ -1,8 +1,9 @@
 // Tests two service groups on three hosts: each has its own master, and a failure in one does not affect the other.
+
 import { appendFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { GroupFolders } from '../cluster/group-folders.ts';
 import { describeOverlap, overlapsIn, scriptsRunIn } from '../cluster/overlap.ts';
@@ -65,9 +66,8 @@ test.serial('load balancers and Prometheus can ask about a group', async (t) => 
     return status === 200;
   };
   // M12: a new master is reported as master a little later.
-  for (let tries = 0; tries < 100 && !(await ask(group, '/groups/web/primary')); tries += 1) {
-    await sleep(50);
-  }
+  await until(() => ask(group, '/groups/web/primary'), { every: 50 });
+  await until(() => ask(main, '/primary'), { every: 50 });
   for (const host of ['a', 'b', 'c']) {
     t.is(await ask(host, '/groups/web/primary'), host === group, host);
     t.is(await ask(host, '/groups/web/replica'), host !== group, host);

@@ -1,8 +1,10 @@
 // Tests that a master is not affected if the leader dies, stops, hangs or restarts, and that an administrator's
 // commands survive the leader that accepted them. The lease is longer than the default, since a busy machine
 // could miss a short one; the benchmarks measure short leases.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -29,6 +31,14 @@ function ledByAnother(leader: string) {
   return cluster.until(`another elector than ${leader} leads`, (now) => now.leader !== leader);
 }
 
+/** The leader still counts a restarted elector as heard before that one listens. */
+async function restart(name: string): Promise<void> {
+  cluster.host(name).start();
+  const ask = () => cluster.admin.of(name).getCluster({}, { signal: AbortSignal.timeout(5_000) });
+  const knowsLeader = async () => Boolean((await ask().catch(() => undefined))?.cluster?.leader);
+  await until(knowsLeader, { every: 50 });
+}
+
 test.serial("the leader's host dies: the master does not notice", async (t) => {
   const before = await masterElsewhere();
   const since = cluster.host(before.leader).kill();
@@ -47,7 +57,7 @@ test.serial(
     const since = Date.now();
     t.is(await cluster.host(before.leader).stop('elector'), 0);
     await ledByAnother(before.leader);
-    cluster.host(before.leader).start();
+    await restart(before.leader);
     t.is((await cluster.untilSettled(before.master)).epoch, before.epoch);
     t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
   },
@@ -58,7 +68,7 @@ test.serial('a follower stops cleanly without any effect', async (t) => {
   const [, follower = ''] = cluster.others(before.leader);
   const since = Date.now();
   t.is(await cluster.host(follower).stop('elector'), 0);
-  cluster.host(follower).start();
+  await restart(follower);
   const after = await cluster.untilSettled(before.master);
   t.is(after.term, before.term);
   t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
