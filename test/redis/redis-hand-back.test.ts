@@ -14,11 +14,12 @@ import { missing, RedisFiles } from './redis-files.ts';
 const test = skipIfMissing(anyTest.serial, missing);
 
 /** Starts a server with one key that saves nothing. */
-async function startServer(t: ExecutionContext) {
+async function startServer(t: ExecutionContext, line = '') {
   const files = new RedisFiles(['a'], 'secret');
   const port = String((await freePorts(1))[0]);
   const settings = files.settingsOf('a', { port });
   files.configure('a', `bind 127.0.0.1\nport ${port}\nrequirepass secret\nappendonly no\nsave ""`);
+  files.configure('a', line);
   const asRedis = ['--reuid=redis', '--regid=redis', '--clear-groups', '--pdeathsig=KILL'];
   const server = spawn('setpriv', [...asRedis, 'redis-server', join(files.folder, 'a.conf')]);
   const ended = once(server, 'exit');
@@ -30,7 +31,11 @@ async function startServer(t: ExecutionContext) {
   const ask = (...command: readonly string[]) =>
     spawnSync('redis-cli', ['-p', port, ...command], { encoding: 'utf8' }).stdout.trim();
   await until(() => ask('set', 'deed', '1') === 'OK');
-  const prepare = async (program = 'redis-server') => {
+  /** `before`: a line of shell that runs before each of koi's calls of redis-cli, with the same arguments. */
+  const prepare = async (before = '') => {
+    const client = `#!/bin/sh\n${before}\nexec redis-cli "$@"\n`;
+    writeFileSync(join(files.folder, 'redis-cli'), client, { mode: 0o755 });
+    const program = join(files.folder, 'redis-server');
     const setting = (name: string) => (name === 'program' ? program : (settings[name] ?? ''));
     await REDIS.prepare?.({ role: 'primary', setting } as Leaver);
   };
@@ -47,13 +52,26 @@ test('a server that cannot save is refused, and still takes writes', async (t) =
 test('a dump that the server has just begun by itself does not end the hand-back', async (t) => {
   const { files, ask, prepare } = await startServer(t);
   ask('config', 'set', 'rdb-key-save-delay', '500000');
-  // This client begins a dump just before the first one that koi orders.
+  // A dump begins just before the first one that koi orders.
   const mark = join(files.folder, 'a', 'begun');
-  const client = `#!/bin/sh
-    case $* in *bgsave) [ -e ${mark} ] || redis-cli "$@" >${mark} ;; esac
-    exec redis-cli "$@"`;
-  writeFileSync(join(files.folder, 'redis-cli'), client, { mode: 0o755 });
-  await prepare(join(files.folder, 'redis-server'));
+  await prepare(`case $* in *bgsave) [ -e ${mark} ] || redis-cli "$@" >${mark} ;; esac`);
   t.regex(ask('info', 'persistence'), /^rdb_saves:2\r$/m);
   t.is(ask('config', 'get', 'save'), 'save\n3600 1');
 });
+
+for (const question of ['config get save', 'info']) {
+  test(`a server that does not answer "${question}" is refused`, async (t) => {
+    const { ask, prepare } = await startServer(t);
+    const fails = `case $* in *'${question}') unset REDISCLI_AUTH ;; esac`;
+    await t.throwsAsync(prepare(fails), { message: /NOAUTH/ });
+    t.is(ask('config', 'get', 'save'), 'save');
+  });
+}
+
+for (const line of ['rename-command CONFIG ""', 'user default on >secret ~* +@all -config']) {
+  test(`a server is left to its log with ${line}`, async (t) => {
+    const { ask, prepare } = await startServer(t, `appendonly yes\n${line}`);
+    await prepare();
+    t.regex(ask('info', 'persistence'), /^rdb_saves:0\r$/m);
+  });
+}

@@ -92,15 +92,17 @@ function inspect(leaver: Leaver): Findings {
 /** The data have to outlast a restart, even if the server usually saves nothing. This dump proves that they can. */
 async function prepare(leaver: Leaver): Promise<void> {
   if (leaver.role !== 'primary') return;
-  const isBusy = () =>
-    shows(leaver, 'rdb_bgsave_in_progress:1') || shows(leaver, 'aof_rewrite_in_progress:1');
-  await waitUntil(() => !isBusy(), 'the server still saves');
+  const info = () => answerOf(ask(leaver, 'info'));
+  const isIdle = () => !/^(rdb_bgsave|aof_rewrite)_in_progress:1/m.test(info());
+  await waitUntil(isIdle, 'the server still saves');
+  const said = ask(leaver, 'config', 'get', 'save');
   // Without CONFIG the server has the log that its file names. Otherwise that log may be unused after the restart.
-  if (settingOf(leaver, 'save') === undefined) return;
+  if (/unknown command|NOPERM/.test(said.errors + said.out)) return;
+  const [, savePoints = ''] = answerOf(said).split('\n');
   await waitUntil(() => beginDump(leaver), 'the server still saves');
   const began = performance.now();
-  await waitUntil(() => !isBusy(), 'the server still saves');
-  if (!shows(leaver, 'rdb_last_bgsave_status:ok'))
+  await waitUntil(isIdle, 'the server still saves');
+  if (!info().includes('rdb_last_bgsave_status:ok'))
     throw refused('the server cannot save its data: its log says why');
   if (performance.now() - began > DUMP_MAX && !shows(leaver, 'aof_enabled:1'))
     throw refused(
@@ -108,21 +110,24 @@ async function prepare(leaver: Leaver): Promise<void> {
       'write "appendonly yes" into redis.conf: koi turns the log on within seconds',
     );
   // Only now: with this setting, a server whose dump has failed would refuse all writes.
-  if (settingOf(leaver, 'save') !== '') return;
-  const said = ask(leaver, 'config', 'set', 'save', '3600 1');
-  if (!said.succeeded) throw doesNotSave(said);
+  if (savePoints === '') answerOf(ask(leaver, 'config', 'set', 'save', '3600 1'));
 }
 
 /** Returns false if the server has just begun a dump, a copy or a new log by itself. */
 function beginDump(leaver: Leaver): boolean {
   const said = ask(leaver, 'bgsave');
-  if (said.succeeded) return true;
   if (/already in progress|Another child process/.test(said.errors + said.out)) return false;
-  throw doesNotSave(said);
+  answerOf(said);
+  return true;
 }
 
-function doesNotSave({ errors, out }: Said): Error {
-  return refused(`the server does not save its data: ${errors || out}`);
+/** Throws if the command has failed. */
+function answerOf({ succeeded, out, errors }: Said): string {
+  if (succeeded) return out;
+  throw refused(
+    `koi cannot make sure that the server saves its data: ${errors || out}`,
+    'type the command again when the server answers',
+  );
 }
 
 function quoted(text: string): string {
