@@ -16,10 +16,15 @@ test('changes of master leave no objects behind', async (t) => {
       stage.order('master');
       await stage.stateOf('web', 'promoted');
     }
-    await sleep(200);
-    stage.lines.length = 0;
-    // The heap size is no measure: V8 keeps compiling functions for a thousand changes.
-    return queryObjects(Object, { format: 'count' });
+    // A script that runs just now has objects too, but only a leak is in every count.
+    let least = Number.POSITIVE_INFINITY;
+    for (let count = 0; count < 4; count += 1) {
+      await sleep(200);
+      stage.lines.length = 0;
+      // The heap size is no measure: V8 keeps compiling functions for a thousand changes.
+      least = Math.min(least, queryObjects(Object, { format: 'count' }));
+    }
+    return least;
   };
   const before = await objectsAfter(5);
   const after = await objectsAfter(20);
