@@ -1,8 +1,11 @@
 // Tests that all processes of a test host are found and killed, even those with their own group or session, and
 // no others.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { hostEnvironment, hostProcesses, killHostProcesses } from './host-processes.ts';
 
@@ -19,6 +22,10 @@ test("a host's processes are found even in other sessions, and no others", async
     killHostProcesses(`${cluster}-2`);
   });
   await Promise.all(started.map(({ stdout }) => once(createInterface(stdout), 'line')));
+  // A process shows no environment while it starts another program.
+  const sleeps = (id: number) => readFileSync(`/proc/${id}/cmdline`, 'utf8').startsWith('sleep');
+  const all = () => [...hostProcesses(cluster), ...hostProcesses(`${cluster}-2`)];
+  await until(() => all().filter(sleeps).length === 6);
   t.true(hostProcesses(cluster, 'a').length >= 3);
   killHostProcesses(cluster, 'a');
   t.deepEqual(hostProcesses(cluster, 'a'), []);

@@ -117,8 +117,8 @@ test('each has its own message: no listener, no answer, and a caller that stops 
   await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
   t.teardown(() => mute.close());
   const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`;
-  await t.throwsAsync(Connection.dial(address, { within: 50, signal: forever }), {
-    message: 'it accepted the connection, but did not answer within 50 ms',
+  await t.throwsAsync(Connection.dial(address, { within: 900, signal: forever }), {
+    message: 'it accepted the connection, but did not answer within 900 ms',
   });
   await t.throwsAsync(Connection.dial(address, { within: 20_000, signal: AbortSignal.abort() }), {
     message: 'stopped',

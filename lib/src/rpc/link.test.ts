@@ -110,9 +110,9 @@ test('the link reconnects to a silent peer', async (t) => {
 
 test('P11: a link to which nothing is owed stays open', async (t) => {
   const peer = await startPeer(t, () => 'here');
-  const { link, events } = startLink(t, peer.address);
+  const { link, events } = startLink(t, peer.address, 'hello', 1_500);
   await until(() => events.includes('here'));
-  await new Promise((resolve) => setTimeout(resolve, 2 * SILENCE_MAX));
+  await new Promise((resolve) => setTimeout(resolve, 2 * 1_500));
   t.true(link.open);
   t.deepEqual(events, ['open', 'here']);
 });
@@ -123,7 +123,7 @@ test('a refusal is reported with its sentence, and the link keeps trying', async
     if (refuses) throw koiError('CLUSTER_MISMATCH', 'this is cluster "shop", not "shed"');
     return 'welcome';
   });
-  const { events } = startLink(t, peer.address);
+  const { events } = startLink(t, peer.address, 'hello', BUSY);
   await until(() => events.includes('lost'));
   t.deepEqual(events.slice(0, 3), ['open', 'refused: this is cluster "shop", not "shed"', 'lost']);
   refuses = false;
@@ -132,7 +132,7 @@ test('a refusal is reported with its sentence, and the link keeps trying', async
 
 test('if the peer ends the stream, the link reports it and reconnects', async (t) => {
   const peer = await startPeer(t, () => 'here');
-  const { events } = startLink(t, peer.address);
+  const { events } = startLink(t, peer.address, 'hello', BUSY);
   await until(() => events.includes('here'));
   for (const stream of peer.streams) stream.end();
   await until(() => events.filter((event) => event === 'open').length === 2);
@@ -142,7 +142,7 @@ test('if the peer ends the stream, the link reports it and reconnects', async (t
 test('a peer that accepts and then refuses is called less and less often', async (t) => {
   const peer = await startPeer(t, () => 'welcome');
   const began = clock.now();
-  const { events } = startLink(t, peer.address);
+  const { events } = startLink(t, peer.address, 'hello', BUSY);
   const opened = () => events.filter((event) => event === 'open').length;
   for (let count = 1; count <= 4; count += 1) {
     await until(() => opened() === count && peer.streams.size > 0);
@@ -155,7 +155,7 @@ test('a peer that accepts and then refuses is called less and less often', async
 
 test('a clean stop sends the waiting messages and reports no trouble', async (t) => {
   const peer = await startPeer(t, (word) => word);
-  const { link, events } = startLink(t, peer.address);
+  const { link, events } = startLink(t, peer.address, 'hello', BUSY);
   await until(() => link.lastHeard !== undefined);
   for (let n = 0; n < 50; n += 1) link.send({ value: `${n}` });
   await link.stop(5_000);

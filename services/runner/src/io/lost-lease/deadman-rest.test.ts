@@ -1,9 +1,11 @@
 // Tests that koi-deadman is asked less often while nothing is promoted. On a standby, asking in each heartbeat
 // would cost as much as the status scripts of all services.
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createClock } from '@koi/lib/loop/clock';
 import test from 'ava';
 import { Deadman, REST_BEATS } from './deadman.ts';
@@ -33,6 +35,8 @@ test('while nothing is promoted koi-deadman is asked only in some heartbeats', a
   t.teardown(() => deadman.end());
   await deadman.open();
   await until('it to answer', () => deadman.armed || undefined);
+  // The letters of its start may still be on their way.
+  await sleep(2.5 * REST_BEATS * HEARTBEAT);
   const asked = () => readFileSync(letters, 'utf8').length;
   const before = asked();
   const since = performance.now();

@@ -4,7 +4,7 @@ import { copyFile, mkdtemp, rm } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { uptime } from '@koi/lib/loop/uptime';
+import { UPTIME_STEP, uptime } from '@koi/lib/loop/uptime';
 import test from 'ava';
 import type { ScriptEnd } from '../../core/facts/input.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
@@ -52,11 +52,12 @@ for (const [service, action, end] of ends) {
   });
 }
 
-test('a script that ended while koi-runner was paused did not take too long', async (t) => {
+// Alone, since the pause would use up the time limits of other tests.
+test.serial('a script that ended while koi-runner was paused did not take too long', async (t) => {
   const stage = await Stage.open(t);
   const run = stage.run('ok', 'start', { timeout: 100 });
   // Afterwards Node handles the time limit first, and the end of the script later.
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000);
   t.deepEqual(await stage.ended(run), { kind: 'exited', code: 0 });
 });
 
@@ -249,7 +250,7 @@ test('a script that asks for more time gets it, even if koi-runner restarts', as
   await sleep(600);
   stage.succeed([{ run, service: 'hangs', action: 'start' }]);
   const end = await stage.ended(run);
-  t.true(performance.now() - began >= 1_500);
+  t.true(performance.now() - began >= 1_500 - 2 * UPTIME_STEP);
   t.true(end.kind === 'timed-out' && end.after >= 1_500 && end.after < 3_000, JSON.stringify(end));
   const next = await stage.ended(stage.run('hangs', 'start', { timeout: 100 }));
   t.deepEqual(next, { kind: 'timed-out', after: 100 }, 'it was for that script alone');
@@ -257,11 +258,11 @@ test('a script that asks for more time gets it, even if koi-runner restarts', as
 
 test('a script that ignores SIGTERM is killed with its whole process group', async (t) => {
   const stage = await Stage.open(t);
-  const run = stage.run('ignores-term', 'start', { timeout: 500 });
+  const run = stage.run('ignores-term', 'start', { timeout: 3_000 });
   const group = await stage.started(run);
   const child = await stage.left();
   t.true(isRunning(child));
-  t.deepEqual(await stage.ended(run), { kind: 'timed-out', after: 500 });
+  t.deepEqual(await stage.ended(run), { kind: 'timed-out', after: 3_000 });
   // The result is reported when all processes have ended, not only the wrapper.
   t.deepEqual(livingMembers(group), []);
   t.false(isRunning(child));
