@@ -31,12 +31,10 @@ function ledByAnother(leader: string) {
   return cluster.until(`another elector than ${leader} leads`, (now) => now.leader !== leader);
 }
 
-/** The leader still counts a restarted elector as heard before that one listens. */
-async function restart(name: string): Promise<void> {
-  cluster.host(name).start();
+/** The leader counts a restarted or woken elector as heard before that one can pass a command on to it. */
+async function untilFollows(name: string, leader: string): Promise<void> {
   const ask = () => cluster.admin.of(name).getCluster({}, { signal: AbortSignal.timeout(5_000) });
-  const knowsLeader = async () => Boolean((await ask().catch(() => undefined))?.cluster?.leader);
-  await until(knowsLeader, { every: 50 });
+  await until(async () => (await ask().catch(() => undefined))?.elector === leader, { every: 50 });
 }
 
 test.serial("the leader's host dies: the master does not notice", async (t) => {
@@ -56,8 +54,9 @@ test.serial(
     const before = await masterElsewhere();
     const since = Date.now();
     t.is(await cluster.host(before.leader).stop('elector'), 0);
-    await ledByAnother(before.leader);
-    await restart(before.leader);
+    const after = await ledByAnother(before.leader);
+    cluster.host(before.leader).start();
+    await untilFollows(before.leader, after.leader);
     t.is((await cluster.untilSettled(before.master)).epoch, before.epoch);
     t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
   },
@@ -68,7 +67,8 @@ test.serial('a follower stops cleanly without any effect', async (t) => {
   const [, follower = ''] = cluster.others(before.leader);
   const since = Date.now();
   t.is(await cluster.host(follower).stop('elector'), 0);
-  await restart(follower);
+  cluster.host(follower).start();
+  await untilFollows(follower, before.leader);
   const after = await cluster.untilSettled(before.master);
   t.is(after.term, before.term);
   t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
@@ -81,6 +81,7 @@ test.serial('the leader hangs for five seconds and returns as a follower', async
   const after = await ledByAnother(before.leader);
   await sleep(5_000 - (Date.now() - since));
   leader.signal('elector', 'SIGCONT');
+  await untilFollows(before.leader, after.leader);
   const settled = await cluster.untilSettled(before.master);
   t.is(settled.leader, after.leader);
   t.is(settled.term, after.term);
