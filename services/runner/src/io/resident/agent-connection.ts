@@ -88,7 +88,8 @@ export class AgentConnection {
   /** Kills the agent after its connection has broken. False: koi had killed it, so that is no news. */
   giveUp(error: unknown, say: (text: string) => void): boolean {
     if (!this.isCurrent) return false;
-    say(`the connection to the agent has broken, so koi replaces it: ${causeOf(error)}`);
+    if (!this.directory.isDismissed)
+      say(`the connection to the agent has broken, so koi replaces it: ${causeOf(error)}`);
     this.kill();
     return true;
   }

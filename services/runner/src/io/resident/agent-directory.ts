@@ -55,6 +55,12 @@ export class AgentDirectory {
     return process && findLiving(process) && process;
   }
 
+  /** Whether a script is ending the agent on purpose. It empties `needed` before the kill, and `process` after it. */
+  get isDismissed(): boolean {
+    const file = join(this.path, 'needed');
+    return existsSync(file) && readText(file) === '';
+  }
+
   get unexpectedEnds(): readonly Duration[] {
     const file = join(this.path, 'ends');
     return existsSync(file) ? (readText(file).match(/\d+/g) ?? []).map(Number) : [];

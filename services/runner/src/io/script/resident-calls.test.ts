@@ -348,6 +348,17 @@ test.serial('an agent asks for a status, and so does its end', async (t) => {
   t.is(said(REPLACED).length, 2);
 });
 
+test.serial(
+  'the end of an agent that a slow script has killed on purpose is no news',
+  async (t) => {
+    const { agent, run, said } = await open(t);
+    const slowKill = 'kill() { builtin kill "$@"; sleep 1; }';
+    writeFileSync(join(agent, 'demote'), `#!/bin/bash\n${slowKill}; . '${ACTION}'\n`);
+    t.deepEqual((await run('demote', '', { ...MASTER, reason: 'lost-lease' })).end, OK);
+    t.deepEqual(said(REPLACED), []);
+  },
+);
+
 test.serial('koi cancels no call that has its result, unless the agent goes on', async (t) => {
   const { stage, run, said, agentId } = await open(t);
   const agent = agentId();
