@@ -36,7 +36,12 @@ const FIRST = [
   'test/tls/tls-keeper',
 ];
 /** These need a machine without another cluster. */
-const LAST = ['test/hosts/cut-off', 'test/hosts/attacks', 'test/alone/busy-host'];
+const LAST = [
+  'test/e2e/planned-restart',
+  'test/hosts/cut-off',
+  'test/hosts/attacks',
+  'test/alone/busy-host',
+];
 
 function placeOf(path) {
   const is = (name) => path.endsWith(`/${name}.test.ts`);

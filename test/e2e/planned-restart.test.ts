@@ -10,7 +10,8 @@ import { TestCluster } from '../cluster/test-cluster.ts';
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start();
+  // The start of another cluster can delay a takeover by most of the default lease.
+  cluster = await TestCluster.start({ alone: true });
 });
 test.after.always('remove', () => cluster.close());
 test.afterEach.always('one master at a time', (t) => {
