@@ -1,5 +1,8 @@
 // Configures ava. Long test files start first, so that none is left running alone at the end. Files that need the
 // machine for themselves start last, since they must wait for the other clusters.
+import { writeFileSync } from 'node:fs';
+import { KEPT_LOGS } from './lib/src/base/kept-logs.fixture.ts';
+import { leaveLogsOfFailures, newLogDirectory } from './test/failure-logs.ts';
 import { QUICK, TOGETHER } from './test/quick-tests.ts';
 import { RESULTS_FILE, recordResults } from './test/results.ts';
 
@@ -55,23 +58,27 @@ const elsewhere = process.env[TOGETHER] === '1' ? QUICK : [];
 /** The milliseconds in which ava prints its summary. */
 const LAST_OUTPUT_MAX = 3_000;
 
-// For test/run-parts.ts. ava calls this interface an experiment, so test/suite.test.ts checks that it still works.
-const resultsFile = process.env[RESULTS_FILE];
-const recording = {
-  nonSemVerExperiments: { observeRunsFromConfig: true },
-  observeRun: async (run) => {
-    await recordResults(run, resultsFile);
-    // ava would wait for ever for a process that a test has left behind with its output.
-    setTimeout(() => process.exit(), LAST_OUTPUT_MAX).unref();
-  },
-};
+const logs = newLogDirectory();
+
+// ava calls this interface an experiment, so test/suite.test.ts checks that it still works.
+async function observeRun(run) {
+  const recording = await recordResults(run);
+  if (leaveLogsOfFailures(recording, logs)) process.stdout.write(`  The logs are in ${logs}\n`);
+  const resultsFile = process.env[RESULTS_FILE];
+  if (resultsFile === undefined) return;
+  writeFileSync(resultsFile, JSON.stringify(recording));
+  // ava would wait for ever for a process that a test has left behind with its output.
+  setTimeout(() => process.exit(), LAST_OUTPUT_MAX).unref();
+}
 
 export default {
   files: ['**/*.test.ts', '!gen/**', ...elsewhere.map((files) => `!${files}`)],
   extensions: ['ts'],
-  require: ['./test/file-mask.ts', './test/property-seed.ts'],
+  require: ['./test/file-mask.ts', './test/property-seed.ts', './test/log-directory.ts'],
   workerThreads: false,
   timeout: '5m',
   sortTestFiles: (one, other) => placeOf(one) - placeOf(other),
-  ...(resultsFile === undefined ? {} : recording),
+  environmentVariables: { [KEPT_LOGS]: logs },
+  nonSemVerExperiments: { observeRunsFromConfig: true },
+  observeRun,
 };

@@ -1,6 +1,5 @@
 // Turns the events of one run of ava into a result for each test and a duration for each file. ava.config.js records
 // them in the file that RESULTS_FILE names, and suite.ts reads that file.
-import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { type Missing, splitSkippedTitle } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
@@ -61,13 +60,12 @@ export function isFailure({ outcome }: Result): boolean {
   return outcome === 'failed';
 }
 
-/** Writes the results as JSON when the run has ended. */
-export async function recordResults({ events }: ObservedRun, path: string): Promise<void> {
+/** Resolves when the run has ended. */
+export async function recordResults({ events }: ObservedRun): Promise<Recording> {
   const programs = process.env['KOI_TEST_POSTGRESQL'];
   const variant = programs && `KOI_TEST_POSTGRESQL=${programs}`;
   const { results, files } = await recordingOf(events);
-  const recording: Recording = { results: results.map((one) => ({ ...one, variant })), files };
-  writeFileSync(path, JSON.stringify(recording));
+  return { results: results.map((one) => ({ ...one, variant })), files };
 }
 
 async function recordingOf(events: AsyncIterable<AvaEvent>): Promise<Recording> {

@@ -29,7 +29,12 @@ function projectWith(t: ExecutionContext, files: Files): string {
   t.teardown(() => rmSync(cwd, { recursive: true }));
   symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
   mkdirSync(join(cwd, 'test'));
-  for (const name of ['ava.config.js', 'test/file-mask.ts', 'test/property-seed.ts']) {
+  for (const name of [
+    'ava.config.js',
+    'test/file-mask.ts',
+    'test/property-seed.ts',
+    'test/log-directory.ts',
+  ]) {
     symlinkSync(join(ROOT, name), join(cwd, name));
   }
   writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');

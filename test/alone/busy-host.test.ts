@@ -8,7 +8,6 @@ import { TestCluster } from '../cluster/test-cluster.ts';
 
 test('with 32 busy loops no host is promoted before the old master is down', async (t) => {
   const cluster = await TestCluster.start({
-    alone: true,
     hosts: ['a', 'b'],
     wires: true,
     patience: 40_000,

@@ -7,7 +7,6 @@ import { startBusyLoops } from '../cluster/busy-loops.ts';
 import { readKeptLease } from '../cluster/kept-lease.ts';
 import { handoversIn, overlapsIn, promotionsIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
-import { takeTurn } from '../cluster/turn.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import { inMemory } from './in-memory.ts';
 
@@ -48,7 +47,6 @@ async function measure(
   rounds: number,
   note: (round: string) => void,
 ): Promise<readonly Result[]> {
-  const endTurn = await takeTurn();
   const running: TestCluster[] = [];
   let endLoops = () => {};
   let restarting: NodeJS.Timeout | undefined;
@@ -101,7 +99,6 @@ async function measure(
     clearInterval(restarting);
     endLoops();
     for (const cluster of running) await cluster.close();
-    await endTurn();
   }
 }
 
@@ -111,7 +108,6 @@ function startSmallCluster(preset: Preset): Promise<TestCluster> {
       hosts: ['a', 'b'],
       wires: true,
       web: false,
-      beside: true,
       patience: 60_000,
       times: { preset, status: 10_000 },
     }),

@@ -144,7 +144,6 @@ async function openCluster() {
       network,
       http: true,
       web: false,
-      beside: true,
       times: { preset: 'default', status: 10_000 },
       addServices: (host, directory, folder) => folders.note(host, directory, folder),
     }),

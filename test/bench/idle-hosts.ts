@@ -50,7 +50,6 @@ export async function openKoi(options: ClusterOptions): Promise<() => Promise<vo
     times: { status: STATUS_DEFAULT },
     ...options,
     web: false,
-    beside: true,
     addServices: (host, services, folder) => {
       rmSync(join(services, '10-store'), { recursive: true });
       options.addServices?.(host, services, folder);

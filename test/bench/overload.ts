@@ -112,8 +112,6 @@ async function withCluster(
       programs: { launcher: launcherWithoutPriorities() },
       // Scripts get koi's own time limits, instead of the short ones of tests.
       unknownKeys: ['services', 'recovery'],
-      // The quota keeps this cluster from disturbing others.
-      beside: true,
     });
     servers.sql(
       await servers.untilReady(),

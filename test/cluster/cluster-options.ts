@@ -20,11 +20,7 @@ export interface ClusterOptions {
   readonly programsOf?: (host: string) => Programs;
   /** Keys that are left out of the configuration files, because those bundles do not know them. */
   readonly unknownKeys?: readonly string[];
-  /** Whether the cluster starts without waiting for its turn, because the caller has one already. Default: no. */
-  readonly beside?: boolean;
-  /** Whether no other cluster may run at the same time. Default: as set in test/parts.ts. */
-  readonly alone?: boolean;
-  /** The time limit of every wait. Default: 20 s. */
+  /** The time limit of every wait. Default: that of `until`. */
   readonly patience?: Duration;
   /** Whether the hosts have runners. Default: yes. */
   readonly runners?: boolean;
@@ -57,6 +53,3 @@ export const defaultTimes: ClusterTimes = {
   status: 5_000,
   initialPromotion: 1_000,
 };
-
-/** The time limit of every wait in a test, for a busy machine. */
-export const untilMax: Duration = 20_000;

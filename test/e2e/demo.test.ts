@@ -8,7 +8,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { hostProcesses } from '../cluster/host-processes.ts';
-import { takeTurn } from '../cluster/turn.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -60,8 +59,6 @@ class Demo {
 test.serial(
   'a printed command kills the master, another host takes over, Ctrl-C removes all',
   async (t) => {
-    const endTurn = await takeTurn();
-    t.teardown(endTurn);
     const demo = new Demo();
     t.teardown(() => demo.child.kill('SIGTERM'));
     const directory = await demo.directory();
@@ -88,8 +85,6 @@ test.serial(
 );
 
 test.serial('nothing is left behind either if the demo is ended from outside', async (t) => {
-  const endTurn = await takeTurn();
-  t.teardown(endTurn);
   for (const close of [
     (demo: Demo) => demo.child.kill('SIGHUP'),
     (demo: Demo) => demo.child.stdout.destroy(),

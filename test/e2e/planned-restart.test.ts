@@ -11,7 +11,7 @@ let cluster: TestCluster;
 
 test.before('start', async () => {
   // The start of another cluster can delay a takeover by most of the default lease.
-  cluster = await TestCluster.start({ alone: true });
+  cluster = await TestCluster.start();
 });
 test.after.always('remove', () => cluster.close());
 test.afterEach.always('one master at a time', (t) => {

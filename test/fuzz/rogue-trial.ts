@@ -13,7 +13,6 @@ import { readPromotionLog } from '../cluster/promotion-log.ts';
 import { writeServiceFolder } from '../cluster/service-folder.ts';
 import { TestHost } from '../cluster/test-host.ts';
 import { makeTestPki } from '../cluster/test-pki.ts';
-import { takeTurn } from '../cluster/turn.ts';
 import { DaemonMemory } from './daemon-memory.ts';
 import { HostileTally } from './hostile-tally.ts';
 import { ROGUE } from './rogue-answer.ts';
@@ -40,7 +39,6 @@ export interface RogueResult {
 
 /** Sends this many messages to the daemons of one host. */
 export async function rogueTrial(messages: number, seed: number): Promise<RogueResult> {
-  const endTurn = await takeTurn();
   const directory = mkdtempSync(join(tmpdir(), 'koi-rogue-'));
   const cluster = basename(directory);
   const tally = new HostileTally();
@@ -87,7 +85,6 @@ export async function rogueTrial(messages: number, seed: number): Promise<RogueR
     rogue.close();
     removeHostCgroups(host.stateDirectory);
     rmSync(directory, { recursive: true, force: true });
-    await endTurn();
   }
 }
 

@@ -17,7 +17,7 @@ const MEMORY_MAX = 400;
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start({ alone: true });
+  cluster = await TestCluster.start();
   await cluster.untilSettled();
   if (cluster.pki === undefined) throw new Error('the cluster has no certificates');
   await admitStrangers(cluster.pki);

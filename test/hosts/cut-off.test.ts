@@ -10,7 +10,6 @@ import { TestCluster } from '../cluster/test-cluster.ts';
 async function cutOff(t: ExecutionContext, runner: string | undefined) {
   const cluster = await TestCluster.start({
     // The fast preset needs a machine without other work.
-    alone: true,
     wires: true,
     times: { preset: 'fast' },
     ...(runner === undefined ? {} : { programs: { runner } }),

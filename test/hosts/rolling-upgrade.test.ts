@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { WAIT_MAX } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
-import { untilMax } from '../cluster/cluster-options.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { buildRelease, LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
@@ -23,7 +23,7 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
   const released = await buildRelease(LAST_RELEASE, place);
   // Hosts read this object each time they start a daemon.
   const programs = { ...released };
-  const cluster = await TestCluster.start({ programs, alone: true });
+  const cluster = await TestCluster.start({ programs });
   t.teardown(() => cluster.close());
   const before = await cluster.untilSettled();
   const since = Date.now();
@@ -31,7 +31,7 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
 
   /** The leader still counts a restarted elector as heard before that one listens, or knows the leader. */
   async function untilFollows(name: string, leader: string): Promise<void> {
-    const signal = AbortSignal.timeout(untilMax);
+    const signal = AbortSignal.timeout(WAIT_MAX);
     const ask = () => cluster.admin.of(name).getCluster({}, { signal });
     while ((await ask().catch(() => undefined))?.elector !== leader) {
       await sleep(50, undefined, { signal });

@@ -35,10 +35,7 @@ async function withBoth(
     // postgres runs a script of the agent.
     chmodSync(built, 0o755);
     const programs = await buildRelease(LAST_RELEASE, built);
-    return await measure([
-      koiWith('koi', {}),
-      koiWith('its last release', { programs, beside: true }),
-    ]);
+    return await measure([koiWith('koi', {}), koiWith('its last release', { programs })]);
   } finally {
     rmSync(built, { recursive: true });
   }

@@ -46,8 +46,6 @@ export class TakeoverSite extends DatabaseSite {
       },
     };
     const parts = await DatabaseSite.start(database, HOSTS.slice(0, layout === 'three' ? 3 : 2), {
-      // The caller decides how many clusters run at once.
-      beside: true,
       addServices(_host, services) {
         mkdirSync(koiDiskBeside(services));
         disks.add(koiDiskBeside(services));

@@ -1,0 +1,34 @@
+// Keeps the logs of a test's hosts before their files are removed. A harness cannot know whether its test will fail, so
+// it always keeps them. ava.config.js deletes those of the test files that have passed.
+import { appendFileSync, copyFileSync, globSync, mkdirSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+
+/** The environment variable with the directory for this process's logs. Without it, nothing is kept. */
+export const KEPT_LOGS = 'KOI_TEST_LOGS';
+
+/** Keeps the files below a directory that match a pattern, under that directory's name. */
+export function keepLogs(directory: string, patterns: readonly string[] = ['**/*.log']): void {
+  for (const entry of globSync(patterns, { cwd: directory, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const log = join(entry.parentPath, entry.name);
+    keep(join(basename(directory), relative(directory, log)), (path) => copyFileSync(log, path));
+  }
+}
+
+/** Keeps output that is in no file, such as a journal. Text with the same name is appended. */
+export function keepText(name: string, text: string): void {
+  keep(name, (path) => appendFileSync(path, text));
+}
+
+function keep(name: string, write: (path: string) => void): void {
+  const kept = process.env[KEPT_LOGS];
+  if (kept === undefined) return;
+  const path = join(kept, name);
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    write(path);
+  } catch (error) {
+    // The caller still has to remove its hosts.
+    process.emitWarning(`cannot keep ${name}: ${error}`);
+  }
+}
