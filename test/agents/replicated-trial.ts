@@ -1,6 +1,6 @@
 // Runs the scripts of an agent for a replicated database on three hosts, one after the other, as koi would. So a test
 // can cause an accident at any moment. All hosts see the value that the master stores in the cluster.
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -59,7 +59,8 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     const settings = this.files.settingsOf(host, changes);
     const enter = [...this.network.enter(host), ...words];
     const folder = this.#services.get(host)?.folder;
-    const options = { agent: this.#agent, settings, enter, needsScripts: words.length > 0 };
+    const keptAs = join(basename(this.files.folder), host, 'agent.log');
+    const options = { agent: this.#agent, settings, enter, keptAs, needsScripts: words.length > 0 };
     this.#services.set(host, new TrialService(options, folder));
   }
 
@@ -185,10 +186,7 @@ export class ReplicatedTrial<Files extends ServerFiles> {
   cutPower(host: Host): void {
     this.kill(host);
     rmSync(this.agentDirectoryOf(host), { recursive: true, force: true });
-    const name = basename(this.recordOf(host));
-    for (const file of readdirSync('/run')) {
-      if (file.startsWith(name)) rmSync(join('/run', file), { recursive: true });
-    }
+    this.#service(host).clearMemory();
   }
 
   /** How much data a host has last reported. */

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { keepLogs, keepText } from '@koi/lib/base/kept-logs.fixture';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import { callDirectly } from './direct-call.ts';
 
@@ -33,6 +34,8 @@ export interface TrialOptions {
   /** Absent for a service with its own scripts. */
   readonly agent?: string;
   readonly settings?: Settings;
+  /** The path of its output among the kept logs. Default: one that names its folder and its host. */
+  readonly keptAs?: string;
   /** The command prefix that runs a script on another host, such as one that enters a network namespace. */
   readonly enter?: readonly string[];
   /** That prefix changes the environment or the files, so even a resident agent is only called through its scripts. */
@@ -48,6 +51,8 @@ export class TrialService {
   /** The folder with all files of the service. */
   readonly folder: string;
   readonly #options: TrialOptions;
+  /** The host of the last command. */
+  #host = 'a';
 
   constructor(options: TrialOptions, folder = mkdtempSync(join(tmpdir(), 'koi-agent-'))) {
     this.folder = folder;
@@ -115,6 +120,7 @@ export class TrialService {
   /** Runs any command in the service's folder. */
   runCommand(words: readonly string[], env: Readonly<Record<string, string>>): ScriptEnd {
     const [command = '', ...parameters] = [...(this.#options.enter ?? []), ...words];
+    this.#host = env['KOI_NODE'] ?? this.#host;
     const before = this.log.length;
     // The output goes to a file, since processes that a script leaves running would keep a pipe open.
     const output = openSync(join(this.folder, 'log'), 'a');
@@ -136,16 +142,29 @@ export class TrialService {
   }
 
   emptyLog(): void {
+    this.#keepLog();
     writeFileSync(join(this.folder, 'log'), '');
+  }
+
+  /** Removes what agents keep until the host boots. */
+  clearMemory(): void {
+    for (const entry of readdirSync('/run', { withFileTypes: true })) {
+      if (!entry.name.startsWith(`koi-${basename(this.folder)}-`)) continue;
+      const path = join('/run', entry.name);
+      if (entry.isDirectory()) keepLogs(path);
+      rmSync(path, { recursive: true, force: true });
+    }
   }
 
   /** Removes all files. Processes are not ended. */
   remove(): void {
+    this.#keepLog();
     rmSync(this.folder, { recursive: true, force: true });
-    for (const name of readdirSync('/run')) {
-      if (name.startsWith(`koi-${basename(this.folder)}-`))
-        rmSync(join('/run', name), { recursive: true, force: true });
-    }
+    this.clearMemory();
+  }
+
+  #keepLog(): void {
+    keepText(this.#options.keptAs ?? `${basename(this.folder)}/${this.#host}.log`, this.log);
   }
 }
 

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import type { Settings } from '../agents/trial-service.ts';
 import type { ServerKind } from './server-kind.ts';
 
@@ -113,6 +114,8 @@ export class MysqlFiles {
   }
 
   remove(): void {
+    // In a data directory, other files that end in .log are binary.
+    keepLogs(this.folder, ['**/*.err', '**/{error,backup}.log', '*.log', '*/*.log']);
     // A killed server may still be ending.
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 20 });
   }

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import type { Settings } from '../agents/trial-service.ts';
 
 const INSTALLED = '/usr/lib/postgresql';
@@ -116,6 +117,7 @@ export class PostgresFiles {
   }
 
   remove(): void {
+    keepLogs(this.folder, ['**/log', '**/*.log']);
     // A killed server may still be ending.
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 20 });
   }

@@ -2,7 +2,8 @@
 // the copy of a real server.
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { keepText } from '@koi/lib/base/kept-logs.fixture';
 import type { ExecutionContext } from 'ava';
 import { namesIn, textOf } from '../../services/agent/src/io/owned-files.ts';
 import type { ReplicatedTrial, ServerFiles } from '../agents/replicated-trial.ts';
@@ -41,12 +42,19 @@ function haltingPath(t: ExecutionContext): string {
   return `PATH=${folder}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
 }
 
+/** The server's log is on the disk, which is about to lose it. */
+function cutPowerOfB(trial: Trial): void {
+  trial.cutPower('b');
+  const log = textOf(trial.files.logOf('b')) ?? '';
+  keepText(join(basename(trial.files.folder), 'b/before-cuts.log'), `${log}--- power cut\n`);
+}
+
 /** Puts a directory of b on a disk of its own, with its owner and its files. */
 function moveToDisk(t: ExecutionContext, trial: Trial, directory: string): LoopDisk {
   const aside = join(folderFor(t), 'aside');
   execFileSync('cp', ['-a', directory, aside]);
   const disk = diskFor(t, directory);
-  t.teardown(() => trial.kill('b'));
+  t.teardown(() => cutPowerOfB(trial));
   execFileSync('cp', ['-a', '-T', aside, directory]);
   disk.settle();
   return disk;
@@ -56,7 +64,7 @@ function moveToDisk(t: ExecutionContext, trial: Trial, directory: string): LoopD
 async function cutHalfPlaced(trial: Trial, disk: LoopDisk): Promise<Condition> {
   const data = join(disk.path, 'data');
   await trial.until('b places its copy', () => existsSync(join(disk.path, 'halted')), ['a', 'b']);
-  trial.cutPower('b');
+  cutPowerOfB(trial);
   const before = contentsOf(data);
   disk.commitJournal();
   disk.cutAndRestart();
@@ -117,7 +125,7 @@ cutStory<Record<'copy' | 'kept', Condition>>(
       // Without a further call, the agent starts no server that would change the copy.
       const isMarked = () => textOf(`${data}.koi`)?.startsWith('good') === true;
       await trial.until('b has its copy', isMarked, []);
-      trial.cutPower('b');
+      cutPowerOfB(trial);
       const copy = contentsOf(data);
       outer.commitJournal();
       for (const disk of [inner, outer]) disk.cutPower();

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import {
   parseUpgradeJson,
   standingOf,
@@ -159,6 +160,7 @@ export class ThreeDiskHost {
 
   remove(): void {
     this.stop('immediate');
+    keepLogs(this.#folder, ['sockets/log', '**/*.log']);
     for (const disk of this.#disks) disk.remove();
     rmSync(this.record, { recursive: true });
   }

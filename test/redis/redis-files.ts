@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import { missingProgram } from '@koi/lib/base/needs.fixture';
 import type { Settings } from '../agents/trial-service.ts';
 import { missingNetwork, type TestNetwork } from '../cluster/test-network.ts';
@@ -86,6 +87,7 @@ export class RedisFiles {
   }
 
   remove(): void {
+    keepLogs(this.folder, ['**/log', '**/*.log']);
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
