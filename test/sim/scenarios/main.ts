@@ -1,13 +1,15 @@
 // The command line for the written stories. It plays all of them, or those named, and prints where a trace differs
-// from the one in the story's file. `--rewrite` accepts the new traces, but never a broken promise.
+// from the one in the story's file. `--rewrite` accepts the new traces, but never a broken promise. `--times` prints
+// each story with its times.
 import { parseArgs } from 'node:util';
 import { review, scenarioNames } from './scenario-folder.ts';
 
-const USAGE = 'usage: npm run scenarios -- [--rewrite] [NAME ...]';
+const USAGE = 'usage: npm run scenarios -- [--rewrite] [--times] [NAME ...]';
 
 const { values, positionals } = parseArgs({
   options: {
     rewrite: { type: 'boolean', default: false },
+    times: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
   allowPositionals: true,
@@ -30,6 +32,7 @@ function main(): number {
     if (verdict.complaints.length > 0) failed += 1;
     const state = verdict.complaints.length > 0 ? 'FAILED' : 'ok';
     console.log(`${state} ${name}${verdict.rewritten ? ' (rewritten)' : ''}`);
+    if (values.times) console.log(verdict.timed.join('\n'));
     for (const line of verdict.complaints) console.log(`  ${line}`);
   }
   const seconds = ((performance.now() - began) / 1_000).toFixed(1);

@@ -18,6 +18,8 @@ export interface Verdict {
   /** Whether the file has been rewritten with new traces. */
   readonly rewritten: boolean;
   readonly simulated: number;
+  /** The commands and events with their times, for people. */
+  readonly timed: readonly string[];
 }
 
 /** The names of all stories. */
@@ -41,7 +43,7 @@ export function review(name: string, rewrite: boolean, folder = FOLDER): Verdict
   const text = readFileSync(path, 'utf8');
   try {
     const scenario = parseScenario(name, text);
-    const { traces, faults, simulated } = play(scenario);
+    const { traces, faults, simulated, timed } = play(scenario);
     const differences = scenario.blocks.flatMap(({ trace, traceAt }, index) => {
       const found = traces[index];
       if (found === undefined || found.join('\n') === trace.join('\n')) return [];
@@ -49,15 +51,16 @@ export function review(name: string, rewrite: boolean, folder = FOLDER): Verdict
     });
     const broken = faults.map((fault) => `${at(fault.line)}: ${fault.text}`);
     if (broken.length > 0) {
-      return { name, complaints: [...broken, ...differences], rewritten: false, simulated };
+      return { name, complaints: [...broken, ...differences], rewritten: false, simulated, timed };
     }
-    if (differences.length === 0) return { name, complaints: [], rewritten: false, simulated };
+    if (differences.length === 0)
+      return { name, complaints: [], rewritten: false, simulated, timed };
     if (!rewrite) {
       const advice = `to accept this: npm run scenarios -- --rewrite ${name}, and review the diff`;
-      return { name, complaints: [...differences, advice], rewritten: false, simulated };
+      return { name, complaints: [...differences, advice], rewritten: false, simulated, timed };
     }
     writeFileSync(path, withTraces(scenario, traces));
-    return { name, complaints: [], rewritten: true, simulated };
+    return { name, complaints: [], rewritten: true, simulated, timed };
   } catch (error) {
     if (!(error instanceof ScenarioRefusal)) throw error;
     return {
@@ -65,6 +68,7 @@ export function review(name: string, rewrite: boolean, folder = FOLDER): Verdict
       complaints: [`${at(error.line)}: ${error.message}`],
       rewritten: false,
       simulated: 0,
+      timed: [],
     };
   }
 }

@@ -13,6 +13,8 @@ import { type Line, type Scenario, ScenarioRefusal } from './scenario-text.ts';
 export interface Performance {
   /** The trace of each block; undefined if the story ended before that block. */
   readonly traces: readonly (readonly string[] | undefined)[];
+  /** The commands and events with their times, for people. */
+  readonly timed: readonly string[];
   /** Refused commands and broken promises, by line number; 0 if no line is responsible. */
   readonly faults: readonly { readonly line: number; readonly text: string }[];
   /** Simulated time, in milliseconds. */
@@ -30,7 +32,7 @@ export function play(scenario: Scenario): Performance {
   const [cluster, ...rest] = first?.commands ?? [];
   if (first === undefined || cluster === undefined || !/^cluster\b/.test(cluster.text)) {
     const text = 'a story begins with the command "cluster"';
-    return { traces: [], faults: [{ line: cluster?.number ?? 1, text }], simulated: 0 };
+    return { traces: [], timed: [], faults: [{ line: cluster?.number ?? 1, text }], simulated: 0 };
   }
   const blocks = [{ ...first, commands: rest }, ...others];
   const traces: (readonly string[])[] = [];
@@ -45,25 +47,37 @@ export function play(scenario: Scenario): Performance {
       cuts: new CutBook(stage.cluster),
       disks: new DiskBook(stage),
     };
+    stage.chronicle.timeline.add({ kind: 'command', at: stage.sim.now, text: cluster.text });
     stage.cluster.start();
     for (const { commands } of blocks) {
       for (const line of commands) {
         checkNames(line, stage);
-        perform(line, scene);
+        performAndRecord(line, scene);
         if (stage.sim.violation === undefined) continue;
         faults.push({ line: line.number, text: stage.sim.violation });
         break;
       }
-      traces.push(stage.chronicle.take());
+      traces.push(stage.chronicle.timeline.endBlock());
       if (faults.length > 0) break;
     }
     if (faults.length === 0) faults.push(...judge(watched));
   } catch (error) {
     if (!(error instanceof ScenarioRefusal)) throw error;
     faults.push({ line: error.line, text: error.message });
-    if (stage !== undefined) traces.push(stage.chronicle.take());
+    if (stage !== undefined) traces.push(stage.chronicle.timeline.endBlock());
   }
-  return { traces, faults, simulated: stage?.sim.now ?? 0 };
+  const timed = stage?.chronicle.timeline.describe() ?? [];
+  return { traces, timed, faults, simulated: stage?.sim.now ?? 0 };
+}
+
+/** A command comes before its effects in the timeline. One that lets time pass is recorded when it ends. */
+function performAndRecord(line: Line, scene: Scene): void {
+  const { chronicle, sim } = scene.stage;
+  const record = () => chronicle.timeline.add({ kind: 'command', at: sim.now, text: line.text });
+  const takesTime = /^(run|skip) /.test(line.text);
+  if (!takesTime) record();
+  perform(line, scene);
+  if (takesTime) record();
 }
 
 function watch(sentence: Line, stage: ScenarioStage | undefined): Watched {

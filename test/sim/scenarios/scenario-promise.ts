@@ -26,11 +26,18 @@ function form(pattern: string, make: Maker): PromiseForm {
 
 const ACTION = ACTIONS.join('|');
 
+/** Some words of a command, or of a line of the trace. */
+const QUOTED = '"([^"]+)"';
+
 const FORMS: readonly PromiseForm[] = [
   form(`the gap is at (most|least) (${DURATION})`, (stage, side, duration) => ({
     verdict: () => bounded(stage.serving.gap, side, duration, 'without a serving runner'),
   })),
   form(`nobody leads for at (most|least) (${DURATION})`, leaderless),
+  form(`${QUOTED} comes (${DURATION}) to (${DURATION}) after ${QUOTED}`, comesAfter),
+  form(`${QUOTED} comes within (${DURATION}) of ${QUOTED}`, (stage, later, most, earlier) =>
+    comesAfter(stage, later, '0 ms', most, earlier),
+  ),
   form(`(${RUNNER}) is never disturbed`, undisturbed),
   form(`(${RUNNER}) is never promoted`, (stage, name) => neverPromoted(stage, name)),
   form('nobody is ever promoted', (stage) => neverPromoted(stage, undefined)),
@@ -99,6 +106,17 @@ function bounded(found: number, side: string, bound: string, what: string): stri
   const limit = milliseconds(bound);
   const kept = side === 'most' ? found <= limit : found >= limit;
   return kept ? undefined : `${Math.round(found)} ms ${what}`;
+}
+
+function comesAfter(stage: ScenarioStage, ...words: string[]): ScenarioPromise {
+  const [later = '', least = '', most = '', earlier = ''] = words;
+  return {
+    verdict() {
+      const took = stage.chronicle.timeline.between(earlier, later);
+      if (took === undefined) return 'the story does not have both in this order';
+      return bounded(took, 'least', least, 'passed') ?? bounded(took, 'most', most, 'passed');
+    },
+  };
 }
 
 /** The time before the first leader does not count. */

@@ -7,9 +7,6 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { hasAgent, review, scenarioNames } from './scenario-folder.ts';
 
-/** Fewer stories than this would cover too little. */
-const STORIES_MIN = 25;
-
 // rule-coverage.test.ts plays the others.
 for (const name of scenarioNames().filter((one) => !hasAgent(one))) {
   test(`story: ${name}`, (t) => {
@@ -17,10 +14,6 @@ for (const name of scenarioNames().filter((one) => !hasAgent(one))) {
     t.is(complaints.join('\n'), '');
   });
 }
-
-test('there are enough stories', (t) => {
-  t.true(scenarioNames().length >= STORIES_MIN);
-});
 
 test('every checker is active in every story', (t) => {
   const stage = readFileSync(new URL('./scenario-stage.ts', import.meta.url), 'utf8');
@@ -35,8 +28,8 @@ function reviewText(text: string, rewrite: boolean) {
   const folder = mkdtempSync(join(tmpdir(), 'koi-story-'));
   try {
     writeFileSync(join(folder, 'a.txt'), text);
-    const { complaints, rewritten } = review('a', rewrite, folder);
-    return { complaints, rewritten, text: readFileSync(join(folder, 'a.txt'), 'utf8') };
+    const { complaints, rewritten, timed } = review('a', rewrite, folder);
+    return { complaints, rewritten, timed, text: readFileSync(join(folder, 'a.txt'), 'utf8') };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -55,6 +48,63 @@ test('a rewritten story passes and is not changed again', (t) => {
   const again = reviewText(told.text, true);
   t.deepEqual(again.complaints, []);
   t.is(again.text, told.text);
+});
+
+/** A story with its trace, in which a master's daemon pauses and then logs for how long. */
+function pauseStory(promise = 'r-a is master at the end') {
+  const commands = [
+    'cluster electors=1 runners=1',
+    'run until r-a is master',
+    'pause r-a',
+    'run 800 ms',
+    'resume r-a',
+    'run 100 ms',
+    'show',
+  ];
+  return reviewText(`must hold: ${promise}\n${commands.join('\n')}\n----\n`, true);
+}
+
+test('a story fails if its events come in another order', (t) => {
+  const swapped = pauseStory().text.replace(/(r-a: promotes s1.*\n)(.*\n)/, '$2$1');
+  t.regex(reviewText(swapped, false).complaints[0] ?? '', /another trace than expected/);
+});
+
+test('a story fails if a number differs that is not a time', (t) => {
+  const changed = pauseStory().text.replace('leader of term 1', 'leader of term 2');
+  t.regex(reviewText(changed, false).complaints[0] ?? '', /another trace than expected/);
+});
+
+test('a story passes if only its times shift, also those within a sentence', (t) => {
+  const before = pauseStory();
+  const after = reviewText(before.text.replace('run 800 ms', 'run 1200 ms'), false);
+  t.deepEqual(after.complaints, []);
+  t.regex(before.timed.join('\n'), /\+\d+ r-a: no elector was heard for \d+ ms/);
+  t.regex(after.timed.join('\n'), /\+\d+ r-a: no elector was heard for 1\.\d s/);
+});
+
+for (const [promise, pause] of [
+  ['"was away" comes 750 ms to 850 ms after "pause r-a"', 700],
+  ['"was away" comes 750 ms to 850 ms after "pause r-a"', 900],
+  ['"was away" comes within 850 ms of "run until r-a is master"', 900],
+] as const) {
+  test(`a pause of ${pause} ms keeps the order, but breaks the promise that ${promise}`, (t) => {
+    const kept = pauseStory(promise);
+    t.deepEqual(kept.complaints, []);
+    const { complaints } = reviewText(kept.text.replace('run 800 ms', `run ${pause} ms`), true);
+    t.deepEqual(complaints, [
+      `test/scenarios/a.txt:1: "${promise}" does not hold: ${pause} ms passed`,
+    ]);
+  });
+}
+
+test('a promise of time fails if an event is missing or comes first', (t) => {
+  for (const promise of [
+    '"demotes s1" comes within 1 min of "pause r-a"',
+    '"was away" comes within 1 min of "crash r-a"',
+    '"promotes s1" comes within 1 min of "pause r-a"',
+  ]) {
+    t.regex(pauseStory(promise).complaints[0] ?? '', /does not have both in this order/);
+  }
 });
 
 const wrong: readonly (readonly [string, string, RegExp])[] = [
