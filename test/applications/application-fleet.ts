@@ -1,8 +1,9 @@
 // Starts an application for each client of a database, each way to the master and each state at the power cut.
+
+import { CLIENT_HOST } from '../databases/database.ts';
 import { type ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
 import { type ClientLibrary, targetOf } from './client-libraries.ts';
 import { ClientProcess, type Target } from './client-process.ts';
-import { CLIENT_HOST } from './database-site.ts';
 import { RetryingApplication } from './retrying-application.ts';
 
 export type Way = 'proxy' | 'address' | 'list';

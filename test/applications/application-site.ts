@@ -1,7 +1,8 @@
 // Three hosts with koi, a database and a virtual address, and a fourth host with HAProxy for the applications.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CLIENT_HOST, DatabaseSite, HOSTS } from './database-site.ts';
+import { CLIENT_HOST } from '../databases/database.ts';
+import { DatabaseCluster } from '../databases/database-cluster.ts';
 import type { ServedDatabase } from './served-databases.ts';
 
 export const VIRTUAL_ADDRESS = '192.0.2.10';
@@ -12,12 +13,14 @@ function addAddress(_host: string, services: string): void {
   writeFileSync(join(services, '60-address/koi-service.yaml'), JSON.stringify(address));
 }
 
-export class ApplicationSite extends DatabaseSite {
+export class ApplicationSite extends DatabaseCluster {
+  declare readonly database: ServedDatabase;
+
   static async open(database: ServedDatabase): Promise<ApplicationSite> {
-    const options = { http: true, addServices: addAddress };
-    const site = new ApplicationSite(await DatabaseSite.start(database, HOSTS, options));
+    const options = { http: true, store: false, addServices: addAddress };
+    const site = new ApplicationSite(database, options);
     try {
-      const master = await site.untilInSync();
+      const { master } = await site.start();
       site.#startProxy();
       site.servers.prepare?.(master);
     } catch (error) {

@@ -24,7 +24,7 @@ export interface PowerCut {
 }
 
 export async function playPowerCut(site: ApplicationSite): Promise<PowerCut> {
-  const fleet = startFleet(site, await site.untilInSync());
+  const fleet = startFleet(site, (await site.untilSettled()).master);
   try {
     const { members, control } = fleet;
     const all = [control, ...members.map(({ application }) => application)];
@@ -39,7 +39,7 @@ export async function playPowerCut(site: ApplicationSite): Promise<PowerCut> {
 async function cutUnder(site: ApplicationSite, fleet: ApplicationFleet): Promise<PowerCut> {
   const { write, longStatement } = site.database;
   const { members, control } = fleet;
-  const dead = await site.untilInSync();
+  const dead = (await site.untilSettled()).master;
   const power = new AbortController();
   const busy = members.map(({ application, state }) => {
     const statement = () => (state === 'waiting' ? longStatement : write(randomUUID()));
@@ -47,7 +47,10 @@ async function cutUnder(site: ApplicationSite, fleet: ApplicationFleet): Promise
   });
   void control.keepRunning(() => longStatement, power.signal);
   const waiting = members.filter(({ state }) => state === 'waiting').length + 1;
-  await site.koi.until('the long statements run', () => site.servers.countWaiting(dead) >= waiting);
+  await site.koi.until(
+    'the long statements run',
+    () => site.database.countWaiting((statement) => site.servers.ask(dead, statement)) >= waiting,
+  );
   await sleep(acknowledgedAfter);
 
   const cutAt = site.cutPower(dead);
@@ -71,7 +74,7 @@ async function cutUnder(site: ApplicationSite, fleet: ApplicationFleet): Promise
   );
   // An application may be quicker than the probe.
   const firstAt = Math.min(next.at, ...writes.map(({ at }) => at));
-  const keys = new Set(site.servers.keys(next.host).split('\n'));
+  const keys = new Set(site.servers.keys(next.host));
   return {
     dead,
     outage: firstAt - cutAt,

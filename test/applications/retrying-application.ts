@@ -25,7 +25,7 @@ export class RetryingApplication {
 
   /** Returns the time of the confirmation. */
   async untilConfirmed(statement: string): Promise<Instant> {
-    await until(() => this.#attempt(statement), { limit: 120_000, every: pause });
+    await until(() => this.#attempt(statement), { every: pause });
     return performance.now();
   }
 

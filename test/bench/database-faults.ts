@@ -2,9 +2,10 @@
 // row after each.
 import type { Duration } from '@koi/lib/base/time';
 import type { TestNetwork } from '../cluster/test-network.ts';
+import type { Confirmation } from '../databases/confirmations.ts';
+import type { Writer } from '../databases/writer.ts';
 import type { FaultyServers } from './faulty-servers.ts';
 import { median, type Result, worst } from './figure.ts';
-import { type Confirmation, untilConfirmed } from './host-writer.ts';
 
 /** The longest time to wait until a server accepts writes. */
 const patience: Duration = 180_000;
@@ -12,7 +13,7 @@ const patience: Duration = 180_000;
 export interface Scene {
   readonly network: TestNetwork;
   readonly servers: FaultyServers;
-  readonly confirmed: readonly Confirmation[];
+  readonly writer: Writer;
   readonly primary: string;
   readonly standby: string;
 }
@@ -71,13 +72,14 @@ export async function playFault(
   scene: Scene,
   beforeRepair?: () => Promise<unknown>,
 ): Promise<Duration> {
-  const { confirmed, primary } = scene;
+  const { writer, primary } = scene;
+  const { confirmed } = writer;
   const at = performance.now();
   const end = await fault.begin(scene);
   const before = confirmed.findLast((one) => one.host === primary && one.at <= at)?.connection;
   // If the same server is restarted, the client has to open a new connection.
   const isOld = (one: Confirmation) => one.host === primary && one.connection === before;
-  const next = await untilConfirmed(confirmed, at, patience, (one) => !isOld(one));
+  const next = await writer.untilRow((one) => !isOld(one), at, patience);
   const last = confirmed.findLast((one) => isOld(one) && one.at < next.at);
   await beforeRepair?.();
   end();

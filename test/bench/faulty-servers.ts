@@ -1,4 +1,5 @@
 // What measurements do to the servers of a replicated database, whichever it is.
+import type { DatabaseCluster } from '../databases/database-cluster.ts';
 
 /** Three servers, of which one accepts writes. */
 export interface FaultyServers {
@@ -10,4 +11,13 @@ export interface FaultyServers {
   startHost(host: string): void;
   /** Kills only the host's server with SIGKILL. */
   killServer(host: string): void;
+}
+
+export function underKoi(cluster: DatabaseCluster): FaultyServers {
+  return {
+    switchOver: (_from, to) => cluster.promote(to),
+    killHost: (host) => cluster.killHost(host),
+    startHost: (host) => cluster.koi.host(host).start(),
+    killServer: (host) => cluster.killServer(host),
+  };
 }

@@ -1,10 +1,10 @@
 // Measures how many small services a host can run: the time until all are promoted, and the time until all are down
 // after a lost lease. Their scripts do almost nothing, so the time is koi's own.
-import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { hostProcesses } from '../cluster/host-processes.ts';
 import { readKeptLease } from '../cluster/kept-lease.ts';
 import { actions } from '../cluster/service-folder.ts';
@@ -100,33 +100,30 @@ async function measureHost(count: number): Promise<Round> {
  * epoch.
  */
 async function untilPromoted(cluster: TestCluster, count: number) {
-  const deadline = performance.now() + 3 * riseBound;
   let began: Duration | undefined;
-  while (performance.now() < deadline) {
+  const look = async () => {
     const view = await cluster.admin.cluster(['a']);
     if (view !== undefined && view.epoch > 0n) began ??= performance.now();
     const promoted = (view?.runners[0]?.services ?? []).filter(
       ({ state }) => state === ServiceState.PROMOTED,
     );
     // One more than `count`, since the cluster also has the store service.
-    if (promoted.length > count) return { began: began ?? 0, epoch: Number(view?.epoch) };
-    await sleep(lookEvery);
-  }
-  throw new Error(`${count} services were not promoted\n${cluster.tell()}`);
+    return promoted.length > count && { began: began ?? 0, epoch: Number(view?.epoch) };
+  };
+  const wait = { what: `${count} services are promoted`, limit: 3 * riseBound, every: lookEvery };
+  return await until(look, { ...wait, explain: () => cluster.tell() });
 }
 
 /** Waits until every service has been demoted or killed. Returns the time of the last one. */
 async function untilDown(cluster: TestCluster, file: string, count: number): Promise<number> {
   const demoted = (): number => readFileSync(file, 'utf8').split('\n').length - 1;
-  for (let waited = 0; waited < riseBound; waited += lookEvery) {
-    await sleep(lookEvery);
-    try {
-      if (demoted() >= count) return statSync(file).mtimeMs;
-    } catch {
-      // No service has been demoted yet.
-    }
-  }
-  throw new Error(`of ${count} services not all were demoted\n${cluster.tell()}`);
+  await until(() => existsSync(file) && demoted() >= count, {
+    what: `${count} services are demoted`,
+    limit: riseBound,
+    every: lookEvery,
+    explain: () => cluster.tell(),
+  });
+  return statSync(file).mtimeMs;
 }
 
 function writeSmallServices(directory: string, memory: string, count: number): void {

@@ -1,8 +1,10 @@
 // Measures MariaDB and MySQL under koi: how long nobody can write after a fault, and whether a confirmed row is lost.
 import type { Duration } from '@koi/lib/base/time';
-import { MysqlCluster } from '../mysql-family/mysql-cluster.ts';
+import { DatabaseCluster } from '../databases/database-cluster.ts';
+import { mysqlFamily } from '../databases/mysql-family.ts';
 import { MARIADB, MYSQL, type ServerKind } from '../mysql-family/server-kind.ts';
 import { FAULTS, type Fault, playFault, resultsOf } from './database-faults.ts';
+import { underKoi } from './faulty-servers.ts';
 import type { Figure, Result } from './figure.ts';
 
 export const mysqlFamilyFigures: readonly Figure[] = [MARIADB, MYSQL].flatMap((kind) =>
@@ -24,17 +26,20 @@ async function measure(
     console.log(`${kind.name} is not measured: ${kind.missing}`);
     return [];
   }
-  const servers = await MysqlCluster.open(kind);
+  const cluster = new DatabaseCluster(mysqlFamily(kind), { store: false });
   try {
+    await cluster.start();
+    await cluster.startWriter();
     const gaps: Duration[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      const primary = await servers.untilReady();
-      const [standby = ''] = servers.koi.others(primary);
-      const { network, confirmed } = servers;
-      gaps.push(await playFault(fault, { network, servers, confirmed, primary, standby }));
+      const { master: primary } = await cluster.untilSettled();
+      const [standby = ''] = cluster.koi.others(primary);
+      const { network, writer } = cluster;
+      const servers = underKoi(cluster);
+      gaps.push(await playFault(fault, { network, servers, writer, primary, standby }));
       note(`${fault.what}: ${gaps.at(-1)?.toFixed(0)} ms without a confirmed row`);
     }
-    const { length } = await servers.lost();
+    const { length } = await cluster.lost();
     const what = `${fault.name}, confirmed rows that are lost`;
     const lost = { what, value: length, unit: '', bound: 0, remark: 'over all rounds' };
     return [...resultsOf(fault, gaps), lost].map((one) => ({
@@ -42,6 +47,6 @@ async function measure(
       what: `${kind.name}: ${one.what}`,
     }));
   } finally {
-    await servers.close();
+    await cluster.close();
   }
 }

@@ -11,10 +11,11 @@ import { readText } from '../../services/runner/src/io/process/text-file.ts';
 import { startBusyLoops } from '../cluster/busy-loops.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
+import { longestPause } from '../databases/confirmations.ts';
 import { Random } from '../sim/simulation/random.ts';
 import { CpuQuota } from './cpu-quota.ts';
 import { type Figure, type Result, worst } from './figure.ts';
-import { Application, longestPause } from './postgresql/application.ts';
+import { startApplication } from './postgresql/application.ts';
 import { type KoiPostgres, openKoi } from './postgresql/koi-postgres.ts';
 import { SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 
@@ -178,7 +179,7 @@ async function endure(
   const first = await untilLed(servers);
   quota.limit(QUOTA);
   quota.enter('ordinary');
-  const application = new Application(network, primary, `e${first.epoch}`);
+  const application = startApplication(network, primary);
   const endLoops = startBusyLoops(LOOPS);
   // The load must not stretch the pauses.
   quota.enter('favoured');

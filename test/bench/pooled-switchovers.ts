@@ -17,12 +17,13 @@ export const pooledFigure: Figure = {
   name: 'pgbouncer',
   rounds: 100,
   async measure(rounds, note) {
-    const cluster = await PooledCluster.start('shared_buffers = 128MB\n');
+    const cluster = new PooledCluster('shared_buffers = 128MB\n');
     try {
+      await cluster.start();
       const setup = cluster.client('app', 'pgbench', '--initialize', '--scale=10');
       if ((await setup.ended) !== 0) throw new Error(setup.output);
       const switchovers = await underLoad(cluster, 'switchover', rounds, async () =>
-        note(`to ${await cluster.switchOver()}`),
+        note(`to ${await cluster.switchToNext()}`),
       );
       for (const host of SERVERS) cluster.files.replaceProgram(host);
       return [
@@ -42,7 +43,7 @@ async function underLoad(
   act: () => Promise<unknown>,
 ): Promise<readonly Result[]> {
   const { folder } = cluster.files;
-  cluster.sql((await cluster.untilReady()).master, 'truncate pgbench_history');
+  cluster.servers.ask((await cluster.untilSettled()).master, 'truncate pgbench_history');
   const client = cluster.client(
     'app',
     'pgbench',
@@ -57,12 +58,15 @@ async function underLoad(
   for (let round = 0; round < rounds; round += 1) {
     starts.push(Date.now());
     await act();
-    await cluster.untilReady();
+    await cluster.untilSettled();
     await sleep(CALM);
   }
   const { committed, errors } = await client.finish();
   const stored = Number(
-    cluster.sql((await cluster.untilReady()).master, 'select count(*) from pgbench_history'),
+    cluster.servers.ask(
+      (await cluster.untilSettled()).master,
+      'select count(*) from pgbench_history',
+    ),
   );
   const log = readdirSync(folder).find((file) => file.startsWith(name)) ?? name;
   const waits = longestWaits(readFileSync(join(folder, log), 'utf8'), starts);

@@ -1,7 +1,7 @@
 // Runs many runners in this one process, which electors cannot distinguish from runners on real hosts. This measures
 // the load of a large cluster on its electors without twenty hosts.
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { readTlsMaterial } from '@koi/lib/tls/tls-files';
 import type { TestCluster } from '../cluster/test-cluster.ts';
 import { FleetRunner } from './fleet-runner.ts';
@@ -102,16 +102,12 @@ export class RunnerFleet {
   }
 
   async #until<Found>(find: () => Found | undefined): Promise<Found> {
-    const deadline = performance.now() + WAIT_MAX;
-    while (performance.now() < deadline) {
-      const found = find();
-      if (found !== undefined) return found;
-      await sleep(LOOK_EVERY);
-    }
-    const all = [...this.#runners.values()].map(({ name, state, attached }) => {
-      return `${name} is ${state}${attached ? '' : ' and misses an elector'}`;
-    });
-    throw new Error(`the runners did not settle within ${WAIT_MAX} ms: ${all.join(', ')}`);
+    const all = () =>
+      [...this.#runners.values()].map(({ name, state, attached }) => {
+        return `${name} is ${state}${attached ? '' : ' and misses an elector'}`;
+      });
+    const wait = { what: 'the runners settle', limit: WAIT_MAX, every: LOOK_EVERY };
+    return await until(find, { ...wait, explain: () => all().join(', ') });
   }
 
   #start(name: string): void {

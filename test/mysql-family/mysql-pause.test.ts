@@ -1,12 +1,10 @@
 // Tests that MySQL under koi loses no confirmed row when the host of its primary is paused.
-import test from 'ava';
-import { MysqlCluster } from './mysql-cluster.ts';
-import { testPauses } from './pause-stories.ts';
+import { DatabaseCluster } from '../databases/database-cluster.ts';
+import { mysqlFamily } from '../databases/mysql-family.ts';
+import { testPauses } from '../databases/pause-stories.ts';
+import { testsUnderWriter } from '../databases/shared-cluster.ts';
 import { MYSQL } from './server-kind.ts';
 
-let servers: MysqlCluster;
-test.before('start', async () => {
-  servers = await MysqlCluster.open(MYSQL);
-});
-test.after.always('remove', () => servers?.close());
-testPauses(MYSQL, () => servers);
+const cluster = new DatabaseCluster(mysqlFamily(MYSQL), { store: false });
+testsUnderWriter(cluster);
+testPauses(cluster);

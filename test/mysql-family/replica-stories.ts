@@ -5,19 +5,20 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { signalProcess } from '../cluster/host-processes.ts';
-import { ReplicaCluster } from '../cluster/replica-cluster.ts';
+import { type MysqlServers, mysqlFamily } from '../databases/mysql-family.ts';
+import { ReplicaCluster } from '../databases/replica-cluster.ts';
+import { testsOn } from '../databases/shared-cluster.ts';
 import { MarkedPage, type TypedLine, WORKSTATION } from '../man/marked-page.ts';
-import { MysqlFiles } from './mysql-files.ts';
+import type { MysqlFiles } from './mysql-files.ts';
 import type { ServerKind } from './server-kind.ts';
 
 /** The GTID that the pages use as an example. */
 const EXAMPLE = /0-\d+-511|[0-9a-f-]{36}:511/;
 
 let files: MysqlFiles;
-let cluster: ReplicaCluster;
+let cluster: ReplicaCluster<MysqlServers>;
 
 /** The answer, or the error: a change of its role ends a server's connections. */
 function ask(host: string, statement: string): string {
@@ -70,15 +71,10 @@ function type({ host, line }: TypedLine, gtid = ''): string {
 }
 
 export function testReplica(kind: ServerKind): void {
-  const test = skipIfMissing(anyTest.serial, kind.missing);
-
-  anyTest.before('start', async () => {
-    files = new MysqlFiles(kind, ['a', 'b', 'c']);
-    cluster = await ReplicaCluster.open(kind.agent, (host) => files.settingsOf(host));
-  });
-  anyTest.after.always('remove', async () => {
-    await cluster?.close();
-    files?.remove();
+  cluster = new ReplicaCluster(mysqlFamily(kind));
+  const test = testsOn(cluster);
+  anyTest.before(() => {
+    files = cluster.servers.files;
   });
 
   test('D10: it follows from afar with a known lag, confirms nothing, and may come and go', async (t) => {
@@ -102,13 +98,14 @@ export function testReplica(kind: ServerKind): void {
   });
 
   test('D10: its delay outlasts a failover', async (t) => {
-    cluster.change({ 'delayed-replicas': ['c'], delay: '1h' });
+    for (const host of cluster.koi.others())
+      await cluster.change(host, { 'delayed-replicas': ['c'], delay: '1h' });
     await cluster.koi.until('c is delayed', () => channel('SQL_Delay') === '3600');
     await cluster.untilReady('b', ReadReplicaState.DELAYED);
     files.sql('b', 'insert into shop.deed values (4)');
     await untilReceived('b');
     await cluster.untilLag((bytes) => bytes > 0n);
-    signalProcess(files.serverOf('b'), 'SIGKILL');
+    cluster.killServer('b');
     await cluster.untilReady('a', ReadReplicaState.DELAYED);
     files.sql('a', 'insert into shop.deed values (5)');
     await untilReceived('a');

@@ -3,21 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
-import anyTest from 'ava';
-import { test } from '../postgresql/namespaced-test.ts';
+import { testsOn } from '../databases/shared-cluster.ts';
 import { BIN } from '../postgresql/postgres-files.ts';
 import type { PooledClient } from './pooled-client.ts';
 import { PooledCluster, poolerIn, SERVERS, serverAfter } from './pooled-cluster.ts';
 
-let cluster: PooledCluster;
-
-anyTest.before('start', async () => {
-  // A slow machine must not cause a failover, after which clients do get errors.
-  cluster = await PooledCluster.start('shared_buffers = 16MB\nfsync = off\n', {
-    times: { masterLease: 4_000 },
-  });
-});
-anyTest.after.always('remove', () => cluster?.close());
+// A slow machine must not cause a failover, after which clients do get errors.
+const cluster = new PooledCluster('shared_buffers = 16MB\nfsync = off\n', { masterLease: 4_000 });
+const test = testsOn(cluster);
 
 const psql = (host: string, ...words: readonly string[]) =>
   cluster.client(host, 'psql', '-XAt', ...words);
@@ -67,7 +60,7 @@ function timesLogged(word: string): number {
 
 /** Orders a switchover, and waits until `app` holds its clients. */
 async function announce(): Promise<string> {
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   const before = timesLogged('SIGUSR1');
   await cluster.koi.admin.of('app').promoteRunner({ runner: serverAfter(master), force: true });
   await cluster.koi.until('app holds its clients', () => timesLogged('SIGUSR1') > before);
@@ -76,8 +69,8 @@ async function announce(): Promise<string> {
 
 /** Runs `work` while clients on `app` and on a server write, some with a new connection for each transaction. */
 async function underLoad(work: () => Promise<unknown>) {
-  const first = (await cluster.untilReady()).master;
-  cluster.sql(first, 'truncate row');
+  const first = (await cluster.untilSettled()).master;
+  cluster.servers.ask(first, 'truncate row');
   const clients = [['app'], ['app', '-C'], ['a']].map(([host = '', ...words], index) =>
     cluster
       .client(host, 'pgbench', '-n', '-c4', '-j4', '-T900', '-f-', ...words)
@@ -86,21 +79,21 @@ async function underLoad(work: () => Promise<unknown>) {
   );
   await cluster.koi.until(
     'all clients write',
-    () => cluster.sql(first, 'select count(distinct n) from row') === '3',
+    () => cluster.servers.ask(first, 'select count(distinct n) from row') === '3',
   );
   await work();
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   const ends = await Promise.all(clients.map((client) => client.finish()));
   const committed = ends.reduce((sum, one) => sum + one.committed, 0);
   return {
     errors: ends.flatMap(({ errors }) => errors),
-    lost: committed - Number(cluster.sql(master, 'select count(*) from row')),
+    lost: committed - Number(cluster.servers.ask(master, 'select count(*) from row')),
   };
 }
 
 test('no client gets an error in a switchover', async (t) => {
   const result = await underLoad(async () => {
-    for (const _ of SERVERS) await cluster.switchOver();
+    for (const _ of SERVERS) await cluster.switchToNext();
   });
   t.deepEqual(result, { errors: [], lost: 0 });
 });
@@ -108,16 +101,16 @@ test('no client gets an error in a switchover', async (t) => {
 test('a pause breaks off no login, after which PgBouncer would refuse new transactions', async (t) => {
   const slow = "* =\nslow = dbname=postgres connect_query='select pg_sleep(0.4)'";
   await load('app', () => cluster.configure('app', (text) => text.replace('* =', slow)));
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   const idle = psql('app', 'slow').type('select 6 * 7;');
   await untilPrints(idle, /42/);
   // For these clients, the pooler opens one connection after the other.
   const busy = cluster.client('app', 'pgbench', '-n', '-c20', '-T900', '-f-', 'slow');
   busy.type('select pg_sleep(0.1);').endInput();
   const count = "select count(*) > 0 from pg_stat_activity where query = 'select pg_sleep(0.1);'";
-  await cluster.koi.until('they work', () => cluster.sql(master, count) === 't');
+  await cluster.koi.until('they work', () => cluster.servers.ask(master, count) === 't');
   const resumes = timesLogged('RESUME');
-  await cluster.switchOver();
+  await cluster.switchToNext();
   await cluster.koi.until('the pause is over', () => timesLogged('RESUME') > resumes);
   t.is(await idle.type('select 1;').endInput().ended, 0, idle.output);
   t.deepEqual((await busy.finish()).errors, []);
@@ -141,7 +134,7 @@ test('a mistake in pgbouncer.ini is named with its line, and does not stop a swi
   const file = cluster.configure('app', (text) => `${text}\n; more\nmax_clients = 5\n`);
   const text = await untilCheck('app', 'configuration-starts', CheckResult.WARNING);
   t.true(text.startsWith(`${file}:13: `) && text.includes('max_clients'), text);
-  t.deepEqual(await underLoad(() => cluster.switchOver()), { errors: [], lost: 0 });
+  t.deepEqual(await underLoad(() => cluster.switchToNext()), { errors: [], lost: 0 });
 });
 
 test('no part of a line that PgBouncer refuses appears in a check or in the log', async (t) => {
@@ -168,7 +161,7 @@ test('an included file in Latin-1 with the line ends of Windows keeps its bytes'
 });
 
 test("T5: a standby's pooler that would refuse the clients of the master's fails a check", async (t) => {
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   const standby = serverAfter(master);
   const withClients = (text: string) => `${text}max_client_conn = 150\n`;
   cluster.configure(master, (text) => withClients(text).replace('127.0.0.1', '*'));
@@ -193,7 +186,7 @@ test('session mode is named, and nobody waits for its clients', async (t) => {
     /the database old \(.*ini:3\)/,
   );
   await openTransaction('old');
-  await cluster.switchOver();
+  await cluster.switchToNext();
   t.notRegex(cluster.koi.host('app').lines('runner').join('\n'), /still open/);
 });
 
@@ -218,7 +211,7 @@ test('a switchover that is called off lets the clients continue with the same pr
 });
 
 test('a pooler that ends is started again, and one that cannot start moves no master', async (t) => {
-  const { master, epoch } = await cluster.untilReady();
+  const { master, epoch } = await cluster.untilSettled();
   cluster.configure(master, (text) => text.replace('127.0.0.1', '127.0.0.1\nlisten_port = 5432'));
   await cluster.koi.until('the port is pending', (view) =>
     /listen_port/.test(poolerIn(view, master)?.pendingRestart ?? ''),
@@ -228,7 +221,7 @@ test('a pooler that ends is started again, and one that cannot start moves no ma
     /another program listens on 127.0.0.1:5432/.test(blocked.join()),
   );
   cluster.configure(master, (text) => text);
-  t.is((await cluster.untilReady()).epoch, epoch);
+  t.is((await cluster.untilSettled()).epoch, epoch);
   t.is(await psql(master, '-c', 'insert into row values (0)').ended, 0);
 });
 
@@ -239,7 +232,7 @@ test('the cluster warns if the pooler of a passive host cannot reach the primary
   );
   t.regex(warnings.join(), /reaches-primary.*ECONNREFUSED.*5433/);
   cluster.configure('app', (text) => text);
-  await cluster.untilReady();
+  await cluster.untilSettled();
 });
 
 test('a broken user list or certificate is refused, and a skipped rule is named', async (t) => {
@@ -251,8 +244,8 @@ test('a broken user list or certificate is refused, and a skipped rule is named'
     );
   write('userlist.txt', 'app secret\n');
   await untilWarns(/broken auth file/);
-  await cluster.switchOver();
-  await cluster.untilReady();
+  await cluster.switchToNext();
+  await cluster.untilSettled();
   t.is(await psql('c', '-c', 'select 1').ended, 0);
   write('userlist.txt', '"app" "secret"\n');
   write('wrong', 'host all all 127.0.0.1/32 md55\n');
@@ -268,7 +261,7 @@ test('a broken user list or certificate is refused, and a skipped rule is named'
   cluster.configure('c', (text) => `${text}server_tls_sslmode = verify-full\n`);
   await untilWarns(/the primary [abc]\.koi\.invalid cannot be reached/);
   cluster.configure('c', (text) => text);
-  await cluster.untilReady();
+  await cluster.untilSettled();
 });
 
 test('clients that wait for a pause by hand are reported', async (t) => {
@@ -280,7 +273,7 @@ test('clients that wait for a pause by hand are reported', async (t) => {
 });
 
 test('a pooler that has met the primary as a standby no longer calls it read-only', async (t) => {
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   await cluster.admin('demote', '--wait');
   const probe = ['-h', join(cluster.files.folder, master, 'sockets')];
   await cluster.koi.until('it stands by', () => spawnSync(`${BIN}/pg_isready`, probe).status === 0);
@@ -289,13 +282,13 @@ test('a pooler that has met the primary as a standby no longer calls it read-onl
   await cluster.admin('start', 'app', '--wait');
   await untilPrints(psql('app', '-c', 'show in_hot_standby'), /^on/);
   await cluster.admin('promote', master, '--wait');
-  await cluster.untilReady();
+  await cluster.untilSettled();
   const client = psql('app', 'target_session_attrs=read-write', '-c', 'select 1');
   t.is(await client.ended, 0, client.output);
 });
 
 test('a new password in the user list applies without a reload by hand', async (t) => {
-  await cluster.untilReady();
+  await cluster.untilSettled();
   await load('c', () =>
     cluster.files.write(join(cluster.files.folder, 'c/userlist.txt'), '"app" "another"\n'),
   );
@@ -308,8 +301,8 @@ test('a pause ends automatically if koi-runner and the agent die', async (t) => 
   await cluster.set('app', 'pause-limit: 8s');
   const fixed = `* =\nfixed = dbname=postgres host=${cluster.network.addressOf('a')}`;
   await load('app', () => cluster.configure('app', (text) => text.replace('* =', fixed)));
-  if ((await cluster.untilReady()).master === 'a') await cluster.switchOver();
-  await cluster.untilReady();
+  if ((await cluster.untilSettled()).master === 'a') await cluster.switchToNext();
+  await cluster.untilSettled();
   await openTransaction();
   await announce();
   const view = await cluster.koi.until('the agent that takes the action is known', (now) => {
@@ -321,15 +314,14 @@ test('a pause ends automatically if koi-runner and the agent die', async (t) => 
   const held = psql('app', 'fixed', '-c', 'select 6 * 7');
   await untilPrints(held, /42/);
   cluster.koi.host('app').startDaemon('runner');
-  await cluster.untilReady();
+  await cluster.untilSettled();
   t.is(await held.ended, 0);
 });
 
 test('after a power cut, a client that waits for the dead host is disconnected', async (t) => {
-  const { master } = await cluster.untilReady();
+  const { master } = await cluster.untilSettled();
   const waiting = (await openTransaction()).type('select pg_sleep(600);').endInput();
-  cluster.network.blackOut(master);
-  cluster.koi.host(master).kill();
+  cluster.cutPower(master);
   await untilPrints(waiting, /connection to server was lost/);
   const next = psql('app', '-c', 'insert into row values (0)');
   t.is(await next.ended, 0, next.output);

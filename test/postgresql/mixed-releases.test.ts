@@ -1,10 +1,15 @@
 // Tests changes of the primary while hosts of the last release and upgraded hosts are side by side.
 import type { ExecutionContext } from 'ava';
-import { test, useReleasedCluster } from './host-installations.ts';
-import { failOver, patience, switchOver, untilReady, upgrade } from './upgrade-from-release.ts';
-import { changeFile, cluster } from './written-cluster.ts';
+import {
+  cluster,
+  failOver,
+  switchOver,
+  testsFrom,
+  untilReady,
+  upgrade,
+} from './upgrade-from-release.ts';
 
-useReleasedCluster(patience);
+const test = testsFrom();
 
 /** The host that is upgraded first. */
 let first = '';
@@ -13,14 +18,14 @@ let first = '';
 async function refuseAsReadReplica(t: ExecutionContext): Promise<void> {
   // Just after a switchover the host is rejected for another reason: it is not in sync yet.
   await untilReady();
-  const undo = await changeFile(first, '{', `{"read-replicas":"${first}",`);
+  const undo = await cluster.change(first, { 'read-replicas': first });
   try {
     const message = /not promotable/;
-    const { leader } = await cluster.until(`${first} is not promotable`, ({ runners }) =>
+    const { leader } = await cluster.koi.until(`${first} is not promotable`, ({ runners }) =>
       runners.some(({ name, rejected }) => name === first && message.test(rejected)),
     );
     t.not(leader, first);
-    await t.throwsAsync(cluster.admin.of(leader).promoteRunner({ runner: first }), { message });
+    await t.throwsAsync(cluster.koi.admin.of(leader).promoteRunner({ runner: first }), { message });
   } finally {
     await undo();
   }
@@ -32,7 +37,7 @@ test('the primary is upgraded before its standbys, and no server restarts', asyn
 });
 
 test('a switchover works to an old host, and back to the upgraded one unless it is a read replica', async (t) => {
-  const [old = ''] = cluster.others(first);
+  const [old = ''] = cluster.koi.others(first);
   await switchOver(t, old);
   await refuseAsReadReplica(t);
   await switchOver(t, first);
@@ -41,7 +46,7 @@ test('a switchover works to an old host, and back to the upgraded one unless it 
 test('an old host replaces the upgraded primary, and an upgraded host replaces that one', async (t) => {
   const old = await failOver(t);
   t.not(old, first);
-  const [second = ''] = cluster.others(first, old);
+  const [second = ''] = cluster.koi.others(first, old);
   await upgrade(t, second);
   t.true([first, second].includes(await failOver(t)));
 });

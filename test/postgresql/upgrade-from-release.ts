@@ -1,23 +1,28 @@
-// The steps of the tests of upgrades, each with its checks. The client of the written cluster writes all the time.
+// The steps of the tests of upgrades, each with its checks. The writer writes all the time.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { missingNamespaces } from '@koi/lib/base/needs.fixture';
 import type { Duration, Instant } from '@koi/lib/base/time';
-import type { ExecutionContext } from 'ava';
+import anyTest, { type ExecutionContext } from 'ava';
 import { koiAdmin } from '../cli/koi-admin.ts';
 import { agentProcesses } from '../cluster/host-processes.ts';
-import { assertWithin, timeoutError } from '../deadline.ts';
-import { upgradeHost } from './host-installations.ts';
-import {
-  cluster,
-  cutPower,
-  hosts,
-  missingRows,
-  serverOf,
-  untilInSync,
-  writer,
-} from './written-cluster.ts';
+import { ReleasedHosts } from '../cluster/released-hosts.ts';
+import { DatabaseCluster, HOSTS } from '../databases/database-cluster.ts';
+import { POSTGRESQL } from '../databases/postgresql.ts';
+import { testsUnderWriter } from '../databases/shared-cluster.ts';
+import { assertWithin } from '../deadline.ts';
+import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
 
-export const patience: Duration = 60_000;
+const released = new ReleasedHosts();
+export const cluster = new DatabaseCluster(POSTGRESQL, { programsOf: released.programsOf });
+
+/** Starts the cluster on a release. Returns the function that declares tests. */
+export function testsFrom(release = LAST_RELEASE) {
+  anyTest.serial.before('install', () => released.install(HOSTS, release));
+  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(release));
+  anyTest.after.always('uninstall', () => released.remove());
+  return test;
+}
 
 /** Less than the wait for a dead standby, or for a failover. */
 const UPGRADE_GAP_MAX: Duration = 2_000;
@@ -28,69 +33,68 @@ const WATCHED_FOR: Duration = 3_000;
 /** Upgrades a host, and checks that no server and no client has noticed. */
 export async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   const before = await untilReady();
-  const servers = hosts.map(serverOf);
+  const servers = HOSTS.map(cluster.servers.processOf);
   const agents = agentsOf(host);
   const moment = performance.now();
-  await upgradeHost(host);
+  await released.upgrade(cluster.koi, host, () => cluster.untilSettled());
   await sleep(WATCHED_FOR);
   const { master, epoch } = await untilReady();
-  t.deepEqual([master, epoch], [before.master, before.epoch], cluster.tell());
-  t.deepEqual(hosts.map(serverOf), servers, cluster.tell());
+  t.deepEqual([master, epoch], [before.master, before.epoch], cluster.koi.tell());
+  t.deepEqual(HOSTS.map(cluster.servers.processOf), servers, cluster.koi.tell());
   const isNew = agentsOf(host).map((id) => !agents.includes(id));
-  t.deepEqual(isNew, [true], `one agent runs, and it is new\n${cluster.tell()}`);
-  const gap = await checkRows(t, `upgrade of ${host}`, moment);
+  t.deepEqual(isNew, [true], `one agent runs, and it is new\n${cluster.koi.tell()}`);
+  const gap = await checkRows(t, master, `upgrade of ${host}`, moment);
   assertWithin('the longest wait for a row', gap, UPGRADE_GAP_MAX);
 }
 
 function agentsOf(host: string): readonly number[] {
-  return agentProcesses(cluster.name, host, 'postgres');
+  return agentProcesses(cluster.koi.name, host, 'postgres');
 }
 
 export async function switchOver(t: ExecutionContext, target: string): Promise<void> {
   const { master } = await untilReady();
   t.not(master, target);
   const moment = performance.now();
-  await cluster.admin.of(target).promoteRunner({ runner: target });
-  await cluster.untilSettled(target);
-  await checkRows(t, `switchover from ${master} to ${target}`, moment);
+  await cluster.switchOver(target);
+  await checkRows(t, target, `switchover from ${master} to ${target}`, moment);
 }
 
 /** Cuts the master's power, and starts its host again after the failover. Returns the new master. */
 export async function failOver(t: ExecutionContext): Promise<string> {
   const { master } = await untilReady();
   const moment = performance.now();
-  cutPower(master);
-  const { master: next } = await cluster.untilSettled();
-  await checkRows(t, `failover from ${master} to ${next}`, moment);
-  cluster.host(master).start();
+  cluster.killHost(master);
+  const next = await cluster.untilReplaced(master);
+  await checkRows(t, next, `failover from ${master} to ${next}`, moment);
+  cluster.koi.host(master).start();
   await untilReady();
   return next;
 }
 
-/** Waits until each standby can take over, and monitoring is told READY. */
+/** Waits until the cluster is settled, and monitoring is told READY. */
 export async function untilReady(): Promise<Cluster> {
   await cluster.untilSettled();
-  await untilInSync();
-  await cluster.until('each standby can take over', ({ runners }) =>
-    runners.every(({ rejected }) => rejected === ''),
-  );
-  const deadline = performance.now() + patience;
-  const words = ['--elector', `unix:${cluster.socket('a', 'elector')}`, 'get-cluster', '--check'];
-  for (let end = await koiAdmin(words); end.exit !== 0; end = await koiAdmin(words)) {
-    if (performance.now() > deadline) {
-      throw timeoutError(`never READY: ${end.out}${end.err}${cluster.tell()}`, cluster.faults());
-    }
-    await sleep(100);
-  }
+  const words = [
+    '--elector',
+    `unix:${cluster.koi.socket('a', 'elector')}`,
+    'get-cluster',
+    '--check',
+  ];
+  await cluster.koi.untilTrue('it is READY', async () => (await koiAdmin(words)).exit === 0);
   return cluster.untilSettled();
 }
 
 /** Checks that the master has every confirmed row. Returns the longest time without one since a moment. */
-async function checkRows(t: ExecutionContext, what: string, moment: Instant): Promise<Duration> {
-  await writer.untilWrites(performance.now(), patience);
-  const gap = writer.gapSince(moment);
+async function checkRows(
+  t: ExecutionContext,
+  master: string,
+  what: string,
+  moment: Instant,
+): Promise<Duration> {
+  await cluster.writer.untilWrites();
+  const gap = cluster.writer.gapSince(moment);
   t.log(`${what}: ${Math.round(gap)} ms without a confirmed row`);
-  t.deepEqual(missingRows((await cluster.untilSettled()).master), []);
+  t.deepEqual(cluster.missingOn(master), []);
   t.deepEqual(cluster.faults(), []);
   return gap;
 }

@@ -1,32 +1,20 @@
 // Tests a read replica of Redis with koi: a and b can be master, and c only follows. Each test continues the
 // one before.
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import anyTest from 'ava';
-import { stayInSync } from '../cluster/in-sync.ts';
-import { ReplicaCluster } from '../cluster/replica-cluster.ts';
-import { ask, infoOf, missing, RedisFiles } from './redis-files.ts';
+import { redis } from '../databases/redis.ts';
+import { ReplicaCluster } from '../databases/replica-cluster.ts';
+import { testsOn } from '../databases/shared-cluster.ts';
+import { ask, infoOf } from './redis-files.ts';
 
-const test = skipIfMissing(anyTest.serial, missing);
-
-let files: RedisFiles;
-let cluster: ReplicaCluster;
-
-anyTest.before('start', async () => {
-  files = new RedisFiles(['a', 'b', 'c']);
-  cluster = await ReplicaCluster.open('redis', (host) => files.settingsOf(host));
-});
-anyTest.after.always('remove', async () => {
-  await cluster?.close();
-  files?.remove();
-});
+const cluster = new ReplicaCluster(redis());
+const test = testsOn(cluster);
 
 async function untilHas(key: string): Promise<void> {
   await cluster.koi.until(`c has ${key}`, () => ask(cluster.network, 'c', 'get', key) === '1');
 }
 
 test('D10: it follows from afar with a known lag, and cannot be promoted', async (t) => {
-  const { master } = await cluster.koi.until('two hosts are in sync', stayInSync(['a', 'b']));
+  const { master } = await cluster.untilSettled();
   await cluster.untilReady(master, ReadReplicaState.SERVING);
   await t.throwsAsync(cluster.koi.admin.of('a').promoteRunner({ runner: 'c' }), {
     message: /read replica/,
@@ -46,7 +34,7 @@ test('D10: neither a switchover nor a stop waits for it, and it finds the next m
   t.notRegex(koi.host('a').lines('runner').join('\n'), /c does not have all writes/);
   await koi.admin.of('a').stopRunner({ runner: 'a' });
   await koi.until('the server of a has ended', () => infoOf(network, 'a', 'role') === '');
-  t.notRegex(files.logOf('a'), /Lagging replica/);
+  t.notRegex(cluster.servers.files.logOf('a'), /Lagging replica/);
   network.setCarrier('c', true);
   t.is(ask(network, 'b', 'set', 'third', '1'), 'OK');
   await untilHas('third');

@@ -3,12 +3,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { describeDuration } from '@koi/lib/base/time';
+import { ROOT } from '../agents/trial-service.ts';
 import { SEED } from '../seed.ts';
 import { missingToTry } from './databases/tried-databases.ts';
 import { describeCombination } from './plan/combination.ts';
 import { type Request, readRequest, USAGE } from './plan/takeover-command-line.ts';
 import { countsByFailure, describeResult, tableOf } from './plan/takeover-summary.ts';
-import { playAll, RESULTS } from './worker-pool.ts';
+import { playAll } from './worker-pool.ts';
+
+const RESULTS = join(ROOT, 'dist/takeovers');
 
 function refuse(sentence: string): never {
   console.error(`${sentence}. See npm run takeovers -- --help`);

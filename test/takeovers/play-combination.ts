@@ -79,7 +79,7 @@ export async function playCombination(
 }
 
 function hostsAt(site: TakeoverSite, primary: string, place: Place): readonly string[] {
-  const standbys = site.dataHosts.filter((host) => host !== primary);
+  const standbys = site.members.filter((host) => host !== primary);
   return { primary: [primary], standby: standbys.slice(0, 1), standbys }[place];
 }
 

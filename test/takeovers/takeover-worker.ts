@@ -2,6 +2,8 @@
 // layout. All its files are in memory.
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { KEPT_LOGS } from '@koi/lib/base/kept-logs.fixture';
+import { newLogDirectory } from '../failure-logs.ts';
 import { TRIED_DATABASES } from './databases/tried-databases.ts';
 import { type Fault, judge, outageOf } from './plan/takeover-judge.ts';
 import type { Result } from './plan/takeover-summary.ts';
@@ -9,11 +11,22 @@ import { playCombination } from './play-combination.ts';
 import { keepTemporaryFilesInMemory } from './site/memory-disks.ts';
 import { TakeoverSite } from './site/takeover-site.ts';
 import { awaitWayBack } from './site/way-back.ts';
-import { type Order, RESULTS } from './worker-pool.ts';
+import type { Order } from './worker-pool.ts';
 
 type Outcome = Omit<Result, 'combination' | 'took' | 'logs'>;
 
 let site: TakeoverSite | undefined;
+
+// Only failed combinations keep logs, so the variable is set only for them.
+const failures = process.env[KEPT_LOGS] ?? newLogDirectory();
+delete process.env[KEPT_LOGS];
+
+function keepLogsIn(directory: string): string {
+  process.env[KEPT_LOGS] = directory;
+  site?.keepLogs();
+  delete process.env[KEPT_LOGS];
+  return directory;
+}
 
 async function closeSite(): Promise<void> {
   const old = site;
@@ -25,7 +38,7 @@ async function outcomeOf({ combination, judgesTimes }: Order): Promise<Outcome> 
   const tried = TRIED_DATABASES[combination.database];
   if (site?.access !== tried || site.layout !== combination.layout) {
     await closeSite();
-    site = await TakeoverSite.open(tried, combination.layout);
+    site = new TakeoverSite(tried, combination.layout);
     await site.prepare();
     const { unsettled } = await awaitWayBack(site);
     if (unsettled !== undefined) throw new Error(`a new cluster is not healthy: ${unsettled}`);
@@ -46,7 +59,7 @@ async function serve(order: Order): Promise<void> {
   const start = performance.now();
   const outcome = await outcomeOf(order).catch(notPlayed);
   const name = `${combination.database}-${combination.seed}-${combination.number}`;
-  const logs = outcome.faults.length > 0 ? site?.keepLogs(join(RESULTS, name)) : undefined;
+  const logs = outcome.faults.length > 0 ? keepLogsIn(join(failures, name)) : undefined;
   const spoils = ['not-played', 'not-following', 'two-writable', 'lost-rows'];
   if (outcome.faults.some(({ kind }) => spoils.includes(kind))) await closeSite();
   const took = performance.now() - start;

@@ -3,13 +3,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { ROOT } from '../agents/trial-service.ts';
 import type { Combination } from './plan/combination.ts';
 import type { Request } from './plan/takeover-command-line.ts';
 import type { Result } from './plan/takeover-summary.ts';
-
-/** The directory for results, and for the logs of failed combinations. */
-export const RESULTS = join(ROOT, 'dist/takeovers');
 
 /** What a worker gets. It answers each with a `Result`. */
 export interface Order {

@@ -1,18 +1,16 @@
 // Runs PostgreSQL with koi's own agent on three hosts, for the comparison with other managers.
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { VERSION } from '@koi/lib/base/version';
 import { PRESETS } from '@koi/lib/config/timing-rules';
-import { writeAgentFolder } from '../../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../../cluster/cluster-options.ts';
-import { signalProcess } from '../../cluster/host-processes.ts';
-import { TestCluster } from '../../cluster/test-cluster.ts';
+import type { TestCluster } from '../../cluster/test-cluster.ts';
 import type { TestNetwork } from '../../cluster/test-network.ts';
-import { PostgresFiles } from '../../postgresql/postgres-files.ts';
-import { runSql } from '../../postgresql/run-sql.ts';
+import { DatabaseCluster } from '../../databases/database-cluster.ts';
+import { POSTGRESQL } from '../../databases/postgresql.ts';
+import { hasItsRole } from '../../databases/settled.ts';
+import { underKoi } from '../faulty-servers.ts';
 import { STATUS_DEFAULT } from '../idle-hosts.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { PARAMETERS } from './server-hosts.ts';
@@ -46,81 +44,39 @@ export interface KoiPostgres extends ManagedPostgres {
 }
 
 export async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<KoiPostgres> {
-  const files = new PostgresFiles(SERVER_HOSTS);
-  const cluster = await TestCluster.start({
+  const cluster = new DatabaseCluster(POSTGRESQL, {
     ...options,
     times: { status: STATUS_DEFAULT, ...options.times },
     network,
     patience,
-    web: false,
-    addServices: (host, services) => {
-      // PostgreSQL must be the only service, since only it is measured.
-      rmSync(join(services, '10-store'), { recursive: true });
-      files.write(join(files.folder, host, 'configuration/postgresql.conf'), CONFIGURATION);
-      writeAgentFolder(services, 'postgresql', files.settingsOf(host));
-    },
+    // PostgreSQL must be the only service, since only it is measured.
+    store: false,
+    furnish: (host, { files }) =>
+      files.write(join(files.folder, host, 'configuration/postgresql.conf'), CONFIGURATION),
   });
-  const sql = (host: string, statement: string): string =>
-    runSql(join(files.folder, host, 'sockets'), statement);
-  const untilSettled = () =>
-    cluster.until('one is master, all others stand by', ({ master, runners }) => {
-      return SERVER_HOSTS.every((host) => {
-        const state = host === master ? RunnerState.MASTER : RunnerState.STANDBY;
-        return runners.some(
-          (one) => one.name === host && one.state === state && one.promoted === (host === master),
-        );
-      });
-    });
-  const close = async (): Promise<void> => {
-    try {
-      await cluster.close();
-    } finally {
-      files.remove();
-      emptyRun(`koi-${cluster.name}-`);
-    }
-  };
   try {
-    sql((await untilSettled()).master, 'create role app login');
+    const { master } = await cluster.start();
+    cluster.servers.ask(master, 'create role app login');
   } catch (error) {
-    await close();
+    await cluster.close();
     throw error;
   }
-  return {
-    cluster,
-    sql,
-    async untilReady() {
-      const deadline = performance.now() + patience;
-      while (performance.now() < deadline) {
-        const { master: primary } = await untilSettled();
-        if (sql(primary, IN_STEP) === '2') return primary;
-        await sleep(200);
-      }
-      throw new Error(`the standbys do not follow\n${cluster.tell()}`);
-    },
-    async switchOver(_from, to) {
-      await cluster.admin.of(to).promoteRunner({ runner: to });
-    },
-    killHost(host) {
-      cluster.host(host).kill();
-      emptyRun(`koi-${cluster.name}-${host}-`);
-    },
-    startHost: (host) => cluster.host(host).start(),
-    killServer(host) {
-      const [id] = readFileSync(join(files.folder, host, 'data/postmaster.pid'), 'utf8').split(
-        '\n',
-      );
-      signalProcess(Number(id), 'SIGKILL');
-    },
-    stopManager(host) {
-      cluster.host(host).signal('runner', 'SIGSTOP');
-    },
-    close,
+  const { koi, servers } = cluster;
+  // Less than settled: the time until this holds is compared with that of other managers.
+  const followedPrimary = async () => {
+    const { master } = await koi.until(
+      'one is master, all others stand by',
+      (view) => view.master !== '' && SERVER_HOSTS.every((host) => hasItsRole(view, host)),
+    );
+    return servers.ask(master, IN_STEP) === '2' && master;
   };
-}
-
-/** Removes what agents remember until a host boots. */
-function emptyRun(prefix: string): void {
-  for (const name of readdirSync('/run')) {
-    if (name.startsWith(prefix)) rmSync(join('/run', name), { recursive: true, force: true });
-  }
+  return {
+    ...underKoi(cluster),
+    cluster: koi,
+    sql: servers.ask,
+    untilReady: () =>
+      until(followedPrimary, { limit: patience, every: 200, explain: () => koi.tell() }),
+    stopManager: (host) => koi.host(host).signal('runner', 'SIGSTOP'),
+    close: () => cluster.close(),
+  };
 }

@@ -1,19 +1,16 @@
 // Causes faults in a PostgreSQL cluster under any manager, and observes them at the application and at the servers.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { pauseHost } from '../../cluster/host-pause.ts';
 import { TestNetwork } from '../../cluster/test-network.ts';
+import { type Confirmation, longestPause } from '../../databases/confirmations.ts';
+import { psqlOn } from '../../databases/postgresql.ts';
+import { Writer } from '../../databases/writer.ts';
 import { type Fault, playFault, type Scene } from '../database-faults.ts';
-import {
-  type Confirmation,
-  HostWriter,
-  untilConfirmed,
-  type WritingClient,
-} from '../host-writer.ts';
-import { Application, longestPause, TIMEOUTS } from './application.ts';
+import { ROWS, startApplication } from './application.ts';
 import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { fillDatabase, type Load, startLoad } from './pgbench-load.ts';
-import { BIN } from './server-hosts.ts';
 
 /** The longest time to wait until a server accepts writes. */
 const patience: Duration = 180_000;
@@ -26,17 +23,6 @@ const ROWS_PER_STATEMENT = 5_000;
 const SETTINGS = `select string_agg(name || '=' || current_setting(name), ', ' order by name) from pg_settings
   where name in ('server_version', 'fsync', 'synchronous_commit', 'synchronous_standby_names', 'shared_buffers',
     'wal_keep_size', 'max_wal_size', 'data_checksums', 'wal_log_hints')`;
-
-const PSQL: WritingClient = {
-  // Debian's own `psql` is a script that looks for this program, and takes several times as much CPU.
-  commandFor: (address) => [
-    `${BIN}/psql`,
-    '-XAtqd',
-    // This client survives its host's power cut. Without timeouts it would still hang in the next round.
-    `host=${address} user=app dbname=postgres ${TIMEOUTS}`,
-  ],
-  insert: (row) => `insert into row values ('${row}') returning text`,
-};
 
 /** How long two servers confirmed rows at the same time after `since`. */
 function bothSince(confirmed: readonly Confirmation[], since: Instant, primary: string): Duration {
@@ -55,19 +41,15 @@ export interface Outage {
 export class Trial {
   readonly #network: TestNetwork;
   readonly #servers: ManagedPostgres;
-  readonly #confirmed: Confirmation[] = [];
-  readonly #writers: readonly HostWriter[];
-  readonly #applications: Application[] = [];
-  #round = 0;
+  readonly #writer: Writer;
+  readonly #applications: Writer[] = [];
   /** The size of the database once it is filled. */
   #size: string | undefined;
 
   private constructor(network: TestNetwork, servers: ManagedPostgres) {
     this.#network = network;
     this.#servers = servers;
-    this.#writers = SERVER_HOSTS.map(
-      (host) => new HostWriter(PSQL, network, host, this.#confirmed),
-    );
+    this.#writer = new Writer(...SERVER_HOSTS.map((host) => psqlOn(network, host, [host], ROWS)));
   }
 
   static async open(manager: PostgresManager): Promise<Trial> {
@@ -88,7 +70,7 @@ export class Trial {
   }
 
   async close(): Promise<void> {
-    for (const writer of this.#writers) writer.end();
+    this.#writer.end();
     try {
       await this.#servers.close();
     } finally {
@@ -134,17 +116,17 @@ export class Trial {
 
   /** Pauses the primary's host. The application is also watched after the host has woken. */
   async pause(length: Duration): Promise<Outage> {
-    const { confirmed, primary } = await this.untilCalm();
+    const { writer, primary } = await this.untilCalm();
     const application = this.#startApplication(primary);
     try {
-      const before = await untilConfirmed(application.confirmed, performance.now(), patience);
+      const before = await application.untilRow();
       const at = performance.now();
       const paused = pauseHost(this.#network, primary);
       await sleep(length);
       paused.wake();
       await sleep(watchedFor);
-      await untilConfirmed(application.confirmed, performance.now(), patience);
-      const next = await untilConfirmed(confirmed, at, patience, ({ host }) => host !== primary);
+      await application.untilRow();
+      const next = await writer.untilRow(({ host }) => host !== primary, at, patience);
       return { application: longestPause(application.confirmed, before.at), servers: next.at - at };
     } finally {
       application.end();
@@ -153,13 +135,13 @@ export class Trial {
 
   /** Cuts the primary off, and lets its manager hang if `stops` is set. */
   async cut(stops: boolean): Promise<Duration> {
-    const { confirmed, primary } = await this.untilCalm();
+    const { writer, primary } = await this.untilCalm();
     const at = performance.now();
     this.#network.unplug(primary);
     if (stops) this.#servers.stopManager(primary);
-    await untilConfirmed(confirmed, at, patience, ({ host }) => host !== primary);
+    await writer.untilRow(({ host }) => host !== primary, at, patience);
     await sleep(watchedFor);
-    const both = bothSince(confirmed, at, primary);
+    const both = bothSince(writer.confirmed, at, primary);
     // The host is reset, because Patroni 3.0.2 may take the lock back from the new primary when it continues.
     // Later versions do not (https://github.com/patroni/patroni/pull/2689), so that loss would be an unfair figure.
     if (stops) this.#servers.killHost(primary);
@@ -173,7 +155,7 @@ export class Trial {
     // An old primary may confirm rows until it follows the new one.
     const { primary } = await this.untilCalm();
     const rows = [
-      ...this.#confirmed.splice(0),
+      ...this.#writer.confirmed.splice(0),
       ...this.#applications.splice(0).flatMap(({ confirmed }) => confirmed),
     ].map(({ row }) => row);
     let lost = 0;
@@ -195,12 +177,7 @@ export class Trial {
   async untilCalm(): Promise<Scene> {
     const primary = await this.#servers.untilReady();
     await this.#untilReplayed(primary);
-    await untilConfirmed(
-      this.#confirmed,
-      performance.now(),
-      patience,
-      ({ host }) => host === primary,
-    );
+    await this.#writer.untilRow(({ host }) => host === primary);
     // Patroni switches over only to its synchronous standby. With a quorum, each standby will do.
     const synchronous = this.#servers
       .sql(
@@ -215,43 +192,39 @@ export class Trial {
     return {
       network: this.#network,
       servers: this.#servers,
-      confirmed: this.#confirmed,
+      writer: this.#writer,
       primary,
       standby,
     };
   }
 
-  #startApplication(primary: string): Application {
-    this.#round += 1;
-    const application = new Application(this.#network, primary, `r${this.#round}`);
+  #startApplication(primary: string): Writer {
+    const application = startApplication(this.#network, primary);
     this.#applications.push(application);
     return application;
   }
 
   async #writingHost(): Promise<string> {
-    return (await untilConfirmed(this.#confirmed, performance.now(), patience)).host;
+    return (await this.#writer.untilRow()).host;
   }
 
   /** A promotion waits for the replay, so no round may inherit WAL from the previous one. */
   async #untilReplayed(primary: string): Promise<void> {
     const position = this.#servers.sql(primary, 'select pg_current_wal_flush_lsn()');
     const replayed = `select count(*) from pg_stat_replication where replay_lsn >= '${position}'`;
-    const deadline = performance.now() + patience;
-    while (Number(this.#servers.sql(primary, replayed)) < SERVER_HOSTS.length - 1) {
-      if (performance.now() > deadline) throw new Error('the standbys do not replay');
-      await sleep(lookEvery);
-    }
+    const haveReplayed = () =>
+      Number(this.#servers.sql(primary, replayed)) >= SERVER_HOSTS.length - 1;
+    await until(haveReplayed, { what: 'the standbys replay', limit: patience, every: lookEvery });
   }
 }
 
-async function observe(fault: Fault, scene: Scene, { confirmed }: Application): Promise<Outage> {
-  const before = await untilConfirmed(confirmed, performance.now(), patience);
+async function observe(fault: Fault, scene: Scene, application: Writer): Promise<Outage> {
+  const { confirmed } = application;
+  const before = await application.untilRow();
   if (before.host !== scene.primary) throw new Error('the primary has changed without a fault');
   const isNew = ({ connection }: Confirmation) => connection !== before.connection;
   // A host that boots resets old connections, so it stays down until the application has helped itself.
-  const servers = await playFault(fault, scene, () =>
-    untilConfirmed(confirmed, performance.now(), patience, isNew),
-  );
+  const servers = await playFault(fault, scene, () => application.untilRow(isNew));
   // Killing a host blocks this process, so the host's last row may be recorded late and shorten the pause.
   const rows = fault.name.endsWith('host-killed') ? confirmed.filter(isNew) : confirmed;
   return { application: longestPause(rows, before.at), servers };

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { signalProcess } from '../../cluster/host-processes.ts';
 import type { TestNetwork } from '../../cluster/test-network.ts';
 import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
@@ -82,9 +82,8 @@ export class ServerHosts implements ManagedPostgres {
   }
 
   async untilReady(): Promise<string> {
-    const deadline = performance.now() + patience;
     let obstacle: unknown;
-    while (performance.now() < deadline) {
+    const look = async () => {
       try {
         const primary = this.#primaryInStep();
         if (primary !== undefined && (await this.#manager.agrees(primary))) return primary;
@@ -93,10 +92,11 @@ export class ServerHosts implements ManagedPostgres {
         // One server does not answer yet.
         obstacle = error;
       }
-      await sleep(lookEvery);
-    }
-    const logs = [...this.#hosts.keys()].map((host) => `--- ${host}\n${this.#tail(host)}`);
-    throw new Error(`not ready: ${obstacle}\n${logs.join('\n')}`);
+      return undefined;
+    };
+    const logs = () => [...this.#hosts.keys()].map((host) => `--- ${host}\n${this.#tail(host)}`);
+    const explain = () => [obstacle, ...logs()].join('\n');
+    return await until(look, { what: 'all follow', limit: patience, every: lookEvery, explain });
   }
 
   sql(host: string, statement: string): string {

@@ -16,7 +16,7 @@ export const TRIED_DATABASES: Readonly<Record<DatabaseName, TriedDatabase>> = {
 
 export function missingToTry(database: DatabaseName): Missing {
   return (
-    TRIED_DATABASES[database].served.missing ??
+    TRIED_DATABASES[database].database.missing ??
     missingNamespaces('mount') ??
     missingProgram('/usr/sbin/nft', 'nftables') ??
     missingProgram('strace')

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createConnection } from 'mysql2/promise';
-import { servedMysql } from '../../applications/served-databases.ts';
+import { mysqlFamily } from '../../databases/mysql-family.ts';
 import type { ServerKind } from '../../mysql-family/server-kind.ts';
 import type { MYSQL_CONDITIONS } from '../plan/condition-list.ts';
 import type { Begin } from '../site/condition-scene.ts';
@@ -106,9 +106,8 @@ async function connect(folder: string): Promise<Session> {
 
 export function triedMysql(kind: ServerKind): TriedDatabase {
   return {
-    served: servedMysql(kind),
+    database: mysqlFamily(kind),
     driver: { name: 'mysql2', settings: ['{ connectTimeout: 2000 }', '{ timeout: 3000 }'] },
-    log: 'log.err',
     idFile: 'pid',
     conditions: conditionsOf(kind),
     furnish(folder) {

@@ -1,10 +1,10 @@
 // PostgreSQL in the run, and how its conditions are brought about.
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import { Client } from 'pg';
-import { SERVED_POSTGRESQL } from '../../applications/served-databases.ts';
 import { signalProcess } from '../../cluster/host-processes.ts';
+import { POSTGRESQL } from '../../databases/postgresql.ts';
 import { asPostgres, BIN } from '../../postgresql/postgres-files.ts';
 import { runSql } from '../../postgresql/run-sql.ts';
 import type { POSTGRESQL_CONDITIONS } from '../plan/condition-list.ts';
@@ -41,7 +41,8 @@ async function processOf({ site }: ConditionScene, host: string, type: string): 
 async function untilReplayed({ site, primary }: ConditionScene, hosts: readonly string[]) {
   const end = await site.ask(primary, 'select pg_current_wal_flush_lsn()');
   const question = `select coalesce(pg_last_wal_replay_lsn() >= '${end}', true) or not pg_is_in_recovery()`;
-  for (const host of hosts) while ((await site.ask(host, question)) !== 'true') await sleep(50);
+  for (const host of hosts)
+    await until(async () => (await site.ask(host, question)) === 'true', { every: 50 });
 }
 
 /** Changes a file of the configuration, and reloads it. `undo` must keep koi's own changes. */
@@ -92,8 +93,8 @@ const CONDITIONS: Readonly<Record<keyof typeof POSTGRESQL_CONDITIONS, Begin>> = 
     await scene.hold(primary, 'begin', SAVEPOINTS);
     // Then each server's next start begins inside the transaction.
     await site.ask(primary, 'checkpoint');
-    await untilReplayed(scene, site.dataHosts);
-    for (const host of site.dataHosts) if (host !== primary) await site.ask(host, 'checkpoint');
+    await untilReplayed(scene, site.members);
+    for (const host of site.members) if (host !== primary) await site.ask(host, 'checkpoint');
   },
   'long-transaction': held('begin', insertPages('job', 50)),
   'prepared-transaction': held(
@@ -149,9 +150,8 @@ async function connect(folder: string): Promise<Session> {
 }
 
 export const TRIED_POSTGRESQL: TriedDatabase = {
-  served: SERVED_POSTGRESQL,
+  database: POSTGRESQL,
   driver: { name: 'pg', settings: ['{ connectionTimeoutMillis: 2000, query_timeout: 3000 }'] },
-  log: 'log',
   idFile: 'data/postmaster.pid',
   conditions: CONDITIONS,
   furnish(folder) {

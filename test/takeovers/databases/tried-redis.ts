@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { SERVED_REDIS } from '../../applications/served-databases.ts';
+import { PLAIN_PASSWORD, redis } from '../../databases/redis.ts';
 import type { REDIS_CONDITIONS } from '../plan/condition-list.ts';
 import type { Begin } from '../site/condition-scene.ts';
 import { expectLoss, type Session } from '../site/server-access.ts';
@@ -27,7 +27,7 @@ function slowChild(command: string): Begin {
 
 const CONDITIONS: Readonly<Record<keyof typeof REDIS_CONDITIONS, Begin>> = {
   'long-transaction': held('watch job', 'multi', 'set job 1'),
-  'blocked-client': (scene) => scene.begin(scene.primary, SERVED_REDIS.longStatement),
+  'blocked-client': (scene) => scene.begin(scene.primary, 'BLPOP nothing 600'),
   backup: slowChild('bgsave schedule'),
   'slow-rewrite': slowChild('bgrewriteaof'),
   'other-slowlog': changed('config set slowlog-max-len 64', 'config set slowlog-max-len 128'),
@@ -39,22 +39,21 @@ const CONDITIONS: Readonly<Record<keyof typeof REDIS_CONDITIONS, Begin>> = {
 };
 
 async function connect(folder: string): Promise<Session> {
-  const login = { path: join(folder, 'socket'), password: 'secret' };
-  const redis = new Redis({ ...login, lazyConnect: true, retryStrategy: () => null });
-  await redis.on('error', expectLoss).connect();
+  const login = { path: join(folder, 'socket'), password: PLAIN_PASSWORD };
+  const client = new Redis({ ...login, lazyConnect: true, retryStrategy: () => null });
+  await client.on('error', expectLoss).connect();
   return {
     async ask(statement) {
       const [command = '', ...words] = statement.split(' ');
-      return `${await redis.call(command, ...words)}`;
+      return `${await client.call(command, ...words)}`;
     },
-    close: () => redis.disconnect(),
+    close: () => client.disconnect(),
   };
 }
 
 export const TRIED_REDIS: TriedDatabase = {
-  served: SERVED_REDIS,
+  database: redis(PLAIN_PASSWORD),
   driver: { name: 'ioredis', settings: [SETTINGS] },
-  log: 'log',
   idFile: 'pid',
   conditions: CONDITIONS,
   furnish(folder) {

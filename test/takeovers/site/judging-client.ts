@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { nodeClient } from '../../applications/client-libraries.ts';
 import { ClientProcess } from '../../applications/client-process.ts';
-import { CLIENT_HOST, type DatabaseSite } from '../../applications/database-site.ts';
+import { CLIENT_HOST } from '../../databases/database.ts';
+import type { DatabaseCluster } from '../../databases/database-cluster.ts';
 import type { Write } from '../plan/takeover-judge.ts';
 
 const writeEvery: Duration = 50;
@@ -27,10 +28,10 @@ export class JudgingClient {
   #count = 0;
   readonly #process: ClientProcess;
 
-  constructor(site: DatabaseSite, driver: Driver) {
+  constructor(site: DatabaseCluster, driver: Driver) {
     const { command } = nodeClient(driver.name);
     this.#process = new ClientProcess([...site.network.enter(CLIENT_HOST), ...command]);
-    for (const host of site.dataHosts) void this.#keepWriting(site, host, driver);
+    for (const host of site.members) void this.#keepWriting(site, host, driver);
   }
 
   /** Forgets all writes and errors. The next keys start with this name. */
@@ -53,7 +54,7 @@ export class JudgingClient {
     this.#process.end();
   }
 
-  async #keepWriting({ database, network }: DatabaseSite, host: string, { settings }: Driver) {
+  async #keepWriting({ database, network }: DatabaseCluster, host: string, { settings }: Driver) {
     const target = { host: network.addressOf(host), port: database.port, settings };
     for (;;) {
       this.#count += 1;

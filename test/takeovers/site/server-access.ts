@@ -1,5 +1,5 @@
 // How a site sets up a database's servers, and reaches them.
-import type { ServedDatabase } from '../../applications/served-databases.ts';
+import type { Database } from '../../databases/database.ts';
 import type { Driver } from './judging-client.ts';
 
 /** An administrator's connection over a server's socket. */
@@ -11,9 +11,8 @@ export interface Session {
 
 /** Each `folder` is the directory of one host's server, and other paths are relative to it. */
 export interface ServerAccess {
-  readonly served: ServedDatabase;
+  readonly database: Database;
   readonly driver: Driver;
-  readonly log: string;
   /** The file that begins with the id of the server's main process. */
   readonly idFile: string;
   /** Completes a host's files before its first start. Returns the directories that get disks of their own. */

@@ -2,8 +2,8 @@
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { koiReason } from '@koi/lib/rpc/errors';
-import { HOSTS } from '../../applications/database-site.ts';
 import { signalProcess } from '../../cluster/host-processes.ts';
+import { HOSTS } from '../../databases/database-cluster.ts';
 import { type Combination, conditionsOf, type FailureName } from '../plan/combination.ts';
 import type { TakeoverSite } from './takeover-site.ts';
 import { waitFor } from './wait-for.ts';

@@ -1,14 +1,14 @@
 // A cluster for combinations: each host has disks of its own, and the application writes all the time.
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { keepLogs, keepText } from '@koi/lib/base/kept-logs.fixture';
 import type { Duration } from '@koi/lib/base/time';
-import { DatabaseSite, HOSTS, type SiteParts } from '../../applications/database-site.ts';
-import type { ServedDatabase } from '../../applications/served-databases.ts';
 import { builtPrograms } from '../../cluster/built-programs.ts';
+import { DatabaseCluster, HOSTS } from '../../databases/database-cluster.ts';
 import type { Layout } from '../plan/combination.ts';
 import { JudgingClient } from './judging-client.ts';
 import { MemoryDisks } from './memory-disks.ts';
@@ -19,43 +19,32 @@ const leaderMax: Duration = 20_000;
 const tidyMax: Duration = 10_000;
 const commandMax: Duration = 60_000;
 
-export class TakeoverSite extends DatabaseSite {
+export class TakeoverSite extends DatabaseCluster {
   readonly access: ServerAccess;
   readonly disks: MemoryDisks;
   readonly #notes: string[] = [];
   #client: JudgingClient | undefined;
 
-  private constructor(parts: SiteParts, access: ServerAccess, disks: MemoryDisks) {
-    super(parts);
-    this.access = access;
-    this.disks = disks;
-  }
-
-  static async open(access: ServerAccess, layout: Layout): Promise<TakeoverSite> {
-    const disks = new MemoryDisks();
-    const database: ServedDatabase = {
-      ...access.served,
-      install(hosts, network) {
-        const servers = access.served.install(hosts, network);
-        for (const host of hosts) {
-          const folder = join(servers.files.folder, host);
-          disks.add(folder);
-          for (const name of access.furnish(folder)) disks.add(join(folder, name));
-        }
-        return servers;
+  constructor(access: ServerAccess, layout: Layout, disks = new MemoryDisks()) {
+    super(access.database, {
+      store: false,
+      witnesses: layout === 'three' ? [] : ['c'],
+      furnish(host, { files }) {
+        const folder = join(files.folder, host);
+        disks.add(folder);
+        for (const name of access.furnish(folder)) disks.add(join(folder, name));
       },
-    };
-    const parts = await DatabaseSite.start(database, HOSTS.slice(0, layout === 'three' ? 3 : 2), {
       addServices(_host, services) {
         mkdirSync(koiDiskBeside(services));
         disks.add(koiDiskBeside(services));
       },
     });
-    return new TakeoverSite(parts, access, disks);
+    this.access = access;
+    this.disks = disks;
   }
 
   get layout(): Layout {
-    return this.dataHosts.length === 3 ? 'three' : 'witness';
+    return this.members.length === 3 ? 'three' : 'witness';
   }
 
   get client(): JudgingClient {
@@ -63,9 +52,9 @@ export class TakeoverSite extends DatabaseSite {
     return this.#client;
   }
 
-  /** Waits for a primary, creates the tables, and starts the application. */
+  /** Starts the cluster, creates the tables, and starts the application. */
   async prepare(): Promise<void> {
-    const master = await this.untilInSync();
+    const { master } = await this.start();
     this.servers.prepare?.(master);
     await this.access.prepare?.(this.pathOf(master));
     this.client.begin('0');
@@ -137,27 +126,17 @@ export class TakeoverSite extends DatabaseSite {
     this.#notes.push(`${new Date().toISOString()} ${text}\n`);
   }
 
-  /** Copies the logs of the run, the daemons and the servers. Returns the directory. */
-  keepLogs(directory: string): string {
-    rmSync(directory, { recursive: true, force: true });
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, 'run.log'), this.#notes.join(''));
-    for (const host of HOSTS) {
-      const own = dirname(this.koi.servicesOf(host));
-      const logs = [
-        join(own, 'elector.log'),
-        join(own, 'runner.log'),
-        this.pathOf(host, this.access.log),
-      ];
-      for (const log of logs.filter(existsSync))
-        cpSync(log, join(directory, `${host}-${basename(log)}`));
-    }
-    return directory;
+  /** Keeps the logs of the run, the daemons and the servers, while their disks are still there. */
+  keepLogs(): void {
+    keepText('run.log', this.#notes.join(''));
+    if (this.koi === undefined) return;
+    keepLogs(join(this.koi.servicesOf('a'), '../..'));
+    keepLogs(this.servers.files.folder, ['*/{log,log.err,*.log}', '**/{error,backup}.log']);
   }
 
   override async close(): Promise<void> {
     this.#client?.end();
-    this.cutPower(...HOSTS);
+    if (this.koi !== undefined) this.cutPower(...HOSTS);
     this.disks.removeAll();
     await super.close();
   }

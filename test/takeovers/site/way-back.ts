@@ -1,6 +1,7 @@
 // Waits until all hosts follow again. If they do not, it types the commands that koi names.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { settling } from '../../databases/settled.ts';
 import type { Write } from '../plan/takeover-judge.ts';
 import { commandsIn, complaintsOf } from './koi-claims.ts';
 import type { TakeoverSite } from './takeover-site.ts';
@@ -26,6 +27,7 @@ export async function awaitWayBack(site: TakeoverSite): Promise<WayBack> {
 }
 
 async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
+  const isSettled = settling(site.servers, site.members);
   let problem = '';
   let isTidy = false;
   let troubledAt = performance.now();
@@ -37,7 +39,7 @@ async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
       // A prepared transaction is the one condition that only a primary can lift.
       if (!isTidy) await site.tidy(view.master);
       isTidy = true;
-      if (!site.isInSync(view) || view.blocked.length > 0 || view.target !== '') throw complaints();
+      if (!isSettled(view) || view.blocked.length > 0) throw complaints();
       if (performance.now() - troubledAt < steadyFor) return undefined;
       return lostRows(site, view.master);
     } catch (error) {
@@ -50,18 +52,18 @@ async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
 }
 
 /** Asks the servers themselves. Throws unless the client writes, and each standby has all that the primary had. */
-function lostRows({ client, servers, dataHosts }: TakeoverSite, master: string): readonly Write[] {
+function lostRows({ client, servers, members }: TakeoverSite, master: string): readonly Write[] {
   const writes = [...client.writes];
   const last = writes.at(-1);
   if (last?.host !== master || performance.now() - last.confirmedAt > steadyFor) {
     throw new Error(`the client cannot write to ${master}: ${client.lastErrorOf(master)}`);
   }
   const lackedBy = (host: string) => {
-    const keys = new Set(servers.keys(host).split('\n'));
+    const keys = new Set(servers.keys(host));
     return writes.filter(({ key }) => !keys.has(key));
   };
   const lost = lackedBy(master);
-  for (const host of dataHosts.filter((one) => one !== master)) {
+  for (const host of members.filter((one) => one !== master)) {
     const { length } = lackedBy(host);
     if (length !== lost.length)
       throw new Error(`${host} lacks ${length} rows, and ${master} ${lost.length}`);

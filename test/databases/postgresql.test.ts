@@ -1,0 +1,14 @@
+// Tests that PostgreSQL under koi keeps its data through failures.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { testFailovers, testForeignData } from './failover-stories.ts';
+import { POSTGRESQL } from './postgresql.ts';
+
+testForeignData(testFailovers(POSTGRESQL), {
+  put({ files }, host) {
+    const data = join(files.folder, host, 'data');
+    rmSync(data, { recursive: true, maxRetries: 20 });
+    files.copyTemplate(host);
+    return `${data}{,.before-koi.*}/global/pg_control`;
+  },
+});
