@@ -1,5 +1,8 @@
 // Runs the database's own programs.
+
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { signalQuietly } from './server-processes.ts';
 
@@ -81,4 +84,15 @@ export async function outputOf(
   const { succeeded, out, errors } = await runProgram(program, words, options);
   if (!succeeded) throw new Error(errors || `${program} has failed`);
   return out;
+}
+
+/**
+ * Whether a program has failed because the host lacks it. If a directory on PATH may not be searched, the system
+ * reports a missing program as forbidden.
+ */
+export function isProgramMissing(program: string, errors: string): boolean {
+  if (errors === `spawn ${program} ENOENT`) return true;
+  if (errors !== `spawn ${program} EACCES` || program.includes('/')) return false;
+  const directories = process.env['PATH']?.split(':');
+  return directories?.every((directory) => !existsSync(join(directory, program))) ?? false;
 }

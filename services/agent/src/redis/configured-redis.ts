@@ -15,7 +15,7 @@ import { changedSince } from '../configuration/disk-files.ts';
 import { REDIS_SETTINGS, type RedisSettings } from '../io/agent-settings.ts';
 import { settingsOf } from '../io/call-settings.ts';
 import { textOf } from '../io/owned-files.ts';
-import { runProgram } from '../io/programs.ts';
+import { isProgramMissing, runProgram } from '../io/programs.ts';
 import { becomesTrue, within } from '../io/waiting.ts';
 import { publicErrors, publicLogLine } from './core/public-texts.ts';
 import { DIRECTIVES, plainDirective, REDIS_RULES } from './core/redis-syntax.ts';
@@ -71,7 +71,8 @@ async function tryFiles(
   ending.abort();
   await running;
   if (isReady()) return [];
-  if (errors?.endsWith('ENOENT')) return [`this host lacks ${program}: install it`];
+  if (errors && isProgramMissing(program, errors))
+    return [`this host lacks ${program}: install it`];
   if (errors) return publicErrors(errors, configurationIn(`${directory}${file}`).lines);
   const warnings = [...(textOf(log) ?? '').matchAll(/^\d+:\w .*? # (.*)/gm)].map(
     ([, text = '']) => text,

@@ -1,6 +1,6 @@
 // Lists the locales of this host's C library.
 import type { Duration } from '@koi/lib/base/time';
-import { runProgram } from '../../io/programs.ts';
+import { isProgramMissing, runProgram } from '../../io/programs.ts';
 
 const listMax: Duration = 5_000;
 
@@ -8,6 +8,6 @@ const listMax: Duration = 5_000;
 export async function listLocales(program = 'locale'): Promise<readonly string[]> {
   const { succeeded, out, errors } = await runProgram(program, ['-a'], { limit: listMax });
   if (succeeded) return out.split('\n').filter(Boolean);
-  if (errors === `spawn ${program} ENOENT`) return [];
+  if (isProgramMissing(program, errors)) return [];
   throw new Error(`${program} -a has failed${errors && `: ${errors}`}`);
 }
