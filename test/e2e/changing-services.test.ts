@@ -107,7 +107,10 @@ test.serial(
     const live = fileOf(master, 'services/50-command');
     mkdirSync(drafts);
     writeAgentFolder(drafts, 'command', { command: ['sleep', '601'] });
-    const demote = `#!/bin/sh\necho $KOI_SET_COMMAND >'${demoted}'\nexec "$KOI_AGENT/demote"\n`;
+    // The agent's own scripts need root, for their record in /run.
+    for (const action of ['start', 'promote', 'status', 'stop'])
+      writeExecutable(join(drafts, '50-command', action), '#!/bin/sh\n');
+    const demote = `#!/bin/sh\n[ -e "$KOI_AGENT/demote" ] && echo $KOI_SET_COMMAND >'${demoted}'\n`;
     writeExecutable(join(drafts, '50-command/demote'), demote);
     renameSync(join(drafts, '50-command'), live);
     const untilCommand = (what: string, holds: (service: Service) => boolean) =>
