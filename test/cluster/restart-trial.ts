@@ -152,7 +152,15 @@ class RestartTrial {
     const lines = this.#tail.lines.slice(since);
     const inside = this.#fellInside(kill, victim, at, since);
     const lost = this.#lostLease({ kill, cluster, settled, victim, lease });
-    const round = { hosts, victim, inside: kill.inside, before, after: settled.master, lost };
+    const round = {
+      hosts,
+      victim,
+      inside: kill.inside,
+      before,
+      isAfterScript: !inside,
+      after: settled.master,
+      lost,
+    };
     const faults = [...faultsOf(round, lines), ...this.#lostDaemons(daemons, kill, victim)];
     this.#faults.push(...faults);
     this.#count(kill, inside, lost?.host === victim);

@@ -83,6 +83,20 @@ test('a switchover that a kill interrupts continues, or demotes what was promote
   t.deepEqual(kindsOf({ inside: late, after: 'b' }, log(...goesDown, ...risesOnB)), []);
 });
 
+test('only after a kill between two promote scripts may the second service be demoted too', (t) => {
+  const inside = { service: 'store', action: 'promote' } as const;
+  const round = { victim: 'b', inside, lost: { host: 'b', at: 1_000 }, after: 'b' };
+  const lines = log(
+    ...goesDown,
+    'b store promote',
+    'b daemon demote',
+    'b store demote',
+    ...risesOnB,
+  );
+  t.deepEqual(kindsOf({ ...round, isAfterScript: true }, lines), []);
+  t.deepEqual(kindsOf(round, lines), ['demotion']);
+});
+
 test('two scripts of one service at the same time are a fault', (t) => {
   const [begin, end] = log('a store promote');
   const [other, otherEnd] = log('a store demote');

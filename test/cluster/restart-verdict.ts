@@ -15,6 +15,8 @@ export interface Round {
   readonly after: string;
   /** The host that lost its lease without a request, and the end of that lease. It need not be the victim. */
   readonly lost: { readonly host: string; readonly at: Instant } | undefined;
+  /** Whether the script had already ended when the kill came. */
+  readonly isAfterScript?: boolean;
 }
 
 /** A fault of koi-runner. */
@@ -57,7 +59,9 @@ function expectedOn(host: string, round: Round, ran: readonly string[]): readonl
     // Even if not all services were promoted yet, they are demoted in reverse order.
     const turn = ran.findIndex((script) => script.endsWith(' demote'));
     const come = Math.max(turn, trialServices.indexOf(inside.service) + 1);
-    expected.push(...up.slice(0, come), ...down.slice(up.length - Math.min(come, up.length)));
+    // koi-runner records a promotion before it starts the script. After a kill in between, that service is demoted too.
+    const isNextDemoted = round.isAfterScript && ran[turn] === `${trialServices[come]} demote`;
+    expected.push(...up.slice(0, come), ...down.slice(-(isNextDemoted ? come + 1 : come)));
   }
   if (host === after && handover) expected.push(...up);
   return expected;
