@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
@@ -23,7 +24,6 @@ const test = skipIfMissing(anyTest.serial, missingNetwork());
 const ADDRESS = '192.0.2.40';
 const HOUR = '3600000';
 const LEASE_END = 9e12;
-const waitMax: Duration = 30_000;
 /** Several rounds of a keeper with the usual settings of these tests. */
 const quiet: Duration = 600;
 
@@ -46,14 +46,6 @@ anyTest.before('plug in', async () => {
   network = await TestNetwork.open(['a', 'neighbour']);
 });
 anyTest.after.always('unplug', () => network?.close());
-
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + waitMax;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never came: ${what}`);
-    await sleep(50);
-  }
-}
 
 function isAlive(id: string): boolean {
   const file = `/proc/${Number(id)}/stat`;
@@ -154,16 +146,19 @@ class Host {
   /** Runs statuses until one reports this. Returns its exit code and its reports. */
   async untilReport(pattern: RegExp, changes: Readonly<Record<string, string>> = this.asMaster) {
     let last = { code: -1, health: '' };
-    await until(`${pattern}`, () => {
-      last = this.status(changes);
-      return pattern.test(last.health);
-    }).catch((cause) => Promise.reject(new Error(`${last.health}${this.service.log}`, { cause })));
+    await until(
+      () => {
+        last = this.status(changes);
+        return pattern.test(last.health);
+      },
+      { what: `the health matches ${pattern}`, every: 50 },
+    ).catch((cause) => Promise.reject(new Error(`${last.health}${this.service.log}`, { cause })));
     return last;
   }
 
   /** Waits until a call hangs. Returns the program's process and its child. */
   async untilHung(action: string): Promise<readonly string[]> {
-    await until(`${action} hangs`, () => this.read(`child-${action}`) !== '');
+    await until(() => this.read(`child-${action}`) !== '', { what: `${action} hangs` });
     return [this.calls(action).at(-1)?.id ?? '', this.read(`child-${action}`)];
   }
 }
@@ -181,7 +176,7 @@ test('the master takes the address, although a neighbour answers ARP for it', as
   t.is(host.owner, 'here');
   host.change({ addresses: [`${ADDRESS}/32`, '192.0.2.41/32'] });
   t.is(host.status(host.asMaster).code, 90);
-  await until('the new address is here', () => host.read('owner-192.0.2.41') === 'here');
+  await until(() => host.read('owner-192.0.2.41') === 'here');
 });
 
 test('no script waits for an API that hangs, and no call outlives its role', async (t) => {
@@ -197,9 +192,9 @@ test('no script waits for an API that hangs, and no call outlives its role', asy
   t.is(host.status(host.asMaster).code, 90);
   t.is(host.calls('take', 'check').length, 2);
   t.is(host.service.run('demote', host.asMaster).code, 0);
-  await until('take is killed', () => !taking.some(isAlive));
+  await until(() => !taking.some(isAlive));
   t.is(host.service.run('stop').code, 0);
-  await until('check is killed', () => !checking.some(isAlive));
+  await until(() => !checking.some(isAlive));
 });
 
 const ENDS: Readonly<Record<string, (host: Host) => void>> = {
@@ -215,7 +210,7 @@ for (const [title, end] of Object.entries(ENDS)) {
     host.promote();
     const taking = await host.untilHung('take');
     end(host);
-    await until('take is killed', () => !taking.some(isAlive));
+    await until(() => !taking.some(isAlive));
     host.status(host.asMaster);
     await sleep(quiet / 2);
     t.is(host.calls('take', 'owner').length, 1);
@@ -229,7 +224,7 @@ test('a call ends with a keeper that is killed, and the next status starts anoth
   const taking = await host.untilHung('take');
   rmSync(host.path('before-take'));
   process.kill(Number.parseInt(host.read('keeper'), 10), 'SIGKILL');
-  await until('take is killed', () => !taking.some(isAlive));
+  await until(() => !taking.some(isAlive));
   await host.untilReport(/^check provider-routes passed /m);
   t.is(host.owner, 'here');
 });
@@ -238,7 +233,7 @@ test('soon after a takeover the master undoes a late call, whatever the interval
   const host = new Host(t, { 'provider-interval': HOUR });
   host.write('before-owner', 'rm before-owner; echo "the old master" >"owner-$2"');
   host.promote();
-  await until('the second take', () => host.calls('take').length === 2 && host.owner === 'here');
+  await until(() => host.calls('take').length === 2 && host.owner === 'here');
   const [first = 0, second = 0] = host.calls('take').map(({ at }) => at);
   t.true(second - first >= 1_000, 'it leaves the provider time for the first move');
 });
@@ -255,18 +250,18 @@ test('a woken master whose lease is not renewed leaves the address to its succes
   await sleep(quiet);
   t.is(host.owner, 'the successor');
   host.isRenewed = true;
-  await until('a true master repairs it', () => host.owner === 'here');
+  await until(() => host.owner === 'here');
 });
 
 test('in maintenance a move is finished, and nothing else is taken', async (t) => {
   const host = new Host(t);
   host.write('before-take', 'until [ -e answer ]; do sleep 0.05; done');
   host.promote();
-  await until('take runs', () => host.calls('take').length === 1);
+  await until(() => host.calls('take').length === 1);
   host.setLease('1 0 1');
   await sleep(quiet / 2);
   host.write('answer', '');
-  await until('the address is here', () => host.owner === 'here');
+  await until(() => host.owner === 'here');
   host.owner = 'the choice of an administrator';
   // As `koi-admin try` does, and somebody who runs the script by hand.
   t.is(host.promote().code, 0);
@@ -284,13 +279,16 @@ test('an API that fails is a failed check, and is asked ever less often', async 
     /^check provider-routes failed .* has failed with 7: 503 try later$/m,
   );
   t.is(code, 90);
-  await until('the second calls', () => {
-    host.status(host.asMaster);
-    return [/check.*check/s, /owner/].every((calls) => calls.test(host.read('refused')));
-  });
+  await until(
+    () => {
+      host.status(host.asMaster);
+      return [/check.*check/s, /owner/].every((calls) => calls.test(host.read('refused')));
+    },
+    { what: 'the calls are repeated', every: 50 },
+  );
   rmSync(host.path('before'));
   await host.untilReport(/^check provider passed /m);
-  await until('the address is here', () => host.owner === 'here');
+  await until(() => host.owner === 'here');
   for (const calls of [host.calls('check'), host.calls('take', 'owner')]) {
     const [first = 0, second = 0, third = 0] = calls.map(({ at }) => at);
     t.true(second - first >= 1_000 && third - second >= 2_000, host.read('calls'));
@@ -328,10 +326,13 @@ test('a call that exceeds its time is killed, and repeated', async (t) => {
   );
   t.is(code, 0);
   const [first] = host.calls('check');
-  await until('the second call', () => {
-    host.status({});
-    return host.calls('check').length > 1;
-  });
+  await until(
+    () => {
+      host.status({});
+      return host.calls('check').length > 1;
+    },
+    { what: 'the call is repeated', every: 50 },
+  );
   t.false(isAlive(first?.id ?? ''));
 });
 
@@ -413,5 +414,5 @@ test('the calls end when the provider leaves the settings', async (t) => {
   const taking = await host.untilHung('take');
   host.change({ provider: '' });
   t.notRegex(host.status(host.asMaster).health, /provider/);
-  await until('take is killed', () => !taking.some(isAlive));
+  await until(() => !taking.some(isAlive));
 });

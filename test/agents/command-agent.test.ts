@@ -12,13 +12,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { type Settings, TrialService } from './trial-service.ts';
-
-const waitMax = 20_000;
 
 /** The agent keeps its state in /run. */
 const asRoot = skipIfMissing(test, missingRoot());
@@ -37,11 +34,10 @@ function open(t: ExecutionContext, program: string, settings: Settings = {}): Tr
 }
 
 async function untilLogs(service: TrialService, what: RegExp): Promise<void> {
-  const deadline = performance.now() + waitMax;
-  while (!what.test(service.log)) {
-    if (performance.now() > deadline) throw new Error(`never said ${what}:\n${service.log}`);
-    await sleep(20);
-  }
+  await until(() => what.test(service.log), {
+    what: `it logs ${what}`,
+    explain: () => service.log,
+  });
 }
 
 /** The number of processes that the service has started, found by their environment. */

@@ -1,10 +1,11 @@
 // Tests which commands count as starting a container, which arguments of podman are safe, and what the agent `command`
 // does about that. No container runs here: test/systemd/containers-page.test.ts has real ones.
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT, TrialService } from './trial-service.ts';
 
@@ -156,9 +157,10 @@ asRoot('an engine that a script hides is seen while it runs', async (t) => {
   const service = open(t, ['./hidden']);
   t.is(service.run('dry-run').code, 0);
   t.is(service.runPromoted('promote').code, 0);
-  const deadline = performance.now() + 20_000;
-  while (!WARNING.test(statusOf(service)) && performance.now() < deadline) await sleep(50);
-  t.regex(statusOf(service), WARNING);
+  await until(() => WARNING.test(statusOf(service)), {
+    every: 50,
+    explain: () => statusOf(service),
+  });
 });
 
 asRoot('a container on every host is no second master', (t) => {

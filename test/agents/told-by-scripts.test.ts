@@ -115,9 +115,10 @@ for (const shell of ['dash', 'bash']) {
     }
     for (const wrong of ['', '-1', '1m', '1000000000000']) t.is(ask(wrong), 1);
     t.false(existsSync(join(service.tell, 'until')));
+    const before = uptime() * 1_000;
     t.is(ask('60000'), 0);
-    const left = Number(told(service, 'until')) - uptime() * 1_000;
-    t.true(left > 55_000 && left <= 61_000, String(left));
+    const askedAt = Number(told(service, 'until')) - 60_000;
+    t.true(askedAt >= before - 1_000 && askedAt <= uptime() * 1_000 + 1_000, `${askedAt - before}`);
   });
 
   test(title('each cgroup is named once'), (t) => {

@@ -3,8 +3,8 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
@@ -13,7 +13,6 @@ const test = skipIfMissing(anyTest.serial, missingNetwork());
 
 const addresses = ['192.0.2.20/32', '192.0.2.21/24', '2001:db8::20/128'] as const;
 const bare = addresses.map((address) => address.replace(/\/.*/, ''));
-const waitMax = 10_000;
 
 let network: TestNetwork;
 
@@ -54,17 +53,22 @@ function set(host: string, name: string, value: number): void {
   network.run(host, 'sh', '-c', `echo ${value} >/proc/sys/net/${name}`);
 }
 
+/** After this time the neighbour would follow the regular announcement, too. */
+const announcedEvery = 10_000;
+
 /** Waits until the neighbour believes that these addresses are on a host. */
 async function untilFollowed(t: ExecutionContext, host: string, of: readonly string[]) {
   const mac = network.macOf(host);
-  const deadline = performance.now() + waitMax;
-  while (!of.every((address) => network.neighbour('neighbour', address) === mac)) {
-    if (performance.now() > deadline) {
-      t.fail(`not at ${host}: ${network.run('neighbour', 'ip', 'neigh', 'show')}`);
-      return;
-    }
-    await sleep(20);
-  }
+  const follows = () => of.every((address) => network.neighbour('neighbour', address) === mac);
+  const explain = () => network.run('neighbour', 'ip', 'neigh', 'show');
+  await t.notThrowsAsync(
+    until(follows, {
+      what: `the neighbour follows ${host}`,
+      limit: announcedEvery,
+      every: 20,
+      explain,
+    }),
+  );
 }
 
 test('all addresses are added and removed, and each script reports the real state', (t) => {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { TrialService } from './trial-service.ts';
@@ -20,7 +21,6 @@ const settings = { interface: 'eth0', addresses: ['192.0.2.20/32', '2001:db8::20
 const REPEATS = 4_500;
 /** Well before the announcement that comes every 10 s without a cause. */
 const ANSWER_MAX = 4_000;
-const WAIT_MAX = 15_000;
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** Prints the hardware address of the sender of each gratuitous ARP and each advertisement to all nodes. */
@@ -31,14 +31,6 @@ const LISTENER = String.raw`
     my $is_announcement = $kind == 0x0806 ? $sender eq $target : $frame =~ /^\x33\x33/ && $type == 136;
     print join(':', unpack '(H2)6', $from), "\n" if $is_announcement;
   }`;
-
-async function until(what: string, holds: () => boolean, limit = WAIT_MAX): Promise<void> {
-  const deadline = performance.now() + limit;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never came: ${what}`);
-    await sleep(20);
-  }
-}
 
 /** The agent on a host that has the lease of an epoch. */
 class Master {
@@ -130,15 +122,18 @@ test('the master has the last word against a woken kernel, whose koi still sleep
   const before = announcementsOf('b');
   send(network, 'client', '192.0.2.3', addresses[0]);
   send(network, 'client', '2001:db8::3', addresses[1]);
-  await until('b announces both', () => announcementsOf('b') >= before + 3, ANSWER_MAX);
+  await until(() => announcementsOf('b') >= before + 3, {
+    what: 'b announces both',
+    limit: ANSWER_MAX,
+  });
   // The woken host searches for the client.
   mislead();
   send(network, 'a', addresses[0], '192.0.2.3');
   send(network, 'a', addresses[1], '2001:db8::3');
-  await until('the client follows b', () => follows('b'), ANSWER_MAX);
+  await until(() => follows('b'), { what: 'the client follows b', limit: ANSWER_MAX });
   for (const address of addresses) {
     const line = `${address} is also used by ${network.macOf('a')}`;
-    await until(line, () => next.service.log.includes(line));
+    await until(() => next.service.log.includes(line), { what: line });
   }
 });
 
@@ -146,7 +141,7 @@ test('a woken announcer whose clock stood still yields to the later master', asy
   const { network, follows, mislead, announcementsOf, old } = await takeOver(t);
   mislead();
   process.kill(old.announcer, 'SIGCONT');
-  await until('the client follows b', () => follows('b'), ANSWER_MAX);
+  await until(() => follows('b'), { what: 'the client follows b', limit: ANSWER_MAX });
   // On a busy machine b's first answer can come too late to prevent one announcement.
   await sleep(500);
   const before = announcementsOf('a');
@@ -195,7 +190,7 @@ test('a status keeps one announcer running, and a demotion ends it', async (t) =
   t.is(master.announcer, first);
   // The same as after a promotion by an earlier release.
   process.kill(first, 'SIGKILL');
-  await until('it has ended', () => !isRunning(first));
+  await until(() => !isRunning(first));
   t.deepEqual(master.run('status'), { code: 90, said: '' });
   const second = master.announcer;
   t.true(isRunning(second));
@@ -204,7 +199,7 @@ test('a status keeps one announcer running, and a demotion ends it', async (t) =
     [],
   );
   t.is(master.run('demote').code, 0);
-  await until('the demotion ends it', () => !isRunning(second), ANSWER_MAX);
+  await until(() => !isRunning(second), { what: 'the demotion ends it', limit: ANSWER_MAX });
 });
 
 test('an announcer that cannot be recorded, as with a full /run, does not stay', async (t) => {
@@ -215,7 +210,7 @@ test('an announcer that cannot be recorded, as with a full /run, does not stay',
   t.regex(master.run('promote').said, /to the neighbours: .* cannot be written/);
   t.is(master.run('status').code, 90);
   rmdirSync(file);
-  await until('no process is left', () => network.processesOf('a').length === 0);
+  await until(() => network.processesOf('a').length === 0);
 });
 
 test('on lo nobody is asked or informed', async (t) => {

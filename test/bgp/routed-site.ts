@@ -1,12 +1,14 @@
 // The network of docs/guides/bgp.md: hosts and a router, each with a real BIRD and the guide's configuration.
 // KOI_TEST_BIRD names another program `bird` for the hosts, to try another version.
+
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 
@@ -15,7 +17,7 @@ export const ROUTER = 'router';
 export const ADDRESSES = ['198.51.100.10/32', '2001:db8:1::10/128'] as const;
 
 const HOST_BIRD = process.env['KOI_TEST_BIRD'] ?? 'bird';
-const WAIT_MAX = 40_000;
+const ANSWER_MAX = 40_000;
 
 export function missingBird(): Missing {
   return missingNetwork() ?? missingProgram('bird', 'bird2');
@@ -71,7 +73,7 @@ export class RoutedSite {
 
   birdc(member: string, command: string): string {
     const words = ['-s', this.socketOf(member), command];
-    const { stdout, stderr } = spawnSync('birdc', words, { encoding: 'utf8', timeout: WAIT_MAX });
+    const { stdout, stderr } = spawnSync('birdc', words, { encoding: 'utf8', timeout: ANSWER_MAX });
     return `${stdout}${stderr}`;
   }
 
@@ -94,16 +96,12 @@ export class RoutedSite {
   }
 
   async until(what: string, holds: () => boolean): Promise<void> {
-    const deadline = performance.now() + WAIT_MAX;
-    while (!holds()) {
-      if (performance.now() > deadline)
-        throw new Error(`never came: ${what}\n${this.birdc(ROUTER, 'show protocols')}`);
-      await sleep(100);
-    }
+    await until(holds, { what, every: 100, explain: () => this.birdc(ROUTER, 'show protocols') });
   }
 
   close(): void {
     this.network.close();
+    keepLogs(this.#directory);
     rmSync(this.#directory, { recursive: true, force: true });
   }
 

@@ -1,6 +1,5 @@
 // Tests the renewal of certificates in a running cluster: the CA and all certificates are replaced without a
 // change of the leader or master and without any script. Certificates that expire soon are reported.
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { writePage } from '@koi/lib/terminal/page';
@@ -14,10 +13,6 @@ import type { TestPki } from '../cluster/test-pki.ts';
 const HOSTS = ['a', 'b', 'c'];
 const DAEMONS = ['elector', 'runner'] as const;
 const DAY: Duration = 86_400_000;
-
-/** The limit of every wait, and the time between two checks, in milliseconds. */
-const WAIT_MAX: Duration = 20_000;
-const LOOK_EVERY: Duration = 50;
 
 let cluster: TestCluster;
 /** The current CA. */
@@ -51,11 +46,9 @@ function taken(): readonly number[] {
 async function change(files: () => Promise<void>): Promise<void> {
   const before = taken();
   await files();
-  const deadline = performance.now() + WAIT_MAX;
-  while (!taken().every((count, index) => count > (before[index] ?? 0))) {
-    if (performance.now() > deadline) throw new Error(`not taken: ${taken()}\n${cluster.tell()}`);
-    await sleep(LOOK_EVERY);
-  }
+  await cluster.untilTrue('every daemon has loaded the files', () =>
+    taken().every((count, index) => count > (before[index] ?? 0)),
+  );
   await cluster.untilSettled();
 }
 

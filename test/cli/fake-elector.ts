@@ -1,5 +1,6 @@
 // A fake elector for tests of koi-admin: it serves the admin API with fixed answers, so that tests can compare the
 // exact output. The test writes the messages of its streams.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,6 +20,7 @@ import {
   LocalService,
   type ReloadResponseSchema,
 } from '@koi/gen/koi/local/v1/local_service_pb';
+import { until } from '@koi/lib/base/until.fixture';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
 import type { ExecutionContext } from 'ava';
@@ -113,7 +115,6 @@ class Fake {
   readonly looks: string[] = [];
   readonly views = new Tape<ViewInit>();
   readonly happenings = new Tape<EventsInit>();
-  readonly #listeners = new Set<() => void>();
   #answers: Answers;
 
   constructor(answers: Answers) {
@@ -125,14 +126,11 @@ class Fake {
   }
 
   async received(count: number): Promise<void> {
-    while (this.commands.length < count) {
-      await new Promise<void>((resolve) => this.#listeners.add(resolve));
-    }
+    await until(() => this.commands.length >= count, { what: `${count} commands arrive` });
   }
 
   async #take(command: string): Promise<{ revision: bigint; held: boolean }> {
     this.commands.push(command);
-    for (const listener of this.#listeners) listener();
     const { delay = 0, refusal, held = false } = this.#answers;
     // The timer must not keep the process running after the test.
     if (delay > 0) await sleep(delay, undefined, { ref: false });

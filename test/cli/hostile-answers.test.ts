@@ -1,5 +1,6 @@
 // Tests that koi-admin never prints control characters from elsewhere, which could control the terminal: from
 // electors and daemons, files and command lines.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,6 +19,7 @@ import {
   ReloadResponseSchema,
 } from '@koi/gen/koi/local/v1/local_service_pb';
 import { isHarmless } from '@koi/lib/base/escape-control-characters';
+import { until } from '@koi/lib/base/until.fixture';
 import { koiError } from '@koi/lib/rpc/errors';
 import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import type { Screen } from '@koi/lib/terminal/terminal';
@@ -279,7 +281,6 @@ function socketConfig({ address }: FakeElector): string {
 /** A screen that records its output. */
 class Recorder implements Screen {
   written = '';
-  readonly #waiting = new Set<() => void>();
   #key: (key: string) => void = () => {};
 
   size(): { columns: number; rows: number } {
@@ -288,8 +289,6 @@ class Recorder implements Screen {
 
   write(text: string): void {
     this.written += text;
-    for (const wake of this.#waiting) wake();
-    this.#waiting.clear();
   }
 
   listen({ key }: { key(key: string): void; resized(): void }): () => void {
@@ -302,8 +301,6 @@ class Recorder implements Screen {
   }
 
   async until(text: string): Promise<void> {
-    while (!this.written.includes(text)) {
-      await new Promise<void>((resolve) => this.#waiting.add(resolve));
-    }
+    await until(() => this.written.includes(text), { what: `it writes ${text}` });
   }
 }

@@ -1,5 +1,6 @@
 // A fake terminal for tests of the live view: it interprets the escape sequences that the view uses, and returns the
 // visible text.
+import { until } from '@koi/lib/base/until.fixture';
 import type { Screen } from '@koi/lib/terminal/terminal';
 
 /** The beginning of an escape sequence, for a regular expression. */
@@ -18,7 +19,6 @@ export class ScreenReader implements Screen {
   #handlers: { key(key: string): void; resized(): void } | undefined;
   /** The private modes that are on: 1049 alternate screen, 25 cursor, 7 line wrapping. */
   readonly modes = new Set(['25', '7']);
-  readonly #waiting = new Set<() => void>();
 
   constructor(columns: number, rows: number) {
     this.#columns = columns;
@@ -53,9 +53,11 @@ export class ScreenReader implements Screen {
 
   /** Resolves when the text is visible. */
   async until(text: string): Promise<void> {
-    while (!this.text.includes(text)) {
-      await new Promise<void>((resolve) => this.#waiting.add(resolve));
-    }
+    await until(() => this.text.includes(text), {
+      what: `it shows ${text}`,
+      every: 0,
+      explain: () => this.text,
+    });
   }
 
   size(): { columns: number; rows: number } {
@@ -82,8 +84,6 @@ export class ScreenReader implements Screen {
         at += match[0].length;
       }
     }
-    for (const wake of this.#waiting) wake();
-    this.#waiting.clear();
   }
 
   #put(character: string): void {

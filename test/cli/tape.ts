@@ -1,5 +1,6 @@
 // A stream of messages from a test to the callers of a fake server: each caller gets the last message, then all new
 // ones.
+import { until } from '@koi/lib/base/until.fixture';
 
 /** The test writes the messages, a fake server sends them. */
 export class Tape<Message> {
@@ -24,9 +25,7 @@ export class Tape<Message> {
 
   /** Resolves when this many streams are open. */
   async players(count: number): Promise<void> {
-    while (this.#players < count) {
-      await new Promise<void>((resolve) => this.#listeners.add(resolve));
-    }
+    await until(() => this.#players >= count, { what: `${count} streams are open` });
   }
 
   async *play(signal: AbortSignal): AsyncGenerator<Message, void, undefined> {

@@ -1,10 +1,11 @@
 // Runs a transcript: changes the simulated cluster as described, runs each command line, and returns its real output.
 // Ports, directories and random values of the test are replaced by fixed ones. Times need no replacement, because
 // they come from simulated clocks.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
+import { ignoreTimeout, until } from '@koi/lib/base/until.fixture';
 import { startFake } from './fake-elector.ts';
 import { FAKES } from './fake-states.ts';
 import { type Running, startKoiAdmin } from './koi-admin.ts';
@@ -131,7 +132,7 @@ class Scene {
     over: () => boolean,
   ): Promise<void> {
     const cluster = this.#served();
-    while (!cluster.watched && !over()) await setImmediate();
+    await until(() => cluster.watched || over(), { every: 0 });
     for (const text of meanwhile) {
       await cluster.settled();
       if (text !== '^C') {
@@ -145,8 +146,8 @@ class Scene {
         (known &&
           same(this.#linesOf(running.printed.out), answer.out) &&
           same(this.#linesOf(running.printed.err), answer.err));
-      const until = performance.now() + ANSWER_MAX;
-      while (!complete() && performance.now() < until) await setImmediate();
+      // The comparison with the transcript reports an answer that stays incomplete.
+      await until(complete, { limit: ANSWER_MAX, every: 0 }).catch(ignoreTimeout);
       running.interrupt();
     }
   }
@@ -195,13 +196,14 @@ class Scene {
 /** Lets simulated time pass while the command watches the cluster, until it ends. */
 async function letPass(cluster: ServedCluster, over: () => boolean): Promise<void> {
   let followed = false;
-  while (!over()) {
-    if (cluster.watched) {
-      followed = true;
-      await cluster.run(1);
-    }
-    await setImmediate();
-  }
+  const step = async () => {
+    if (over()) return true;
+    if (!cluster.watched) return false;
+    followed = true;
+    await cluster.run(1);
+    return false;
+  };
+  await until(step, { what: 'the command ends', every: 0 });
   const { now } = cluster.sim;
   if (followed) await cluster.run(Math.ceil(now / ALIGNMENT) * ALIGNMENT - now);
 }

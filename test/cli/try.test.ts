@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process';
 import { chmodSync, chownSync, cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
@@ -178,7 +179,7 @@ test.serial(
     host.write('20-disk/dry-run', '#!/bin/sh\n', 0o777);
     t.regex((await dry()).err, /dry-run is not run, because others could change it: .*chmod/);
     t.is((await tried(t, host, 'disk', '--dry-run', '-o', 'json')).exit, 2);
-    host.write('20-disk/dry-run', '#!/bin/sh\necho begun\nsleep 60\n', 0o755);
+    host.write('20-disk/dry-run', '#!/bin/sh\necho begun\nsleep 600\n', 0o755);
     const running = startKoiAdmin(['--config', host.config, 'try', 'disk', '--dry-run']);
     await running.until('begun');
     running.interrupt();
@@ -197,7 +198,7 @@ test.serial('a service that runs without koi-runner is left alone', async (t) =>
 
 test.serial('Ctrl-C ends the started processes', async (t) => {
   const host = new TrialHost(t);
-  host.serve('20-web', ['promote) runs', 'promote) sleep 60; runs']);
+  host.serve('20-web', ['promote) runs', 'promote) sleep 600; runs']);
   const running = startKoiAdmin(['--config', host.config, 'try', 'web', '--only-here']);
   await running.until('  promote ');
   t.true(host.processes.length > 0);
@@ -210,12 +211,13 @@ test.serial('Ctrl-C ends the started processes', async (t) => {
 
 test.serial('a starting koi-runner ends the trial, and waits for its end', async (t) => {
   const host = new TrialHost(t);
-  host.serve('20-web', ['promote) runs', 'promote) sleep 60; runs']);
+  host.serve('20-web', ['promote) runs', 'promote) sleep 600; runs']);
   const running = startKoiAdmin(['--config', host.config, 'try', 'web', '--only-here']);
   await running.until('  promote ');
   const runner = spawn(process.execPath, [builtPrograms.runner, '--config', host.config], {
     stdio: 'pipe',
   });
+  keepOutput('runner', runner);
   let log = '';
   runner.stderr.on('data', (bytes) => {
     log += bytes;

@@ -1,10 +1,12 @@
 // Tests `systemctl reload`: runs the ExecReload= line of each unit, as systemd does, with the real daemon.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { freePorts } from '../cluster/free-port.ts';
@@ -30,6 +32,7 @@ runner: { servicesDirectory: services, stateDirectory: run, socket: runner.sock 
     const child = spawn(process.execPath, [builtPrograms[daemon], '--config', file], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
+    keepOutput(daemon, child);
     let log = '';
     child.stderr.on('data', (data) => {
       log += data;
@@ -40,11 +43,6 @@ runner: { servicesDirectory: services, stateDirectory: run, socket: runner.sock 
       await ended;
       rmSync(folder, { recursive: true, force: true });
     });
-    const until = async (condition: () => boolean) => {
-      for (const begun = Date.now(); !condition(); await delay(50)) {
-        if (Date.now() - begun > WAIT_MAX) throw new Error(`it did not come to pass: ${log}`);
-      }
-    };
     await until(() => existsSync(join(folder, `${daemon}.sock`)));
 
     const unit = readFileSync(join(root, `systemd/koi-${daemon}.service`), 'utf8');

@@ -12,7 +12,7 @@ import { hostEnvironment, hostProcesses, killHostProcesses } from './host-proces
 test("a host's processes are found even in other sessions, and no others", async (t) => {
   const cluster = `koi-nowhere-${process.pid}`;
   const start = (name: string, host: string) =>
-    spawn('sh', ['-c', 'setsid sleep 60 & sleep 60 & echo started; wait'], {
+    spawn('sh', ['-c', 'setsid sleep 600 & sleep 600 & echo started; wait'], {
       env: { ...process.env, ...hostEnvironment(name, host) },
       stdio: ['ignore', 'pipe', 'ignore'],
     });

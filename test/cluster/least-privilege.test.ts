@@ -15,6 +15,7 @@ import {
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
@@ -85,6 +86,7 @@ function start(
       env: { ...process.env, ...env },
     },
   );
+  keepOutput(daemon, child);
   let err = '';
   child.stderr?.on('data', (data) => {
     err += data;

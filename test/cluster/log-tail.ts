@@ -1,12 +1,12 @@
 // Reads new lines of a cluster's script log, so that a long test need not read the whole log again.
+
 import { closeSync, openSync, readSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { ignoreTimeout, until } from '@koi/lib/base/until.fixture';
 import { type LogLine, readPromotionLog } from './promotion-log.ts';
 
-/** The limit of every wait for a line. */
-const waitMax: Duration = 8_000;
-const lookEvery: Duration = 5;
+/** A line may never come, and the caller then continues without it. */
+const lineMax: Duration = 20_000;
 const chunk = 65_536;
 
 /** The lines of a log so far, without those of `status`. */
@@ -38,13 +38,7 @@ export class LogTail {
 
   /** Reads new lines until `find` returns something. Returns undefined if that does not happen in time. */
   async find<T>(find: (lines: readonly LogLine[]) => T | undefined): Promise<T | undefined> {
-    const deadline = performance.now() + waitMax;
-    do {
-      const found = find(this.look());
-      if (found !== undefined) return found;
-      await sleep(lookEvery);
-    } while (performance.now() < deadline);
-    return undefined;
+    return await until(() => find(this.look()), { limit: lineMax }).catch(ignoreTimeout);
   }
 
   close(): void {

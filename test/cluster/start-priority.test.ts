@@ -4,8 +4,9 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { builtPrograms } from './built-programs.ts';
 import { clusterFile } from './cluster-file.ts';
@@ -35,16 +36,16 @@ withRealTime(
     };
     writeFileSync(file, clusterFile({ ...own, ...places, electors }));
     const words = [...parameters, process.execPath, builtPrograms.elector, '--config', file];
-    const elector = spawn(command, words, { stdio: 'ignore' });
+    const elector = spawn(command, words);
+    keepOutput('elector', elector);
     t.teardown(() => {
       elector.kill('SIGKILL');
       rmSync(directory, { recursive: true, force: true });
     });
     const seen = new Set<string>();
-    for (let waited = 0; !seen.has('3') && waited < 30_000; waited += 20) {
-      seen.add(priorityOf(elector.pid));
-      await sleep(20);
-    }
+    await until(() => seen.add(priorityOf(elector.pid)).has('3'), {
+      explain: () => [...seen].join(),
+    });
     // chrt itself has a normal priority.
     seen.delete('0');
     t.deepEqual([...seen], ['1', '3']);

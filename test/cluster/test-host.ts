@@ -1,5 +1,6 @@
 // One host of a test cluster: koi-elector and koi-runner as real processes, with everything that the runner's
 // scripts start. A test can kill the whole host, or stop each daemon.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import {
   appendFileSync,
@@ -11,8 +12,8 @@ import {
   rmSync,
 } from 'node:fs';
 import { join, parse } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Instant } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { builtPrograms } from './built-programs.ts';
 import { nodeFlags, nodeSettings, realTimeOf } from './daemon-settings.ts';
 import { hostEnvironment, killHostProcesses, signalProcess } from './host-processes.ts';
@@ -43,9 +44,6 @@ export interface HostOptions {
   /** Additional environment of the daemons. */
   readonly environment?: NodeJS.ProcessEnv;
 }
-
-/** How long a daemon may take to end cleanly. */
-const cleanStopMax: Duration = 15_000;
 
 /** How many lines of a daemon's log a failed test shows. */
 const tailLines = 25;
@@ -151,13 +149,10 @@ export class TestHost {
     const child = this.#daemons.get(daemon);
     if (child === undefined) return 0;
     kill(child, 'SIGTERM');
-    const deadline = performance.now() + cleanStopMax;
-    while (child.exitCode === null && child.signalCode === null) {
-      if (performance.now() > deadline) {
-        throw new Error(`the ${daemon} of ${this.name} does not stop\n${this.tail()}`);
-      }
-      await sleep(20);
-    }
+    await until(() => child.exitCode !== null || child.signalCode !== null, {
+      what: `the ${daemon} of ${this.name} stops`,
+      explain: () => this.tail(),
+    });
     if (child.exitCode === null) throw new Error(`${daemon} was ended by ${child.signalCode}`);
     return child.exitCode;
   }

@@ -8,9 +8,9 @@ import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Missing, missingNamespaces, missingProgram } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import type { HostNetwork } from './cluster-options.ts';
 
 /** What this machine lacks for a test network. */
@@ -297,12 +297,12 @@ export class TestNetwork implements HostNetwork {
   /** The monitor does not report when it is ready, so something is changed until it reports that. */
   async #untilWatching(): Promise<void> {
     const [member = ''] = this.#members;
-    const deadline = performance.now() + readyMax;
-    while (this.#changes.length === 0) {
-      if (performance.now() > deadline) throw new Error('"ip monitor all-nsid" tells nothing');
+    const hasReported = () => {
+      if (this.#changes.length > 0) return true;
       this.run(member, 'ip', 'address', 'replace', '198.51.100.1/32', 'dev', 'lo');
-      await sleep(lookEvery);
-    }
+      return false;
+    };
+    await until(hasReported, { what: '"ip monitor all-nsid" reports a change', every: lookEvery });
     this.run(member, 'ip', 'address', 'del', '198.51.100.1/32', 'dev', 'lo');
   }
 }

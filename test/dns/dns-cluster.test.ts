@@ -34,7 +34,7 @@ function writeService(services: string, more: Readonly<Record<string, string>> =
 
 function startCluster(): Promise<TestCluster> {
   const addServices = (_: string, services: string) => writeService(services);
-  return TestCluster.start({ network, web: false, patience: 40_000, addServices });
+  return TestCluster.start({ network, web: false, addServices });
 }
 
 anyTest.before('start', async () => {

@@ -1,12 +1,14 @@
 // A real BIND or Knot on a test network, with the configuration of the guide.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { missingNetwork, type TestNetwork } from '../cluster/test-network.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 
@@ -21,7 +23,6 @@ export const GUIDE = new MarkedPage('guides/dns.md');
 export const SERVER_HOST = 'ns';
 
 const ZONE = '$TTL 300\n@ SOA ns admin 1 1h 1h 1w 60\n@ NS ns\nns A 192.0.2.53\n';
-const waitMax = 30_000;
 
 export function missingNameServers(): Missing {
   return (
@@ -34,13 +35,13 @@ export function missingNameServers(): Missing {
 
 /** Waits until `look` returns a text that fits. The error has the last one. */
 export async function untilText(look: () => string, wanted: RegExp | string): Promise<string> {
-  const deadline = performance.now() + waitMax;
-  for (;;) {
-    const text = look();
-    if (typeof wanted === 'string' ? text === wanted : wanted.test(text)) return text;
-    if (performance.now() > deadline) throw new Error(`never came: ${wanted}, but: ${text}`);
-    await sleep(100);
-  }
+  let text = '';
+  const fits = () => {
+    text = look();
+    return typeof wanted === 'string' ? text === wanted : wanted.test(text);
+  };
+  await until(fits, { what: `the text is ${wanted}`, every: 100, explain: () => text });
+  return text;
 }
 
 export interface ServerOptions {
@@ -127,6 +128,7 @@ export class NameServer {
 
   async remove(): Promise<void> {
     await this.stop();
+    keepLogs(this.#folder, ['log']);
     rmSync(this.#folder, { recursive: true, force: true });
   }
 

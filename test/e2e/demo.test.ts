@@ -1,18 +1,19 @@
 // Tests the demo as a new user runs it: it finds a master, reports a failover after one of its printed
 // commands, and removes all processes and files, however it ends.
+
 import { type ChildProcessByStdio, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { keepLogs, keepOutput } from '@koi/lib/base/kept-logs.fixture';
+import { until, WAIT_MAX } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { hostProcesses } from '../cluster/host-processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The limit of every wait for a line, for a busy machine. */
-const waitMax = 25_000;
+const DIRECTORY = /kill-host (\S+) b/;
 
 class Demo {
   readonly child: ChildProcessByStdio<null, Readable, null>;
@@ -23,6 +24,7 @@ class Demo {
       cwd: root,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
+    keepOutput('demo', this.child);
     this.child.stdout.on('data', (data) => {
       this.text += String(data);
     });
@@ -30,29 +32,33 @@ class Demo {
 
   /** Waits until the demo prints something. */
   async says(what: RegExp): Promise<RegExpExecArray> {
-    const deadline = performance.now() + waitMax;
-    while (performance.now() < deadline) {
-      const found = what.exec(this.text);
-      if (found !== null) return found;
-      await sleep(50);
-    }
-    throw new Error(`the demo does not say ${what}:\n${this.text}`);
+    return await until(() => what.exec(this.text) ?? undefined, {
+      what: `the demo prints ${what}`,
+      explain: () => this.text,
+    });
   }
 
   /** The directory of the demo, from its printed commands. */
   async directory(): Promise<string> {
-    const [, directory = ''] = await this.says(/kill-host (\S+) b/);
+    const [, directory = ''] = await this.says(DIRECTORY);
     return directory;
   }
 
   /** Waits until the demo has ended. Returns its exit code. */
   async ended(): Promise<number | null> {
-    const deadline = performance.now() + waitMax;
-    while (this.child.exitCode === null && this.child.signalCode === null) {
-      if (performance.now() > deadline) throw new Error('the demo does not end');
-      await sleep(20);
-    }
+    await until(() => this.child.exitCode !== null || this.child.signalCode !== null);
     return this.child.exitCode;
+  }
+
+  /** Call it before the demo ends, since that removes the logs. */
+  keepHostLogs(): void {
+    const [, directory] = DIRECTORY.exec(this.text) ?? [];
+    if (directory !== undefined) keepLogs(directory, ['*/log']);
+  }
+
+  end(signal: NodeJS.Signals): void {
+    this.keepHostLogs();
+    this.child.kill(signal);
   }
 }
 
@@ -60,14 +66,14 @@ test.serial(
   'a printed command kills the master, another host takes over, Ctrl-C removes all',
   async (t) => {
     const demo = new Demo();
-    t.teardown(() => demo.child.kill('SIGTERM'));
+    t.teardown(() => demo.end('SIGTERM'));
     const directory = await demo.directory();
     const [, master = ''] = await demo.says(/answers: ([abc])/);
     t.true(hostProcesses(basename(directory)).length >= 10);
     const [page = ''] = await demo.says(/http:\S+\/ui/);
     t.regex(await (await fetch(page)).text(), /<title>koi<\/title>/);
     const command = demo.text.match(/sh examples\/demo\/kill-host \S+ /)?.[0] ?? 'no command';
-    execFileSync('sh', ['-c', `${command}${master}`], { cwd: root, timeout: 20_000 });
+    execFileSync('sh', ['-c', `${command}${master}`], { cwd: root, timeout: WAIT_MAX });
     // The line describes the failure, and names the new master.
     const others = ['a', 'b', 'c'].filter((name) => name !== master).join('');
     const [, next = ''] = await demo.says(
@@ -75,9 +81,9 @@ test.serial(
     );
     await demo.says(new RegExp(`answers: ${next}`));
     const start = command.replace('kill-host', 'start-host');
-    execFileSync('sh', ['-c', `${start}${master}`], { cwd: root, timeout: 20_000 });
+    execFileSync('sh', ['-c', `${start}${master}`], { cwd: root, timeout: WAIT_MAX });
     await demo.says(new RegExp(`${master} is heard again`));
-    demo.child.kill('SIGINT');
+    demo.end('SIGINT');
     t.is(await demo.ended(), 0);
     t.deepEqual(hostProcesses(basename(directory)), []);
     t.false(existsSync(directory));
@@ -90,9 +96,10 @@ test.serial('nothing is left behind either if the demo is ended from outside', a
     (demo: Demo) => demo.child.stdout.destroy(),
   ]) {
     const demo = new Demo();
-    t.teardown(() => demo.child.kill('SIGTERM'));
+    t.teardown(() => demo.end('SIGTERM'));
     const directory = await demo.directory();
     await demo.says(/start/);
+    demo.keepHostLogs();
     close(demo);
     await demo.ended();
     t.deepEqual(hostProcesses(basename(directory)), []);

@@ -11,12 +11,9 @@ import test from 'ava';
 import { copyService } from '../cluster/copied-service.ts';
 import { hostProcesses } from '../cluster/host-processes.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
-import { timeoutError } from '../deadline.ts';
 
 const example = fileURLToPath(new URL('../../examples/forking-daemon/30-scribe', import.meta.url));
 const host = 'a';
-const waitMax = 15_000;
-const lookEvery = 20;
 
 /** The example keeps its state in /run. */
 const asRoot = skipIfMissing(test.serial, missingRoot());
@@ -84,19 +81,13 @@ function scribes(): readonly number[] {
   });
 }
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + waitMax;
-  while (!holds()) {
-    if (performance.now() > deadline)
-      throw timeoutError(`never came: ${what}\n${cluster.tell()}`, cluster.faults());
-    await sleep(lookEvery);
-  }
-}
-
 /** Waits until the daemon writes, with the leader's current epoch. */
 async function untilMaster(): Promise<string> {
   const { epoch } = await cluster.untilSettled(host);
-  await until(`the daemon is master in epoch ${epoch}`, () => role() === `master ${epoch}`);
+  await cluster.untilTrue(
+    `the daemon is master in epoch ${epoch}`,
+    () => role() === `master ${epoch}`,
+  );
   return who();
 }
 
@@ -104,7 +95,10 @@ asRoot('the daemon runs in the background, and writes as master', async (t) => {
   await untilMaster();
   t.deepEqual(scribes(), [processId()]);
   const { epoch } = await cluster.untilSettled(host);
-  await until('it has written', () => readFileSync(join(home(), 'journal'), 'utf8') !== '');
+  await cluster.untilTrue(
+    'it has written',
+    () => readFileSync(join(home(), 'journal'), 'utf8') !== '',
+  );
   const [line = ''] = readFileSync(join(home(), 'journal'), 'utf8').split('\n');
   t.is(line, `epoch ${epoch} line 1 by ${processId()}`);
 });
@@ -124,14 +118,17 @@ asRoot('koi-runner is killed and restarted: the daemon is the same process', asy
 asRoot('the daemon stops writing when demoted, and continues in a new epoch', async (t) => {
   await untilMaster();
   await cluster.admin.of(host).demoteMaster({});
-  await until('it is a backup', () => role() === 'backup');
+  await cluster.untilTrue('it is a backup', () => role() === 'backup');
   const journal = readFileSync(join(home(), 'journal'), 'utf8');
   await sleep(300);
   t.is(readFileSync(join(home(), 'journal'), 'utf8'), journal);
   await cluster.admin.of(host).electMaster({});
   await untilMaster();
   const { epoch } = await cluster.untilSettled(host);
-  await until('it writes again', () => readFileSync(join(home(), 'journal'), 'utf8') !== journal);
+  await cluster.untilTrue(
+    'it writes again',
+    () => readFileSync(join(home(), 'journal'), 'utf8') !== journal,
+  );
   const added = readFileSync(join(home(), 'journal'), 'utf8').slice(journal.length);
   t.true(added.startsWith(`epoch ${epoch} `), added);
 });
@@ -139,7 +136,10 @@ asRoot('the daemon stops writing when demoted, and continues in a new epoch', as
 asRoot('a killed daemon is found by its status, and started and promoted again', async (t) => {
   const before = await untilMaster();
   process.kill(processId(), 'SIGKILL');
-  await until('there is another one', () => who() !== before && role().startsWith('master'));
+  await cluster.untilTrue(
+    'there is another one',
+    () => who() !== before && role().startsWith('master'),
+  );
   t.deepEqual(scribes(), [processId()]);
 });
 
@@ -147,7 +147,7 @@ asRoot('a hanging daemon has failed, and is replaced', async (t) => {
   const before = await untilMaster();
   const hanging = processId();
   process.kill(hanging, 'SIGSTOP');
-  await until('there is another one', () => who() !== before && role() !== '');
+  await cluster.untilTrue('there is another one', () => who() !== before && role() !== '');
   t.false(scribes().includes(hanging));
   await untilMaster();
 });

@@ -9,7 +9,7 @@ import { TestCluster } from '../cluster/test-cluster.ts';
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start({ times: { status: 1_000 } });
+  cluster = await TestCluster.start({ times: { preset: 'patient', status: 1_000 } });
 });
 test.after.always('remove', () => cluster.close());
 test.afterEach.always('one master at a time', (t) => {

@@ -9,11 +9,13 @@ import test from 'ava';
 import { handoversIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
+/** Long enough for the start of a runner on a busy machine. */
+const masterLease = 6_000;
+
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  // Long enough for the start of a runner on a busy machine.
-  cluster = await TestCluster.start({ times: { masterLease: 3_000 } });
+  cluster = await TestCluster.start({ times: { masterLease } });
 });
 test.after.always('remove', () => cluster.close());
 test.afterEach.always('one master at a time', (t) => {
@@ -33,7 +35,7 @@ test.serial(
     cluster.host(before.master).startDaemon('runner');
     const after = await cluster.untilSettled(before.master);
     // Longer than the rest of its lease.
-    await sleep(3_500);
+    await sleep(masterLease + 500);
     t.is(after.epoch, before.epoch);
     t.deepEqual(disturbances(before.master, since), []);
   },
@@ -46,7 +48,7 @@ test.serial('a runner that is detached and restarted affects no service', async 
   cluster.host(before.master).startDaemon('runner');
   const after = await cluster.untilSettled(before.master);
   // Longer than the rest of its lease.
-  await sleep(3_500);
+  await sleep(masterLease + 500);
   t.is(after.epoch, before.epoch);
   t.deepEqual(disturbances(before.master, since), []);
 });
@@ -109,7 +111,7 @@ test.serial('if a runner is killed in maintenance, its services stay as they are
   });
   const since = cluster.host(before.master).signal('runner', 'SIGKILL');
   // Longer than the lease and grace together.
-  await sleep(5_500);
+  await sleep(masterLease + 2_500);
   const everywhere = () =>
     [before.master, ...cluster.others(before.master)].flatMap((host) => disturbances(host, since));
   t.deepEqual(everywhere(), []);

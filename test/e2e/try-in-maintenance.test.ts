@@ -3,7 +3,6 @@
 
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { koiAdmin, startKoiAdmin } from '../cli/koi-admin.ts';
@@ -64,7 +63,7 @@ function memoryOf(host: string, name: string): string {
  */
 async function isAtHome(t: ExecutionContext, host: string): Promise<void> {
   // koi-runner first runs the status script, and then repairs the state.
-  for (let look = 0; look < 500 && memoryOf(host, 'pid') === ''; look += 1) await sleep(20);
+  await cluster.untilTrue('the service runs', () => memoryOf(host, 'pid') !== '');
   const own = join(cluster.host(host).stateDirectory, 'cgroup');
   if (existsSync(own)) {
     const cgroup = readFileSync(`/proc/${memoryOf(host, 'pid')}/cgroup`, 'utf8');
@@ -77,8 +76,9 @@ async function isAtHome(t: ExecutionContext, host: string): Promise<void> {
       .lines('runner')
       .filter((line) => line.includes('still here'));
   const before = heard().length;
-  await sleep(1_000);
-  t.true(heard().length > before, 'koi-runner reads what it says');
+  await t.notThrowsAsync(
+    cluster.untilTrue('koi-runner reads its output', () => heard().length > before),
+  );
 }
 
 test.serial('a trial is refused outside maintenance', async (t) => {

@@ -3,8 +3,8 @@
 
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { writeAgentService } from '../agents/agent-service.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -15,7 +15,6 @@ const addresses = ['192.0.2.10', '2001:db8::10'] as const;
 /** On this port every host answers with its name. */
 const port = 8_080;
 
-const waitMax = 15_000;
 const lookEvery = 20;
 
 const test = skipIfMissing(anyTest.serial, missingNetwork());
@@ -73,28 +72,25 @@ function answerAt(address: string): string {
   }
 }
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + waitMax;
-  while (!holds()) {
-    if (performance.now() > deadline) {
-      const beliefs = network.run('neighbour', 'ip', 'neigh', 'show');
-      const changes = network.changes.map((change) => JSON.stringify(change)).join('\n');
-      throw new Error(`never came: ${what}\n${beliefs}\n${changes}\n${cluster?.tell()}`);
-    }
-    await sleep(lookEvery);
-  }
+function explain(): string {
+  const beliefs = network.run('neighbour', 'ip', 'neigh', 'show');
+  const changes = network.changes.map((change) => JSON.stringify(change)).join('\n');
+  return `${beliefs}\n${changes}\n${cluster?.tell()}`;
 }
 
 /** Waits until one host has all the addresses, and no other host has any. */
 async function untilHeldBy(is: (host: string) => boolean): Promise<string> {
   let holder = '';
-  await until('one host has all the addresses', () => {
-    const [first = '', ...others] = new Set(
-      addresses.map((address) => `${network.holders(address)}`),
-    );
-    holder = first;
-    return others.length === 0 && is(first);
-  });
+  await until(
+    () => {
+      const [first = '', ...others] = new Set(
+        addresses.map((address) => `${network.holders(address)}`),
+      );
+      holder = first;
+      return others.length === 0 && is(first);
+    },
+    { what: 'one host has all the addresses', every: lookEvery, explain },
+  );
   return holder;
 }
 
@@ -104,7 +100,11 @@ async function settle() {
   const { master } = await cluster.untilSettled();
   await untilHeldBy((host) => host === master);
   for (const address of addresses) {
-    await until(`${master} answers at ${address}`, () => answerAt(address) === master);
+    await until(() => answerAt(address) === master, {
+      what: `${master} answers at ${address}`,
+      every: lookEvery,
+      explain,
+    });
   }
   return { cluster, master, others: cluster.others(master) };
 }
@@ -115,10 +115,13 @@ async function untilFollowed(t: ExecutionContext, before: string): Promise<strin
   // The neighbour has sent nothing since it talked to the old master, so it can only have been told.
   const mac = network.macOf(after);
   for (const address of addresses) {
-    await until(`the neighbour has followed ${address} to ${after}`, () => {
-      return network.neighbour('neighbour', address) === mac;
-    });
-    t.is(answerAt(address), after);
+    await until(
+      () => {
+        return network.neighbour('neighbour', address) === mac;
+      },
+      { what: `the neighbour has followed ${address} to ${after}`, every: lookEvery, explain },
+    );
+    t.is(await until(() => answerAt(address) || undefined, { every: lookEvery, explain }), after);
   }
   return after;
 }

@@ -1,7 +1,9 @@
 // Calls a daemon with `buf curl`, a general gRPC client that learns the available methods from the daemon by
 // server reflection. Answers are proto3 JSON.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { until } from '@koi/lib/base/until.fixture';
 
 const BUF = fileURLToPath(new URL('../../node_modules/.bin/buf', import.meta.url));
 
@@ -102,14 +104,12 @@ export class WatchedStream {
 
   /** Waits until the messages fulfil a condition. */
   async until(what: string, holds: (told: readonly Json[]) => boolean): Promise<void> {
-    const deadline = performance.now() + CALL_MAX;
-    while (!holds(this.#told)) {
-      if (performance.now() > deadline || this.#child.exitCode !== null) {
-        const told = JSON.stringify(this.#told.slice(-3));
-        throw new Error(`it never told ${what}; last: ${told} ${this.#error}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    const explain = () => `last: ${JSON.stringify(this.#told.slice(-3))} ${this.#error}`;
+    await until(() => holds(this.#told) || this.#child.exitCode !== null, {
+      what: `it tells ${what}`,
+      explain,
+    });
+    if (!holds(this.#told)) throw new Error(`it ended before it told ${what}; ${explain()}`);
   }
 
   end(): void {

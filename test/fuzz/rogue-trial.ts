@@ -1,9 +1,12 @@
 // Tests one host that trusts a hostile elector, with a real runner and a real elector: outdated assignments
 // must not start any script, and no message may end a daemon.
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { clusterFile } from '../cluster/cluster-file.ts';
 import { freePorts } from '../cluster/free-port.ts';
 import { removeHostCgroups } from '../cluster/host-cgroups.ts';
@@ -22,8 +25,7 @@ import { withSmallHeap } from './small-heap.ts';
 /** The host that trusts the hostile elector. */
 const HOST = 'a';
 
-/** How long the runner may take to connect, and the limit of the whole trial, in milliseconds. */
-const START_MAX = 30_000;
+/** The limit of the whole trial, in milliseconds. */
 const LASTS_MAX = 150_000;
 const LOOK_EVERY = 500;
 
@@ -43,11 +45,11 @@ export async function rogueTrial(messages: number, seed: number): Promise<RogueR
   const cluster = basename(directory);
   const tally = new HostileTally();
   const stage = await openStage(directory, cluster);
-  const until = performance.now() + LASTS_MAX;
+  const end = performance.now() + LASTS_MAX;
   const { host, log } = stage;
   let offence: string | undefined;
   const wanted = () =>
-    tally.messages < messages && performance.now() < until && offence === undefined;
+    tally.messages < messages && performance.now() < end && offence === undefined;
   const rogue = new RogueElector({ pki: stage.pki, cluster, seed, tally, wanted });
   try {
     await rogue.listen(stage.port);
@@ -55,9 +57,7 @@ export async function rogueTrial(messages: number, seed: number): Promise<RogueR
       host.startDaemon('elector');
       host.startDaemon('runner');
     });
-    const giveUp = performance.now() + START_MAX;
-    while (rogue.attached === 0 && performance.now() < giveUp) await delay(50);
-    if (rogue.attached === 0) throw new Error(`the runner did not attach\n${host.tail()}`);
+    await until(() => rogue.attached > 0, { explain: () => host.tail() });
     const memory = new DaemonMemory(cluster, [HOST]);
     await delay(SETTLED_AFTER);
     const since = Date.now();
@@ -66,8 +66,7 @@ export async function rogueTrial(messages: number, seed: number): Promise<RogueR
       for (const daemon of ['elector', 'runner'] as const) {
         if (!host.runs(daemon)) offence ??= `the ${daemon} has ended`;
       }
-      rogue.obeyed ||=
-        tally.messages > STALE * messages || performance.now() > until - LASTS_MAX / 3;
+      rogue.obeyed ||= tally.messages > STALE * messages || performance.now() > end - LASTS_MAX / 3;
       const [script] = rogue.obeyed
         ? []
         : scriptsRunIn(readPromotionLog(readFileSync(log, 'utf8')), HOST, since);
@@ -84,6 +83,7 @@ export async function rogueTrial(messages: number, seed: number): Promise<RogueR
     killHostProcesses(cluster);
     rogue.close();
     removeHostCgroups(host.stateDirectory);
+    keepLogs(directory);
     rmSync(directory, { recursive: true, force: true });
   }
 }

@@ -1,12 +1,12 @@
 // Stands in front of moto, which knows no permissions, and would carry out a dry run of ReplaceRoute. It answers as the
 // reference of EC2 describes: `node aws-permissions.ts PORT MOTO-PORT`. An access key with READER may only read.
+
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 
 const [port = '', motoPort = ''] = process.argv.slice(2);
 const moto = `http://127.0.0.1:${motoPort}/`;
-const START_TRIES = 400;
 
 function refusalOf(form: URLSearchParams, authorization: string) {
   if (form.get('Action') !== 'ReplaceRoute') return undefined;
@@ -28,17 +28,8 @@ const server = createServer(async (request, response) => {
   response.writeHead(answer.status).end(await answer.text());
 });
 
-async function untilMotoListens(): Promise<void> {
-  for (let tries = 1; ; tries += 1) {
-    try {
-      await fetch(`${moto}moto-api/`);
-      return;
-    } catch (error) {
-      if (tries === START_TRIES) throw error;
-      await sleep(200);
-    }
-  }
-}
-
-await untilMotoListens();
+await until(() => fetch(`${moto}moto-api/`).catch(() => undefined), {
+  what: 'moto listens',
+  every: 200,
+});
 server.listen(Number(port), '127.0.0.1', () => process.stdout.write('listening\n'));

@@ -1,7 +1,9 @@
 // Runs one round of a host fault: it prepares the cluster, causes the fault, ends it, and waits until the
 // cluster is settled again. The result comes only from the script log.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { handoversIn, scriptsRunIn } from '../cluster/overlap.ts';
 import type { TestCluster } from '../cluster/test-cluster.ts';
 import type { HostFault, Outcome, Victim } from './host-fault.ts';
@@ -25,8 +27,7 @@ export interface RoundOutcome {
   readonly scripts: readonly string[];
 }
 
-/** How often the roles are checked until they are as the fault needs them, and the time between two checks. */
-const arrangeMax = 40;
+/** The time between two checks of the roles. */
 const arrangeEvery: Duration = 500;
 
 /**
@@ -37,7 +38,7 @@ async function arrange(
   cluster: TestCluster,
   victim: Victim,
 ): Promise<{ readonly leader: string; readonly master: string }> {
-  for (let round = 0; round < arrangeMax; round += 1) {
+  const look = async () => {
     const { leader, master } = await cluster.untilSettled();
     if ((leader === master) === (victim === 'both')) return { leader, master };
     const wanted = victim === 'both' ? leader : (cluster.others(leader)[0] ?? '');
@@ -46,9 +47,13 @@ async function arrange(
       .of(leader)
       .promoteRunner({ runner: wanted })
       .catch(() => {});
-    await sleep(arrangeEvery);
-  }
-  throw new Error(`leader and master did not come to lie as wanted\n${cluster.tell()}`);
+    return undefined;
+  };
+  return await until(look, {
+    what: 'leader and master are on the wanted hosts',
+    every: arrangeEvery,
+    explain: () => cluster.tell(),
+  });
 }
 
 /** Runs a round with a fault. */

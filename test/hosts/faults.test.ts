@@ -1,18 +1,14 @@
 // Tests the faults of networks and hosts on three hosts with their own network, one after the other: there must
-// never be two masters, a failover must be fast, and there must be none without need. The seed chooses the host of
+// never be two masters, a lost master must be replaced, and no other one. The seed chooses the host of
 // each fault. `npm run bench -- hosts` repeats each fault on every host, and checks the promised times.
 
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { missingNetwork } from '../cluster/test-network.ts';
-import { assertWithin } from '../deadline.ts';
 import { SEED } from '../seed.ts';
 import { describeRound, objectionsTo, playFault } from './fault-round.ts';
 import { hostFaults, victims } from './host-fault.ts';
 import { type HostStage, openHostStage } from './host-stage.ts';
-
-/** Twice the promised 3 s: this finds a failover that waits for a timeout of TCP, and not a machine that is busy. */
-const withoutMasterMax = 6_000;
 
 const test = skipIfMissing(
   anyTest.serial,
@@ -38,7 +34,5 @@ for (const [index, fault] of hostFaults.entries()) {
     t.log(describeRound(round));
     t.deepEqual(stage.cluster.faults(), []);
     t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), []);
-    assertWithin('the time without a master', round.gap, withoutMasterMax);
-    if (wanted === 'failover') assertWithin('the failover', round.failover ?? 0, withoutMasterMax);
   });
 }

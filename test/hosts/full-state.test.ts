@@ -6,11 +6,9 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest from 'ava';
-import {
-  DeadmanStage,
-  until,
-} from '../../services/runner/src/io/lost-lease/deadman-stage.fixture.ts';
+import { DeadmanStage } from '../../services/runner/src/io/lost-lease/deadman-stage.fixture.ts';
 
 // The test also needs root, to mount a file system that can be filled.
 const test = skipIfMissing(anyTest, missingNamespaces('mount'));
@@ -44,7 +42,7 @@ test('what is promoted is demoted once, and in time by what is told later', asyn
   host.signal('SIGKILL');
   const big = join(directory, 'big');
   t.throws(() => appendFileSync(big, Buffer.alloc(1_048_576)), { code: 'ENOSPC' });
-  await until('the demotion', () => stage.noteAt('web demote end'));
+  await until(() => stage.noteAt('web demote end'));
   await sleep(2_000);
   t.is(stage.result, undefined);
   rmSync(big);

@@ -4,14 +4,13 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { makeTestPki } from '../cluster/test-pki.ts';
-
-/** The limit of every wait for a log line. */
-const patience = 60_000;
 
 const test = skipIfMissing(anyTest.serial, missingNetwork());
 
@@ -47,6 +46,7 @@ function start(t: ExecutionContext, daemon: 'elector' | 'runner', folder: string
   const words = [...network.enter('a'), ...inside, process.execPath, builtPrograms[daemon]];
   const [command = '', ...parameters] = [...words, '--config', join(folder, 'koi.yaml')];
   const child = spawn(command, parameters, { stdio: ['ignore', 'ignore', 'pipe'] });
+  keepOutput(daemon, child);
   t.teardown(() => child.kill('SIGKILL'));
   let log = '';
   child.stderr.on('data', (chunk) => {
@@ -54,19 +54,14 @@ function start(t: ExecutionContext, daemon: 'elector' | 'runner', folder: string
   });
   const ended = new Promise((resolve) => child.once('exit', (code, by) => resolve(code ?? by)));
   /** Waits for a log line after the last one that was found. */
-  const saying = (pattern: RegExp) =>
-    new Promise<string>((resolve, reject) => {
-      const late = setTimeout(() => reject(new Error(`not said: ${pattern}\n${log}`)), patience);
-      const look = () => {
-        const found = pattern.exec(log);
-        if (found === null) return;
-        clearTimeout(late);
-        log = log.slice(found.index + found[0].length);
-        resolve(found[0]);
-      };
-      child.stderr.on('data', look);
-      look();
+  const saying = async (pattern: RegExp) => {
+    const found = await until(() => pattern.exec(log) ?? undefined, {
+      what: `it logs ${pattern}`,
+      explain: () => log,
     });
+    log = log.slice(found.index + found[0].length);
+    return found[0];
+  };
   return { child, ended, saying };
 }
 

@@ -4,7 +4,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -31,12 +30,6 @@ function ledByAnother(leader: string) {
   return cluster.until(`another elector than ${leader} leads`, (now) => now.leader !== leader);
 }
 
-/** The leader counts a restarted or woken elector as heard before that one can pass a command on to it. */
-async function untilFollows(name: string, leader: string): Promise<void> {
-  const ask = () => cluster.admin.of(name).getCluster({}, { signal: AbortSignal.timeout(5_000) });
-  await until(async () => (await ask().catch(() => undefined))?.elector === leader, { every: 50 });
-}
-
 test.serial("the leader's host dies: the master does not notice", async (t) => {
   const before = await masterElsewhere();
   const since = cluster.host(before.leader).kill();
@@ -56,7 +49,7 @@ test.serial(
     t.is(await cluster.host(before.leader).stop('elector'), 0);
     const after = await ledByAnother(before.leader);
     cluster.host(before.leader).start();
-    await untilFollows(before.leader, after.leader);
+    await cluster.untilFollows(before.leader, after.leader);
     t.is((await cluster.untilSettled(before.master)).epoch, before.epoch);
     t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
   },
@@ -68,7 +61,7 @@ test.serial('a follower stops cleanly without any effect', async (t) => {
   const since = Date.now();
   t.is(await cluster.host(follower).stop('elector'), 0);
   cluster.host(follower).start();
-  await untilFollows(follower, before.leader);
+  await cluster.untilFollows(follower, before.leader);
   const after = await cluster.untilSettled(before.master);
   t.is(after.term, before.term);
   t.deepEqual(scriptsRunIn(cluster.log(), before.master, since), []);
@@ -81,7 +74,7 @@ test.serial('the leader hangs for five seconds and returns as a follower', async
   const after = await ledByAnother(before.leader);
   await sleep(5_000 - (Date.now() - since));
   leader.signal('elector', 'SIGCONT');
-  await untilFollows(before.leader, after.leader);
+  await cluster.untilFollows(before.leader, after.leader);
   const settled = await cluster.untilSettled(before.master);
   t.is(settled.leader, after.leader);
   t.is(settled.term, after.term);

@@ -4,10 +4,8 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import { WAIT_MAX } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
@@ -29,20 +27,11 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
   const since = Date.now();
   Object.assign(programs, builtPrograms);
 
-  /** The leader still counts a restarted elector as heard before that one listens, or knows the leader. */
-  async function untilFollows(name: string, leader: string): Promise<void> {
-    const signal = AbortSignal.timeout(WAIT_MAX);
-    const ask = () => cluster.admin.of(name).getCluster({}, { signal });
-    while ((await ask().catch(() => undefined))?.elector !== leader) {
-      await sleep(50, undefined, { signal });
-    }
-  }
-
   /** Both versions of koi-admin ask each elector, which relays the call unless it leads. */
   async function askAll(): Promise<void> {
     const { leader, warnings } = await cluster.untilSettled(before.master);
     t.deepEqual(warnings, before.warnings, 'old and new hosts do not count as different');
-    for (const name of HOSTS) await untilFollows(name, leader);
+    for (const name of HOSTS) await cluster.untilFollows(name, leader);
     for (const admin of [released.admin, builtPrograms.admin]) {
       for (const name of HOSTS) {
         const elector = `unix:${cluster.socket(name, 'elector')}`;

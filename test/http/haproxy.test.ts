@@ -1,10 +1,12 @@
 // Tests Debian's HAProxy in front of a web service that only the master runs. Its configuration is Patroni's own
 // example, with another port for the health checks.
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { freePorts } from '../cluster/free-port.ts';
@@ -15,11 +17,7 @@ const PROGRAM = '/usr/sbin/haproxy';
 const test = skipIfMissing(anyTest, missingProgram(PROGRAM, 'haproxy'));
 const HOSTS = ['a', 'b', 'c'];
 
-/** HAProxy checks every 3 s, and needs two successes. */
-const patience = 25_000;
-
 test('a replaced master receives no more requests', async (t) => {
-  t.timeout(120_000);
   const [front = 0, other = 0, ...ports] = await freePorts(HOSTS.length + 2);
   const portOf = (host: string) => ports[HOSTS.indexOf(host)];
   const cluster = await TestCluster.start({
@@ -59,11 +57,15 @@ listen other
 ${servers.join('\n')}
 `,
   );
-  const proxy = spawn(PROGRAM, ['-db', '-f', file], { stdio: 'ignore' });
+  const proxy = spawn(PROGRAM, ['-db', '-f', file]);
+  keepOutput('haproxy', proxy);
   t.teardown(() => proxy.kill('SIGKILL'));
 
   const answers: { readonly host: string; readonly at: number }[] = [];
   let ends = false;
+  t.teardown(() => {
+    ends = true;
+  });
   const client = (async () => {
     while (!ends) {
       const signal = AbortSignal.timeout(2_000);
@@ -75,12 +77,7 @@ ${servers.join('\n')}
     }
   })();
   const untilFrom = async (host: string) => {
-    const deadline = performance.now() + patience;
-    while (answers.at(-1)?.host !== host) {
-      if (performance.now() > deadline)
-        throw new Error(`${host} never answered\n${cluster.tell()}`);
-      await sleep(50);
-    }
+    await cluster.untilTrue(`${host} answers`, () => answers.at(-1)?.host === host);
     // So that requests are running at the next failover.
     await sleep(500);
   };

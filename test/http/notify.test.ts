@@ -12,8 +12,6 @@ import { openReceiver } from '../../services/elector/src/io/notify/receiver.fixt
 import { decodeRecord, RECORD_FILE } from '../../services/elector/src/io/record-file.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
-const PATIENCE = 90_000;
-
 function fileOf(cluster: TestCluster, host: string, name: string): string {
   return join(cluster.servicesOf(host), '..', name);
 }
@@ -27,14 +25,14 @@ function charterOn(cluster: TestCluster, host: string) {
 test.serial(
   'people hear of a failover, of the protection and of a lost majority, once each',
   async (t) => {
-    t.timeout(5 * PATIENCE);
+    t.timeout(450_000);
     const all = await openReceiver();
     const people = await openReceiver();
     t.teardown(all.close);
     t.teardown(people.close);
     // A busy machine must not cause a failover of its own.
     const times = { masterLease: 6_000 };
-    const cluster = await TestCluster.start({ web: false, times, patience: PATIENCE });
+    const cluster = await TestCluster.start({ web: false, times });
     t.teardown(() => cluster.close());
     const { master, leader } = await cluster.untilSettled();
     for (const host of cluster.others()) {
@@ -44,42 +42,41 @@ test.serial(
       cluster.host(host).signal('elector', 'SIGHUP');
     }
     const kinds = () => people.notices.map(({ kind }) => kind);
-    const until = (holds: () => boolean) => people.until(holds, PATIENCE);
     // A leader that dies between a delivery and its commit takes that knowledge with it.
     const untilKept = (hosts = cluster.others()) =>
-      until(() => {
+      people.until(() => {
         const numbers = [...all.notices, ...people.notices].map(({ number }) => number);
         return hosts.every(
           (host) => (charterOn(cluster, host)?.notified ?? 0) >= Math.max(...numbers),
         );
       });
-    await until(
+    await people.until(
       () => charterOn(cluster, leader)?.decisions.some(({ rule }) => rule === 'protected') === true,
     );
 
     const [next = ''] = cluster.others(master);
     await cluster.admin.of(leader).promoteRunner({ runner: next });
     await cluster.untilSettled(next);
-    await until(() =>
+    await people.until(() =>
       all.notices.some(({ text }) => text.includes(`switchover from ${master} to`)),
     );
     await untilKept();
     t.deepEqual(kinds(), [], 'a switchover is no news');
 
     cluster.host(next).kill();
-    await until(() => kinds().includes('failover') && kinds().includes('unprotected'));
+    await people.until(() => kinds().includes('failover') && kinds().includes('unprotected'));
     const [one = '', other = ''] = cluster.others(next);
     await untilKept([one, other]);
     t.true(all.notices.some(({ text }) => text.includes(`: failover from ${next} to`)));
 
     cluster.host(one).kill();
-    await until(() => kinds().includes('no-leader'));
-    await until(() => existsSync(fileOf(cluster, other, 'elector/no-leader-notified')));
+    await people.until(() => kinds().includes('no-leader'));
+    await people.until(() => existsSync(fileOf(cluster, other, 'elector/no-leader-notified')));
     await cluster.host(other).stop('elector');
     cluster.host(other).start();
     await sleep(9_000);
     for (const host of [next, one]) cluster.host(host).start();
-    await until(() => kinds().includes('protected'));
+    await people.until(() => kinds().includes('protected'));
 
     t.log(people.notices.map(({ text }) => text));
     // The second failover is the return of a master after the time without a leader.

@@ -1,11 +1,13 @@
 // Tests the metrics, alert rules and dashboard with Debian's Prometheus and promtool, on a real cluster.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { METRICS } from '@koi/lib/protocol/metric-list';
 import anyTest, { type ExecutionContext } from 'ava';
 import { freePorts } from '../cluster/free-port.ts';
@@ -69,7 +71,8 @@ async function startPrometheus(t: ExecutionContext, targets: readonly string[]) 
     `--storage.tsdb.path=${folder}/data`,
     `--web.listen-address=127.0.0.1:${port}`,
   ];
-  const child = spawn(PROGRAM, flags, { stdio: 'ignore' });
+  const child = spawn(PROGRAM, flags);
+  keepOutput('prometheus', child);
   t.teardown(() => {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
@@ -86,11 +89,11 @@ test('promtool accepts the metrics, the rules and the dashboard', async (t) => {
   const { master = '' } = (await cluster?.untilSettled()) ?? {};
   const address = cluster?.httpAddress(master) ?? '';
   // Metrics of scripts are updated every ten seconds.
-  let input = await textOf(address);
-  for (let tries = 0; tries < 150 && !input.includes('action="promote"'); tries += 1) {
-    await sleep(100);
-    input = await textOf(address);
-  }
+  const withScripts = async () => {
+    const text = await textOf(address);
+    return text.includes('action="promote"') && text;
+  };
+  const input = await until(withScripts, { every: 100 });
   const { status, stdout, stderr } = spawnSync(PROMTOOL, ['check', 'metrics'], {
     input,
     encoding: 'utf8',
@@ -122,7 +125,6 @@ test('the alerts fire in their stories, and not before', (t) => {
 });
 
 test('Prometheus reads all hosts, and alerts fire when they should', async (t) => {
-  t.timeout(90_000);
   if (cluster === undefined) throw new Error('nothing has started');
   await cluster.untilSettled();
   let failed = 0;
@@ -137,14 +139,7 @@ test('Prometheus reads all hosts, and alerts fire when they should', async (t) =
   const { name } = cluster;
   const hosts = ['a', 'b', 'c'].map((host) => cluster?.httpAddress(host) ?? '');
   const ask = await startPrometheus(t, [...hosts, own]);
-  const until = async (what: string, holds: () => Promise<boolean>) => {
-    const deadline = performance.now() + 30_000;
-    while (!(await holds())) {
-      if (performance.now() > deadline) throw new Error(`it never came to pass: ${what}`);
-      await sleep(200);
-    }
-  };
-  await until('one host of three is master', async () => {
+  await cluster.untilTrue('one host of three is master', async () => {
     const query = encodeURIComponent(
       `count(koi_master{cluster="${name}"}) * 10 + sum(koi_master{cluster="${name}"})`,
     );
@@ -170,7 +165,7 @@ test('Prometheus reads all hosts, and alerts fire when they should', async (t) =
     'KoiCheckFails',
     'KoiStandbyLags',
   ];
-  await until('the accident is noticed', async () => {
+  await cluster.untilTrue('the accident is noticed', async () => {
     const fired = await firing();
     return accidents.every((alert) => fired.has(`${alert} accident`));
   });
@@ -181,7 +176,7 @@ test('Prometheus reads all hosts, and alerts fire when they should', async (t) =
   );
   const { leader } = await cluster.untilSettled();
   await cluster.admin.of(leader).demoteMaster({});
-  await until('a cluster without a master is noticed', async () => {
+  await cluster.untilTrue('a cluster without a master is noticed', async () => {
     const fired = await firing();
     return fired.has(`KoiNoMaster ${name}`) && fired.has(`KoiFailoverNotPossible ${name}`);
   });

@@ -1,5 +1,6 @@
 // Tests the package's launcher, and the notifications that its daemons send to systemd. The bundles are installed as
 // in the package, and the notification socket is real. test/systemd tests the units with a real systemd.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -16,6 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { freePorts } from '../cluster/free-port.ts';
 import { listenForNotices } from './notify-listener.ts';
@@ -66,6 +68,7 @@ function start(t: ExecutionContext, folder: string, daemon: Daemon): ChildProces
   const parameters = ['--config', join(folder, 'koi.yaml')];
   const program = join(folder, 'sbin', `koi-${daemon}`);
   const child = spawn(program, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  keepOutput('daemon', child);
   child.stderr?.resume();
   t.teardown(() => child.kill('SIGKILL'));
   return child;

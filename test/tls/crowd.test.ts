@@ -1,12 +1,12 @@
 // Tests that the limits let a whole cluster start at the same time: five electors and 64 runners, all from one address.
+
 import { connect as connectHttp2 } from 'node:http2';
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { dial } from '../attacks/raw-caller.ts';
 import { grpcMessage } from '../attacks/raw-frame.ts';
 import type { TestNode } from '../cluster/test-pki.ts';
 import { type BoundedServer, ECHO, open, serveBounded } from './bounded-server.ts';
-import { WAIT_MAX } from './tls-stage.ts';
 
 const CROWD: readonly TestNode[] = [
   ...['b', 'c', 'd', 'e'].map((name) => ({ name, roles: ['elector', 'runner'] as const })),
@@ -18,12 +18,9 @@ const RETRY_AFTER = 50;
 
 /** Connects until a stream is answered. Returns a function that tests whether this stream is still open. */
 async function attach(server: BoundedServer, name: string): Promise<() => boolean> {
-  for (const end = performance.now() + WAIT_MAX; performance.now() < end; ) {
+  const connect = async () => {
     const socket = await dial(server.target, server.shown(name)).catch(() => undefined);
-    if (socket === undefined) {
-      await delay(RETRY_AFTER);
-      continue;
-    }
+    if (socket === undefined) return undefined;
     const session = connectHttp2('http://koi', { createConnection: () => socket });
     session.on('error', () => {});
     const stream = open(session, `${ECHO}/Converse`);
@@ -33,8 +30,13 @@ async function attach(server: BoundedServer, name: string): Promise<() => boolea
     });
     if (answered) return () => !stream.destroyed;
     session.destroy();
-  }
-  throw new Error(`${name} is not let in: ${server.lines.join('; ')}`);
+    return undefined;
+  };
+  return await until(connect, {
+    what: `${name} is let in`,
+    every: RETRY_AFTER,
+    explain: () => server.lines.join('; '),
+  });
 }
 
 for (const tls of [true, false]) {

@@ -1,16 +1,17 @@
 // Tests a daemon that has reached its limit of open files: it serves callers again when others disconnect.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { until } from '@koi/lib/base/until.fixture';
 import { HANDSHAKES_PER_ADDRESS } from '@koi/lib/rpc/limits';
 import test from 'ava';
 import { Status } from 'nice-grpc';
 import { grpcMessage } from '../attacks/raw-frame.ts';
 import { CHECK, call } from './bounded-server.ts';
-import { WAIT_MAX } from './tls-stage.ts';
 
 const PROGRAM = fileURLToPath(new URL('./starved-server.ts', import.meta.url));
 
@@ -47,11 +48,6 @@ test('a daemon continues after it ran out of file descriptors', async (t) => {
   // By then the server has run out of descriptors.
   await delay(200);
   for (const socket of sockets) socket.destroy();
-  let served = false;
-  for (const end = performance.now() + WAIT_MAX; !served && performance.now() < end; ) {
-    served = await serves(port);
-    if (!served) await delay(100);
-  }
-  t.true(served);
+  await until(() => serves(port), { every: 100 });
   t.is(child.exitCode, null);
 });

@@ -1,5 +1,6 @@
 // Keeps the logs of a test's hosts before their files are removed. A harness cannot know whether its test will fail, so
 // it always keeps them. ava.config.js deletes those of the test files that have passed.
+import type { ChildProcess } from 'node:child_process';
 import { appendFileSync, copyFileSync, globSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 
@@ -18,6 +19,12 @@ export function keepLogs(directory: string, patterns: readonly string[] = ['**/*
 /** Keeps output that is in no file, such as a journal. Text with the same name is appended. */
 export function keepText(name: string, text: string): void {
   keep(name, (path) => appendFileSync(path, text));
+}
+
+/** Keeps all that a process writes to its pipes. Call it in the same turn as other readers, which would miss text. */
+export function keepOutput(program: string, { pid, stdout, stderr }: ChildProcess): void {
+  for (const pipe of [stdout, stderr])
+    pipe?.on('data', (data) => keepText(`${program}-${pid}.log`, String(data)));
 }
 
 function keep(name: string, write: (path: string) => void): void {

@@ -1,6 +1,6 @@
 // The one way in which a test waits for a condition. The wait has a limit, since ava notices a test that hangs only
 // when all other files are done, and cannot say where it hangs.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from './time.ts';
 
 /** Enough for a copy of a database on a busy machine. A wait shows that something happens, not how fast. */
@@ -11,7 +11,7 @@ export interface Wait {
   readonly what?: string;
   /** For longer work, or if the condition would come true later for another reason. */
   readonly limit?: Duration;
-  /** The pause between two looks. */
+  /** The pause between two looks. 0: one turn of the event loop. */
   readonly every?: Duration;
   /** Describes the last state, for the error. */
   readonly explain?: () => string;
@@ -34,7 +34,12 @@ export async function until<Found>(
     const found = await look();
     if (found !== false && found !== undefined) return found;
     if (isLast) break;
-    await sleep(every);
+    await (every === 0 ? setImmediate() : sleep(every));
   }
   throw new WaitError(`waited ${limit} ms in vain until ${what}\n${explain?.() ?? ''}`.trimEnd());
+}
+
+/** For the `catch` of a wait whose condition need not come true. */
+export function ignoreTimeout(error: unknown): undefined {
+  if (!(error instanceof WaitError)) throw error;
 }

@@ -1,9 +1,10 @@
 // Tests that a daemon continues if its own socket cannot be opened yet, and opens it later.
+
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { until } from '../base/until.fixture.ts';
 import { createClock } from '../loop/clock.ts';
 import { createServer } from '../server/server.ts';
 import { openLocalSocket } from './local-socket.ts';
@@ -26,8 +27,7 @@ test('a socket in a directory that is not mounted yet is opened when that is mou
   t.false(existsSync(path));
   t.regex(said[0] ?? '', /^there is no socket .* for koi-admin yet/);
   mkdirSync(join(folder, 'later'));
-  for (let waited = 0; !existsSync(path) && waited < 15_000; waited += 50) await sleep(50);
-  t.true(existsSync(path));
+  await until(() => existsSync(path));
   await socket.stop(0);
   t.false(existsSync(path));
 });

@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { Health, HealthCheckResponse_ServingStatus } from '@koi/gen/grpc/health/v1/health_pb';
 import { ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
@@ -51,6 +53,7 @@ async function cluster(t: ExecutionContext, extra = '', timing = 'fast') {
 
 function run(t: ExecutionContext, ...args: readonly string[]) {
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  keepOutput('elector', child);
   const said = { out: '', err: '' };
   child.stdout.on('data', (data) => {
     said.out += data;
@@ -125,9 +128,7 @@ test('it continues when the reader of its log goes away', async (t) => {
   elector.child.stdout.destroy();
   const record = join(folder, 'state', 'elector-record');
   // Nobody reads its log any more; the record shows that it continued.
-  for (let n = 0; n < 200 && !(await stat(record).catch(() => undefined)); n += 1) {
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  await until(() => stat(record).catch(() => undefined));
   t.true((await stat(record)).isFile());
   elector.child.kill('SIGTERM');
   t.is(await elector.ended, 0);

@@ -1,4 +1,5 @@
 // Tests koi-runner as a process: its signals, and its first log line about an earlier process.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,6 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { koiError } from '@koi/lib/rpc/errors';
 import { createServer, listen } from '@koi/lib/server/server';
@@ -18,6 +21,7 @@ const PROCESS_MAX = 60_000;
 
 function run(t: ExecutionContext, ...args: readonly string[]) {
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  keepOutput('runner', child);
   const said = { out: '', err: '' };
   child.stdout.on('data', (data) => {
     said.out += data;
@@ -147,9 +151,8 @@ test('a copied host that is refused again and again logs each message once', asy
   const { file } = await hostOf(t, elector.address);
   const runner = run(t, '--config', file);
   await runner.saying('is lost');
-  for (let waits = 0; attempts < 5 && waits < 600; waits += 1) await delay(100);
+  await until(() => attempts >= 5);
   t.is(await end(runner.child, 'SIGTERM', runner.ended), 0);
-  t.true(attempts >= 5);
   const said = sentences(runner.said.err);
   t.is(said.filter((sentence) => sentence.includes('refuses this runner')).length, 1);
   t.is(said.filter((sentence) => sentence === 'the stream to elector a is lost').length, 1);

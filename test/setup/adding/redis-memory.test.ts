@@ -1,7 +1,9 @@
 // What `add-service` learns from a real Redis whose keys are only in its memory.
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { DatabaseFiles } from '../configuration/database-files.ts';
@@ -34,6 +36,7 @@ test('a Redis without a port and without CONFIG is seen to save nothing', async 
   t.like(found(), { isRunning: false, data: 'empty' });
 
   const server = spawn('redis-server', [configuration]);
+  keepOutput('redis', server);
   const ended = once(server, 'exit');
   t.teardown(async () => void (server.kill('SIGKILL') && (await ended)));
   await new Promise<void>((resolve) =>

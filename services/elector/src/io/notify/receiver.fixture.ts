@@ -1,7 +1,8 @@
 // A web server that receives notifications in tests, as a chat server would.
+
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 
 export interface Notice {
   readonly number: number;
@@ -24,13 +25,8 @@ export async function openReceiver(answer: (notice: Notice) => number = () => 20
   return {
     url: typeof place === 'object' ? `http://127.0.0.1:${place?.port}/secret` : '',
     notices,
-    async until(holds: () => boolean, patience = 20_000): Promise<void> {
-      const deadline = performance.now() + patience;
-      while (!holds()) {
-        if (performance.now() > deadline)
-          throw new Error(`only these arrived: ${JSON.stringify(notices)}`);
-        await sleep(20);
-      }
+    async until(holds: () => boolean): Promise<void> {
+      await until(holds, { explain: () => `only these arrived: ${JSON.stringify(notices)}` });
     },
     close(): void {
       server.close();

@@ -1,5 +1,6 @@
 // Tests that exactly one of koi-runner and koi-deadman demotes the promoted services, and that each takes over
 // if the other dies or hangs during the demotion.
+
 import {
   existsSync,
   mkdirSync,
@@ -11,10 +12,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import { uptime } from '@koi/lib/loop/uptime';
 import test, { type ExecutionContext } from 'ava';
 import { findLiving, readProcess } from '../process/living-process.ts';
-import { DeadmanStage, until, untilDead } from './deadman-stage.fixture.ts';
+import { DeadmanStage, untilDead } from './deadman-stage.fixture.ts';
 
 function open(t: ExecutionContext): DeadmanStage {
   const stage = new DeadmanStage();
@@ -81,7 +83,7 @@ for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
       t.deepEqual(stage.story, ['web demote begin', 'web demote end']);
       t.true(existsSync(demote.directory));
       // The runner must not wake up during the demotion.
-      await until('the end of the runner', () => (host.dead ? true : undefined));
+      await until(() => host.dead);
     },
   );
 }
@@ -96,7 +98,7 @@ test.serial(
     await host.ask({ kind: 'watch', services: [stage.service('web', { tree: groups })] });
     const { leaseEnd = 0 } = await host.ask({ kind: 'lease', epoch: 7, length: 300 });
     t.true((await host.ask({ kind: 'claim', epoch: 7 })).value);
-    await stage.run('web', 'demote', "trap '' TERM; sleep 30");
+    await stage.run('web', 'demote', "trap '' TERM; sleep 600");
     await sleep(leaseEnd + 2_040 - Date.now());
     host.signal('SIGSTOP');
     await untilDead(daemon);
@@ -115,7 +117,7 @@ test.serial('a claim while the deadman demotes is refused, and the result follow
   await host.ask({ kind: 'watch', services: [stage.service('web', { demote })] });
   await host.ask({ kind: 'lease', epoch: 7, length: 200 });
   host.signal('SIGSTOP');
-  await until('the demote', () => stage.noteAt('web demote begin'));
+  await until(() => stage.noteAt('web demote begin'));
   host.signal('SIGCONT');
   t.false((await host.ask({ kind: 'claim', epoch: 7 })).value);
   t.false((await host.ask({ kind: 'watch', services: [stage.service('web')] })).value);
@@ -123,7 +125,7 @@ test.serial('a claim while the deadman demotes is refused, and the result follow
   t.false((await host.ask({ kind: 'lease', epoch: 7, length: 5_000 })).value);
   t.deepEqual(host.acted, []);
   writeFileSync(gate, '');
-  const { result, at } = await until('the result', () => host.acted[0]);
+  const { result, at } = await until(() => host.acted[0]);
   t.is(result.services[0]?.outcome, 'demoted');
   t.true(at >= (stage.noteAt('web demote end') ?? 0));
   t.true((await host.ask({ kind: 'claim', epoch: 7 })).value);
@@ -142,19 +144,19 @@ for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
       await host.ask({ kind: 'watch', services: [stage.service('web', { demote })] });
       await host.ask({ kind: 'lease', epoch: 7, length: 200 });
       host.signal('SIGSTOP');
-      await until('the demote', () => stage.noteAt('web demote begin'));
+      await until(() => stage.noteAt('web demote begin'));
       const old = stage.deadman;
       process.kill(old.pid, signal);
-      await until('the signal to arrive', () =>
-        /[TZ]|^$/.test(phaseOf(old.pid)) ? true : undefined,
-      );
+      await until(() => (/[TZ]|^$/.test(phaseOf(old.pid)) ? true : undefined), {
+        what: 'the signal to arrive',
+      });
       host.signal('SIGCONT');
       if (signal === 'SIGSTOP') {
         t.true((await host.ask({ kind: 'claim', epoch: 7 })).value);
       } else {
         // The runner may learn of the deadman's end before or after this claim.
         const { value } = await host.ask({ kind: 'claim', epoch: 7 });
-        if (!value) await until('the result', () => host.acted[0]);
+        if (!value) await until(() => host.acted[0]);
       }
       t.is(findLiving(old), undefined);
       await stage.successor(old);
@@ -182,7 +184,7 @@ test.serial(
     // The runner would do this when it wakes up, before the deadman reads its sign of life.
     writeFileSync(`${lock}.new`, `runner ${pid} ${start} 7 ${Math.floor(taken)}\n`);
     renameSync(`${lock}.new`, lock);
-    await until('the end of the runner', () => (host.dead ? true : undefined));
+    await until(() => host.dead);
     const left = uptime() - taken;
     t.true(left >= 290, `${left}`);
   },
@@ -195,7 +197,7 @@ test.serial('a forced claim kills a deadman that demotes', async (t) => {
   await host.ask({ kind: 'watch', services: [stage.service('web', { demote })] });
   await host.ask({ kind: 'lease', epoch: 7, length: 200 });
   host.signal('SIGSTOP');
-  await until('the demote', () => stage.noteAt('web demote begin'));
+  await until(() => stage.noteAt('web demote begin'));
   host.signal('SIGCONT');
   t.true((await host.ask({ kind: 'claim', epoch: 7, force: true })).value);
   await sleep(700);
@@ -211,7 +213,7 @@ test.serial('if the deadman removes its lock, the runner takes over', async (t) 
   writeFileSync(lock, `deadman ${pid} ${start} 7 1\n`);
   t.false((await host.ask({ kind: 'lease', epoch: 7, length: 5_000 })).value);
   rmSync(lock);
-  const { result } = await until('the result', () => host.acted[0]);
+  const { result } = await until(() => host.acted[0]);
   t.deepEqual(result.services, []);
   t.deepEqual(locksOf(stage), ['runner']);
   await sleep(300);
@@ -244,7 +246,7 @@ test.serial(
     const pending = join(stage.state, 'runs', 'x-7');
     mkdirSync(pending);
     writeFileSync(join(pending, 'order'), '{"run":7,"service":"pending","action":"promote"}');
-    await until('the last one to end', () => stage.noteAt('ended demote end'));
+    await until(() => stage.noteAt('ended demote end'));
     await stage.run('demoting', 'demote', 'sleep 1; note end', 2);
     await stage.run('failing', 'demote', 'sleep 1; note end; exit 1', 3);
     await host.ask({ kind: 'lease', epoch: 7, length: 100 });

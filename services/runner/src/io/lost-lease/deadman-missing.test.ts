@@ -1,11 +1,12 @@
 // Tests that a koi-deadman that cannot run is started again and again, and that the log has an error each time.
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { Deadman } from './deadman.ts';
-import { until } from './deadman-stage.fixture.ts';
 
 test('a deadman that ends at once is started again and again', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'koi-deadman-'));
@@ -27,10 +28,13 @@ test('a deadman that ends at once is started again and again', async (t) => {
   t.teardown(() => deadman.end());
   await deadman.open();
   const started = (count: number) =>
-    until(`${count} starts`, () => {
-      const lines = existsSync(starts) ? readFileSync(starts, 'utf8').split('\n').length - 1 : 0;
-      return lines >= count || undefined;
-    });
+    until(
+      () => {
+        const lines = existsSync(starts) ? readFileSync(starts, 'utf8').split('\n').length - 1 : 0;
+        return lines >= count;
+      },
+      { what: `${count} starts` },
+    );
   await started(3);
   t.deepEqual([...new Set(errors)], ['koi-deadman is not running: it ended with 3']);
   t.false(deadman.armed);

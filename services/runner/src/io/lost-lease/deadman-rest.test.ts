@@ -6,10 +6,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import { createClock } from '@koi/lib/loop/clock';
 import test from 'ava';
 import { Deadman, REST_BEATS } from './deadman.ts';
-import { until } from './deadman-stage.fixture.ts';
 
 const HEARTBEAT = 20;
 
@@ -34,13 +34,13 @@ test('while nothing is promoted koi-deadman is asked only in some heartbeats', a
   });
   t.teardown(() => deadman.end());
   await deadman.open();
-  await until('it to answer', () => deadman.armed || undefined);
+  await until(() => deadman.armed);
   // The letters of its start may still be on their way.
   await sleep(2.5 * REST_BEATS * HEARTBEAT);
   const asked = () => readFileSync(letters, 'utf8').length;
   const before = asked();
   const since = performance.now();
-  await until('it to be asked again', () => asked() >= before + 5 || undefined);
+  await until(() => asked() >= before + 5);
   const beats = (performance.now() - since) / HEARTBEAT;
   t.true(beats >= 4 * REST_BEATS - 1, `5 times within ${beats.toFixed(0)} heartbeats`);
 });

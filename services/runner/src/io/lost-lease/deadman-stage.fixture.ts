@@ -1,5 +1,6 @@
 // Test environment for koi-deadman: a state directory, services whose scripts record their actions with times,
 // and runner processes (deadman-host.fixture.ts) that a test kills, stops and continues.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
@@ -13,11 +14,14 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bundled, startBundled, until } from '../process/bundled-program.fixture.ts';
+import { keepLogs, keepOutput } from '@koi/lib/base/kept-logs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
+import { bundled, startBundled } from '../process/bundled-program.fixture.ts';
 import {
   findLiving,
   killLiving,
@@ -67,8 +71,6 @@ export interface RunUnderWay {
   readonly pid: number;
 }
 
-export { until };
-
 export class DeadmanStage {
   readonly directory: string;
   readonly state: string;
@@ -98,10 +100,13 @@ export class DeadmanStage {
     this.hosts.push(host);
     if (opened) {
       await host.ask({ kind: 'open' });
-      await until('the deadman to answer', async () => {
-        const { value } = await host.ask({ kind: 'armed' });
-        return value || undefined;
-      });
+      await until(
+        async () => {
+          const { value } = await host.ask({ kind: 'armed' });
+          return value;
+        },
+        { what: 'the deadman answers' },
+      );
     }
     return host;
   }
@@ -173,7 +178,7 @@ export class DeadmanStage {
 
   /** The outcome for each service in that result. */
   async outcomes(): Promise<Readonly<Record<string, string>>> {
-    const { services } = await until('a result', () => this.result);
+    const { services } = await until(() => this.result);
     return Object.fromEntries(services.map(({ name, outcome }) => [name, outcome]));
   }
 
@@ -188,7 +193,7 @@ export class DeadmanStage {
     } else {
       spawn('bash', [name], { detached: true, stdio: 'ignore' }).unref();
     }
-    const found = await until('a daemon', () => parseIdentity(readText(`${name}.pid`)));
+    const found = await until(() => parseIdentity(readText(`${name}.pid`)));
     if (tree.kind === 'groups') appendFileSync(tree.file, `${found.pid} ${found.start}\n`);
     return found;
   }
@@ -215,7 +220,7 @@ export class DeadmanStage {
       env: { PATH: '/usr/bin:/bin', KOI_SERVICE: service, RUN: directory },
     });
     const { pid = 0 } = child;
-    await until('its number', () => existsSync(join(directory, 'pid')) || undefined);
+    await until(() => existsSync(join(directory, 'pid')));
     return { directory, pid };
   }
 
@@ -228,11 +233,14 @@ export class DeadmanStage {
 
   /** Waits for the deadman that replaces another one. */
   async successor(old: ProcessIdentity): Promise<ProcessIdentity> {
-    return await until('another deadman', () => {
-      // It may just be writing its identity.
-      const found = parseIdentity(readText(join(this.state, 'deadman', 'pid')));
-      return found?.pid === old.pid ? undefined : found;
-    });
+    return await until(
+      () => {
+        // It may just be writing its identity.
+        const found = parseIdentity(readText(join(this.state, 'deadman', 'pid')));
+        return found?.pid === old.pid ? undefined : found;
+      },
+      { what: 'another deadman runs' },
+    );
   }
 
   /** Creates a cgroup. Undefined if this host does not permit it. */
@@ -260,6 +268,7 @@ export class DeadmanStage {
 
   async close(): Promise<void> {
     for (const host of this.hosts) host.signal('SIGKILL');
+    keepLogs(this.directory, ['notes', '*/deadman/result']);
     killLiving(this.deadman, 'process');
     endJobs(join(this.state, 'deadman'));
     for (const cgroup of this.#cgroups) {
@@ -282,9 +291,12 @@ export class DeadmanHost {
     // A file that was left open in koi-runner, with a descriptor so high that Node does not notice it.
     const stray = openSync('/dev/null', 'r');
     const gap = Array.from({ length: 30 }, () => 'ignore' as const);
-    const child = startBundled(HOST, options, ['pipe', 'pipe', 'inherit', ...gap, stray]);
+    const child = startBundled(HOST, options, ['pipe', 'pipe', 'pipe', ...gap, stray]);
+    keepOutput('runner', child);
     closeSync(stray);
     this.#child = child;
+    // koi-deadman inherits this pipe, and must not keep the test alive.
+    if (child.stderr instanceof Socket) child.stderr.unref();
     child.stdin?.on('error', () => {});
     if (child.stdout === null) throw new Error('a host has an output');
     createInterface({ input: child.stdout }).on('line', (line) => {
@@ -318,5 +330,5 @@ export class DeadmanHost {
 
 /** Waits for the end of a process. */
 export async function untilDead(identity: ProcessIdentity): Promise<void> {
-  await until(`the end of ${identity.pid}`, () => (findLiving(identity) ? undefined : true));
+  await until(() => !findLiving(identity), { what: `${identity.pid} has ended` });
 }

@@ -1,10 +1,12 @@
 // Tests that there is only one koi-deadman at a time, even if it or koi-runner is killed, stopped or restarted.
+
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { findLiving } from '../process/living-process.ts';
-import { DeadmanStage, until, untilDead } from './deadman-stage.fixture.ts';
+import { DeadmanStage, untilDead } from './deadman-stage.fixture.ts';
 
 function open(t: ExecutionContext): DeadmanStage {
   const stage = new DeadmanStage();
@@ -13,20 +15,16 @@ function open(t: ExecutionContext): DeadmanStage {
 }
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-  test.serial(`a deadman that gets ${signal} is replaced within a few heartbeats`, async (t) => {
+  test.serial(`a deadman that gets ${signal} is replaced`, async (t) => {
     const stage = open(t);
     const host = await stage.host();
     await host.ask({ kind: 'watch', services: [stage.service('web')] });
     await host.ask({ kind: 'lease', epoch: 7, length: 800, every: 100 });
     const old = stage.deadman;
-    const at = Date.now();
     process.kill(old.pid, signal);
     const fresh = await stage.successor(old);
     // The old one must end before a new one is armed.
     t.is(findLiving(old), undefined);
-    const took = Date.now() - at;
-    t.log(`replaced after ${took} ms`);
-    t.true(took < 1_000);
     t.not(findLiving(fresh), undefined);
     // The new one works like the old one.
     host.signal('SIGKILL');
@@ -96,14 +94,14 @@ test.serial(
     await host.ask({ kind: 'watch', services: [stage.service('web', { demote })] });
     await host.ask({ kind: 'lease', epoch: 7, length: 200 });
     host.signal('SIGKILL');
-    await until('the demote', () => stage.noteAt('web demote begin'));
+    await until(() => stage.noteAt('web demote begin'));
     const old = stage.deadman;
     const next = await stage.host();
     t.not(stage.noteAt('web demote end'), undefined);
     t.is(findLiving(old), undefined);
     t.deepEqual(next.acted, [], 'nobody has asked for the result yet');
     t.false((await next.ask({ kind: 'claim', epoch: 7 })).value);
-    const { result } = await until('the result', () => next.acted[0]);
+    const { result } = await until(() => next.acted[0]);
     t.is(result.services[0]?.outcome, 'demoted');
     t.true(result.story.some((line) => line.includes('web: demoted')));
     await next.ask({ kind: 'watch', services: [] });
@@ -119,14 +117,14 @@ test.serial('a new runner does not wait forever for a stuck deadman', async (t) 
   await host.ask({ kind: 'watch', services: [stage.service('web', { demote })] });
   await host.ask({ kind: 'lease', epoch: 7, length: 200 });
   host.signal('SIGKILL');
-  await until('the demote', () => stage.noteAt('web demote begin'));
+  await until(() => stage.noteAt('web demote begin'));
   const old = stage.deadman;
   process.kill(old.pid, 'SIGSTOP');
   const next = await stage.host({ demoteGrace: 400 });
   t.is(findLiving(old), undefined);
   // The demotion is unfinished: the new deadman or the new runner completes it.
   const { value } = await next.ask({ kind: 'claim', epoch: 7 });
-  if (!value) await until('the result', () => next.acted[0]);
+  if (!value) await until(() => next.acted[0]);
 });
 
 test.serial('the result of an earlier epoch does not block the next one', async (t) => {

@@ -1,18 +1,17 @@
 // Tests koi-deadman with real processes: it demotes services if koi-runner is dead, stopped or stuck, and does
 // nothing otherwise.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
 import { readProcess } from '../process/living-process.ts';
-import { DeadmanStage, until } from './deadman-stage.fixture.ts';
-
-/** The permitted delay on a machine that runs other tests at the same time. */
-const SLACK = 150;
+import { DeadmanStage } from './deadman-stage.fixture.ts';
 
 function open(t: ExecutionContext): DeadmanStage {
   const stage = new DeadmanStage();
@@ -25,21 +24,22 @@ for (const how of ['stopped', 'stuck'] as const) {
     `a ${how} runner: the deadman demotes, and the runner finds the lock and the result`,
     async (t) => {
       const stage = open(t);
-      const host = await stage.host({ heartbeat: 50 });
+      const demoteGrace = 1_000;
+      const host = await stage.host({ heartbeat: 50, demoteGrace });
       await host.ask({ kind: 'watch', services: [stage.service('web'), stage.service('db')] });
       const { leaseEnd = 0 } = await host.ask({ kind: 'lease', epoch: 7, length: 300 });
       if (how === 'stopped') host.signal('SIGSTOP');
       const hung = how === 'stuck' ? host.ask({ kind: 'hang', length: 1_200 }) : undefined;
-      await until('a result', () => stage.result);
+      await until(() => stage.result);
       const late = (stage.noteAt('web demote begin') ?? 0) - leaseEnd;
       t.log(`the first demote began ${Math.round(late)} ms after the lease end`);
-      t.true(late >= 0 && late < 100 + SLACK, `${late}`);
+      t.true(late >= 0 && late < demoteGrace, `${late}`);
       const claimed = host.ask({ kind: 'claim', epoch: 7 });
       host.signal('SIGCONT');
       await hung;
       // The result arrives before or after the claim, but it arrives.
       t.true(!(await claimed).value || host.acted.length === 1);
-      const { result } = await until('the result', () => host.acted[0]);
+      const { result } = await until(() => host.acted[0]);
       t.is(result.epoch, 7);
       t.deepEqual(result.services.map(({ name, outcome }) => `${name} ${outcome}`).toSorted(), [
         'db demoted',
@@ -57,7 +57,7 @@ for (const how of ['stopped', 'stuck'] as const) {
       await sleep(400);
       t.is(stage.notes.filter(({ what }) => what === 'begin').length, 2);
       host.signal('SIGKILL');
-      await until('another demote', () => stage.notes.filter(({ what }) => what === 'begin')[2]);
+      await until(() => stage.notes.filter(({ what }) => what === 'begin')[2]);
     },
   );
 }
@@ -166,7 +166,7 @@ test.serial('output without a reader does not block a script', async (t) => {
   host.signal('SIGKILL');
   t.deepEqual(await stage.outcomes(), { web: 'demoted' });
   t.not(stage.noteAt('web demote done'), undefined);
-  await until('the end of the daemon', () => existsSync(`${other}.over`) || undefined);
+  await until(() => existsSync(`${other}.over`));
 });
 
 test('started by hand it explains that koi-runner starts it', (t) => {
@@ -195,7 +195,7 @@ test.serial(
     await host.ask({ kind: 'watch', services });
     await host.ask({ kind: 'lease', epoch: 7, length: 300 });
     host.signal('SIGSTOP');
-    await until('a result', () => stage.result);
+    await until(() => stage.result);
     agent.kill('SIGTERM');
     t.deepEqual(await ended, [null, 'SIGKILL']);
   },

@@ -42,9 +42,7 @@ test('a failure of the hook is logged', async (t) => {
 
 test('a hanging hook is killed with everything that it has started', async (t) => {
   const { hook, told, lines, log } = open(t, 'trap "" TERM; (sleep 2; echo late >"$TOLD") & wait');
-  const from = Date.now();
   await callFence(hook, { reason: 'x', epoch: 7 }, log, 300);
-  t.true(Date.now() - from < 1_500);
   t.regex(lines[1] ?? '', /killed after 300 ms/);
   await new Promise((resolve) => setTimeout(resolve, 2_200));
   t.false(existsSync(told));

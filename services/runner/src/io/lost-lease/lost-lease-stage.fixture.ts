@@ -1,16 +1,19 @@
 // Lets a master lose its lease, with real scripts: either it is cut off, or its koi-runner is killed. The
 // scripts record what they do and when, relative to the end of the lease.
+
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import { readBootId, uptime } from '@koi/lib/loop/uptime';
 import type { ExecutionContext } from 'ava';
 import type { ServiceRecord } from '../../core/facts/record.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
-import { bundled, startBundled, until } from '../process/bundled-program.fixture.ts';
+import { bundled, startBundled } from '../process/bundled-program.fixture.ts';
 import { readLease } from '../process/lease-file.ts';
 import {
   findLiving,
@@ -25,9 +28,6 @@ import { endJobs, parseResult } from './deadman-result.ts';
 import type { LostLeaseHostOptions } from './lost-lease-host.fixture.ts';
 
 const HOST = bundled(new URL('./lost-lease-host.fixture.ts', import.meta.url));
-
-/** The limit of every wait in a test. */
-const PATIENCE: Duration = 60_000;
 
 /** The length of a lease in these tests, and how long the last renewal may take to be stored. */
 const MASTER_LEASE: Duration = 1_000;
@@ -77,16 +77,12 @@ export async function loseLease(t: ExecutionContext, loss: Loss, by: Undertaker)
   const host = startHost(directory, loss, by);
   t.teardown(() => cleanUp(host, directory, loss));
   const read = (name: string): string => readText(join(directory, name));
-  await until(
-    () => `a master: ${read('log')}`,
-    () => {
-      if (loss.until !== undefined) return read('notes').includes(` ${loss.until}\n`) || undefined;
-      const { length } = Object.keys(loss.services);
-      const promoted = servicesIn(stateDirectory).filter(({ state }) => state === 'promoted');
-      return promoted.length === length || undefined;
-    },
-    PATIENCE,
-  );
+  const isReady = () => {
+    if (loss.until !== undefined) return read('notes').includes(` ${loss.until}\n`);
+    const promoted = servicesIn(stateDirectory).filter(({ state }) => state === 'promoted');
+    return promoted.length === Object.keys(loss.services).length;
+  };
+  await until(isReady, { what: 'the host is master', explain: () => read('log') });
   writeFileSync(join(directory, 'cut-off'), '');
   await sleep(LAST_RENEWAL);
   if (by === 'koi-deadman') host.kill('SIGKILL');
@@ -186,6 +182,7 @@ function startHost(directory: string, loss: Loss, by: Undertaker): ChildProcess 
 
 async function cleanUp(host: ChildProcess, directory: string, loss: Loss): Promise<void> {
   host.kill('SIGKILL');
+  keepLogs(directory, ['log', 'notes']);
   const stateDirectory = join(directory, 'state');
   const deadman = deadmanOf(stateDirectory);
   if (deadman !== undefined) {
@@ -207,11 +204,7 @@ async function cleanUp(host: ChildProcess, directory: string, loss: Loss): Promi
   });
   const names = Object.keys(loss.services).map((entry) => entry.replace(/^\d\d-/, ''));
   for (const name of names) scripts.kill(name, 'the test is over');
-  await until(
-    'the end of all services',
-    () => names.every((name) => killed.has(name)) || undefined,
-    PATIENCE,
-  );
+  await until(() => names.every((name) => killed.has(name)));
   await scripts.close();
   rmSync(directory, { recursive: true, force: true });
 }

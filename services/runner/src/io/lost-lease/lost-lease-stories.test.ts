@@ -209,9 +209,10 @@ for (const [what, story] of Object.entries(stories)) {
       const { demoteGrace = 1_000, happens, never, says = /./, fates = {} } = story;
       const account = await loseLease(t, { ...story, demoteGrace }, by);
       const { notes, log, isWatched } = account;
-      const { demote, kill, fence } = lostLeaseTimes({ ...PRESETS.default, demoteGrace });
+      const { kill, fence } = lostLeaseTimes({ ...PRESETS.default, demoteGrace });
       const parts: readonly (readonly [Part, Duration, Duration])[] = [
-        ['at once', 0, demote + SLACK],
+        // Safety needs no more. The simulator and deadman-times.test.ts judge how soon the first script starts.
+        ['at once', 0, kill],
         ['before the kill', 0, kill],
         ['after the kill', kill - STEP, fence],
         ['when the time is over', fence - STEP, fence + SLACK],

@@ -3,7 +3,6 @@ import { type ChildProcess, type StdioOptions, spawn, spawnSync } from 'node:chi
 import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { findWrapperDirectory } from '../script/wrapper-files.ts';
@@ -43,18 +42,4 @@ const realTime = spawnSync('chrt', ['--rr', '1', 'true']).status === 0 ? ['chrt'
 export function startBundled(program: string, options: object, stdio: StdioOptions): ChildProcess {
   const words = [...realTime, process.execPath, program, JSON.stringify(options)];
   return spawn(words[0] ?? '', words.slice(1), { stdio });
-}
-
-/** Repeats a check until it returns a value, for `longest` milliseconds. */
-export async function until<T>(
-  what: string | (() => string),
-  look: () => T | undefined | Promise<T | undefined>,
-  longest = 15_000,
-): Promise<T> {
-  for (let waited = 0; waited < longest; waited += 5) {
-    const found = await look();
-    if (found !== undefined) return found;
-    await sleep(5);
-  }
-  throw new Error(`timed out while waiting for ${typeof what === 'string' ? what : what()}`);
 }

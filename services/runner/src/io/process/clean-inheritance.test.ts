@@ -1,4 +1,5 @@
 // Tests that scripts inherit nothing unusual from koi-runner, such as open files or a priority.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -6,8 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
-import { DeadmanStage, until } from '../lost-lease/deadman-stage.fixture.ts';
+import { DeadmanStage } from '../lost-lease/deadman-stage.fixture.ts';
 
 const RUNNER = fileURLToPath(new URL('../script/script-process.fixture.ts', import.meta.url));
 
@@ -63,7 +65,7 @@ test('scripts that koi-deadman runs inherit no open files', async (t) => {
   await host.ask({ kind: 'lease', epoch: 7, length: 200 });
   host.signal('SIGKILL');
   t.deepEqual(await stage.outcomes(), { web: 'demoted' });
-  await until('its end', () => stage.noteAt('web demote end'));
+  await until(() => stage.noteAt('web demote end'));
   const { stdout } = spawnSync('head', ['-n', '1', said], { encoding: 'utf8' });
   t.is(stdout, 'files 0 1 2 3\n');
 });

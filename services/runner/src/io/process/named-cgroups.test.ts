@@ -34,7 +34,7 @@ withCgroups('all processes in a named cgroup are killed', async (t) => {
   const directory = join(mount, name);
   mkdirSync(directory);
   t.teardown(() => rmdirSync(directory));
-  const child = spawn('sleep', ['60'], { detached: true, stdio: 'ignore' });
+  const child = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
   const ended = once(child, 'exit');
   writeFileSync(join(directory, 'cgroup.procs'), String(child.pid));
   const isGone = killNamed(listOf(t, `/${name}`, '/koi-never-made'));

@@ -46,7 +46,7 @@ for (const [what, name, why] of [
 ] as const) {
   test(`a name with ${what} is ignored, with a harmless warning`, async (t) => {
     const { contents, warnings } = await read(t, [name, 'good']);
-    if (contents.kind !== 'folder') return;
+    if (contents.kind !== 'folder') throw new Error(`the directory is ${contents.kind}`);
     t.deepEqual(
       contents.services.map((service) => service.name),
       ['good'],

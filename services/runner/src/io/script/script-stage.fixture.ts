@@ -1,11 +1,12 @@
 // Runs scripts of the test fixtures and collects all reports about them. At the end of a test it kills
 // everything that is left, and checks that.
+
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { type Look, until, WAIT_MAX } from '@koi/lib/base/until.fixture';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { createFolderReader } from '@koi/lib/services/services-folder';
@@ -20,8 +21,9 @@ export const FIXTURES = fileURLToPath(
   new URL('../../../../../test/fixtures/services', import.meta.url),
 );
 
-/** The limit of every wait in a test. */
-const PATIENCE = 20_000;
+const TIMEOUT = 60_000;
+/** The timeout of a script must not fulfil a wait for its end. */
+const BEFORE_TIMEOUT = TIMEOUT - 15_000;
 
 interface Line {
   readonly text: string;
@@ -97,12 +99,12 @@ export class Stage {
   run(service: string, action: Action, change: Partial<ScriptOrder> = {}): number {
     this.#run += 1;
     this.uses(service);
-    if (action === 'promote' && !this.#leased) this.lease(change.environment?.epoch ?? 0, PATIENCE);
+    if (action === 'promote' && !this.#leased) this.lease(change.environment?.epoch ?? 0, WAIT_MAX);
     this.scripts.run({
       run: this.#run,
       service,
       action,
-      timeout: 60_000,
+      timeout: TIMEOUT,
       environment: { promoted: false, state: 'standby', epoch: 0, master: undefined },
       ...change,
     });
@@ -129,15 +131,12 @@ export class Stage {
     if (this.#entries.some(({ name }) => name === service)) this.#place();
   }
 
-  async until<T>(what: string, look: () => T | undefined): Promise<T> {
-    for (let waited = 0; waited < PATIENCE; waited += 10) {
-      const found = look();
-      if (found !== undefined) return found;
-      await sleep(10);
-    }
-    throw new Error(
-      `timed out while waiting for ${what}: ${JSON.stringify([this.news, this.lines])}`,
-    );
+  until<T>(what: string, look: Look<T>): Promise<T> {
+    return until(look, {
+      what,
+      limit: BEFORE_TIMEOUT,
+      explain: () => JSON.stringify([this.news, this.lines]),
+    });
   }
 
   ended(run: number): Promise<ScriptEnd> {
