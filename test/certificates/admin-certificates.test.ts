@@ -15,7 +15,7 @@ const TIMEOUT = '20s';
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start({ web: false });
+  cluster = await TestCluster.start({ web: false, times: { preset: 'patient' } });
   await cluster.untilSettled();
 });
 test.after.always('remove', () => cluster.close());

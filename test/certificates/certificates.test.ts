@@ -19,7 +19,7 @@ let cluster: TestCluster;
 let authority: CertifiedKey;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start();
+  cluster = await TestCluster.start({ times: { preset: 'patient' } });
   authority = pki().authority;
 });
 test.after.always('remove', () => cluster.close());

@@ -20,7 +20,7 @@ test.before('start', async () => {
   cluster = await TestCluster.start({
     hosts: ['a', 'b'],
     web: false,
-    times: { status: 500 },
+    times: { preset: 'patient', status: 500 },
     addServices: (host, directory, { memory }) => {
       memories.set(host, memory);
       const text = serviceText(

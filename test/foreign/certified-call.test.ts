@@ -14,7 +14,7 @@ const BUF = fileURLToPath(new URL('../../node_modules/.bin/buf', import.meta.url
 const CALL_MAX = 30_000;
 
 test('buf curl verifies the elector, and is served as an administrator', async (t) => {
-  const cluster = await TestCluster.start({ web: false });
+  const cluster = await TestCluster.start({ web: false, times: { preset: 'patient' } });
   t.teardown(() => cluster.close());
   await cluster.untilSettled();
   const files = cluster.pki?.tlsOf(TESTER);

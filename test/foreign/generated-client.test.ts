@@ -31,7 +31,7 @@ program('a Python client made by the documented commands does what the page says
     env: { ...process.env, OUT: out },
   });
 
-  const cluster = await TestCluster.start({ web: false });
+  const cluster = await TestCluster.start({ web: false, times: { preset: 'patient' } });
   t.teardown(() => cluster.close());
   const tls = cluster.pki?.tlsOf(TESTER);
   t.truthy(tls);

@@ -21,7 +21,7 @@ const CALL_MAX = 30_000;
 let cluster: TestCluster;
 
 test.before('start', async () => {
-  cluster = await TestCluster.start({ web: false });
+  cluster = await TestCluster.start({ web: false, times: { preset: 'patient' } });
 });
 test.after.always('remove', () => cluster.close());
 

@@ -1,7 +1,7 @@
 // Tests the metrics, alert rules and dashboard with Debian's Prometheus and promtool, on a real cluster.
 
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ koi_notifications_failed_total{cluster="accident",host="a"} FAILED
 
 let cluster: TestCluster | undefined;
 anyTest.before('start', async () => {
-  if (existsSync(PROGRAM)) cluster = await TestCluster.start({ http: true, web: false });
+  cluster = await TestCluster.start({ http: true, web: false, times: { preset: 'patient' } });
 });
 anyTest.after.always('remove', () => cluster?.close());
 

@@ -52,7 +52,6 @@ test('a host without a vote has metrics as soon as its port is free', async (t) 
     web: false,
     tls: false,
     times,
-    patience: 60_000,
   });
   t.teardown(() => cluster.close());
   await cluster.untilSettled();
