@@ -45,6 +45,8 @@ export class Instance {
   readonly standIn: StandIn;
   readonly crashes = new Crashes();
   readonly confirmers: ConfirmersProof;
+  /** The last archive_command that koi has started. It may outlive its job. */
+  archiveCommand: Promise<unknown> = Promise.resolve();
   orders: Orders;
   places: Places;
 

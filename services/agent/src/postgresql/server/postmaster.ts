@@ -40,5 +40,9 @@ export function signalServer(data: string, signal: NodeJS.Signals): boolean {
 export function onlyArchives({ id }: Postmaster): boolean {
   // PostgreSQL 18 ends the last two after the archiver.
   const passive = /: (logger|archiver|checkpointer|io worker)/;
-  return childrenOf(id).every((child) => passive.test(processText(child, 'cmdline')));
+  // A process that only refuses a client keeps the server's own title, and has none when it ends.
+  const untitled = [processText(id, 'cmdline'), ''];
+  return childrenOf(id)
+    .map((child) => processText(child, 'cmdline'))
+    .every((title) => passive.test(title) || untitled.includes(title));
 }

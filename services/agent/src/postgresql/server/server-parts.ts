@@ -24,7 +24,7 @@ function allParts(server: number): readonly Part[] {
 /** A user may have the name of such a process. The name is there even with update_process_title = off. */
 export function partOf(
   server: number,
-  name: 'startup' | 'walreceiver' | 'checkpointer' | 'slotsync worker',
+  name: 'startup' | 'walreceiver' | 'checkpointer' | 'archiver' | 'slotsync worker',
 ): Part | undefined {
   const form = new RegExp(`: ${name}( |$)`);
   return allParts(server).find(({ title }) => form.test(title) && !CONNECTION.test(title));

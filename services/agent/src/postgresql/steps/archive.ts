@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
-import { becomesTrue, now, pause, unlessAborted } from '../../io/waiting.ts';
+import { becomesTrue, NoAnswer, now, pause, unlessAborted, within } from '../../io/waiting.ts';
 import { type Configuration, fileValue, runningValue } from '../core/configuration-facts.ts';
 import { settingLines } from '../core/server-settings.ts';
 import { commandFor, historyName, SEGMENT_NAME, segmentsBefore } from '../core/wal-names.ts';
@@ -19,7 +19,7 @@ import { valueAfterReload, walMax } from './configure.ts';
 const commandMax: Duration = 60_000;
 const retryAfter: Duration = 5_000;
 
-/** A shutdown of the host waits no longer for the archive. */
+/** A shutdown of the host begins no file after this time. */
 const stopWaitMax: Duration = 10_000;
 
 /** A promotion waits no longer for an archive that hangs. */
@@ -49,9 +49,11 @@ async function archiveFile(
   name: string,
   { signal }: Pick<Task, 'signal'>,
 ): Promise<boolean> {
+  await unlessAborted(instance.archiveCommand, signal);
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
   const running = runProgram('sh', words, { directory: instance.data, limit: commandMax });
+  instance.archiveCommand = running;
   return (await unlessAborted(running, signal)).succeeded;
 }
 
@@ -84,7 +86,8 @@ export async function archiveAtStop(
   timeLeft: Duration,
   task: Task,
 ): Promise<void> {
-  const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft, stopWaitMax))));
+  const deadline = now() + timeLeft;
+  const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft / 2, stopWaitMax))));
   const signal = AbortSignal.any([task.signal, limit]);
   const left = await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch(
     (error) => {
@@ -92,6 +95,14 @@ export async function archiveAtStop(
       return unarchivedFiles(instance)[0];
     },
   );
+  // The host may be switched off next.
+  await within(
+    Math.max(0, deadline - now()),
+    unlessAborted(instance.archiveCommand, task.signal),
+  ).catch((error) => {
+    if (!(error instanceof NoAnswer)) throw error;
+    task.say('archive_command has not ended: its file in the archive may stay incomplete');
+  });
   if (left !== undefined)
     task.say(
       `the archive lacks ${left} until this host runs again. If it never does, take a new base backup`,

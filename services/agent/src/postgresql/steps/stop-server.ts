@@ -5,11 +5,12 @@ import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Task } from '../../io/database.ts';
 import { isDoomed, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
-import { becomesTrue } from '../../io/waiting.ts';
+import { becomesTrue, now } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
 import type { Flags } from '../server/run-files.ts';
+import { partOf } from '../server/server-parts.ts';
 import type { Look } from '../server/server-questions.ts';
 
 /** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
@@ -75,40 +76,51 @@ interface Stop {
   readonly leavesRemains?: boolean;
 }
 
-export async function stopServer(
+/** Resolves with whether the server is down in time. */
+async function shutDown(
   instance: Instance,
+  postmaster: Postmaster,
   { patience, look, leavesRemains = false }: Stop,
   task: Task,
-): Promise<void> {
+): Promise<boolean> {
+  const { data } = instance;
+  const start = now();
+  // It removes postmaster.pid before it ends.
+  const isDown = async () =>
+    !worksIn(postmaster.id, data) ||
+    (leavesRemains && (await hasOnlyRemains(instance, postmaster)));
+  const isDownAfter = (time: Duration, every = 10) =>
+    becomesTrue(isDown, { limit: start + time - now(), signal: task.signal, every });
+
+  const { foreign, replicas } = sendersToEnd(instance, postmaster.id, look, task);
+  signalQuietly(postmaster.id, 'SIGINT');
+  // The server would wait until they have its last record, and they may be far away. The next primary sends it.
+  for (const id of replicas) if (worksIn(id, data)) signalQuietly(id, 'SIGTERM');
+  instance.local.close();
+  if (await isDownAfter(Math.min(patience, foreignClientsMax), 3)) return true;
+
+  for (const { id, name } of foreign.filter(({ id }) => worksIn(id, data))) {
+    task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
+    signalQuietly(id, 'SIGTERM');
+  }
+  if (await isDownAfter(patience / 2)) return true;
+
+  // A kill would cut a file short in the archive. After SIGTERM the archiver completes its file, and begins no other.
+  const archiver = partOf(postmaster.id, 'archiver');
+  if (archiver !== undefined) signalQuietly(archiver.id, 'SIGTERM');
+  return await isDownAfter(patience);
+}
+
+export async function stopServer(instance: Instance, stop: Stop, task: Task): Promise<void> {
   const { run, places, data } = instance;
   // systemd may restart a server that it has started.
   if (!run.has('up') && places.unit !== '') await task.asRoot('begin-unit-stop', places.unit);
   run.remove('up');
   const { postmaster } = instance;
   if (postmaster !== undefined) {
-    const { foreign, replicas } = sendersToEnd(instance, postmaster.id, look, task);
-    signalQuietly(postmaster.id, 'SIGINT');
-    // The server would wait until they have its last record, and they may be far away. The next primary sends it.
-    for (const id of replicas) if (worksIn(id, data)) signalQuietly(id, 'SIGTERM');
-    instance.local.close();
-    // It removes postmaster.pid before it ends.
-    const isGone = () => !worksIn(postmaster.id, data);
-    const isDown = async () =>
-      isGone() || (leavesRemains && (await hasOnlyRemains(instance, postmaster)));
-    const first = Math.min(patience, foreignClientsMax);
-    if (!(await becomesTrue(isDown, { limit: first, signal: task.signal, every: 3 }))) {
-      for (const { id, name } of foreign.filter(({ id }) => worksIn(id, data))) {
-        task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
-        signalQuietly(id, 'SIGTERM');
-      }
-      const hasStopped = await becomesTrue(isDown, {
-        limit: patience - first,
-        signal: task.signal,
-        every: 10,
-      });
-      if (!hasStopped) task.say(`the server has not stopped within ${patience} ms: koi kills it`);
-    }
-    if (!isGone() && (await isDown())) return;
+    const isDown = await shutDown(instance, postmaster, stop, task);
+    if (isDown && worksIn(postmaster.id, data)) return;
+    if (!isDown) task.say(`the server has not stopped within ${stop.patience} ms: koi kills it`);
   }
   await killServer(instance, task);
   // The script takes the file for a running server, and would start the agent for each status.

@@ -1,0 +1,71 @@
+// Tests that planned work cuts no file short in the archive. Most commands never replace such a file.
+import { appendFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
+import type { ExecutionContext } from 'ava';
+import { test } from './namespaced-test.ts';
+import { asPostgres } from './postgres-files.ts';
+import { PostgresTrial } from './postgres-trial.ts';
+
+const FIRST_BYTES = 100;
+const PLANNED = { KOI_REASON: 'planned' };
+
+/** The primary a, with a backlog. Its command pauses in each file: for a second, and while the file `held` exists. */
+async function primaryWithBacklog(t: ExecutionContext, segments: number) {
+  const trial = await PostgresTrial.openFor(t);
+  const [archive, held] = [trial.fileOf('a', 'archive'), trial.fileOf('a', 'held')];
+  const pause = `for _ in $(seq 200); do sleep 1; test -e ${held} || break; done`;
+  const copy = `head -c ${FIRST_BYTES} %p; ${pause}; tail -c +${FIRST_BYTES + 1} %p`;
+  const store = `if test -e ${archive}/%f; then cmp %p ${archive}/%f; else (${copy}) >${archive}/%f; fi`;
+  asPostgres('mkdir', archive);
+  trial.files.write(held, '');
+  appendFileSync(
+    trial.fileOf('a', 'configuration/postgresql.conf'),
+    `archive_mode = on\narchive_command = '${store}'\n`,
+  );
+  trial.files.copyTemplate('a');
+  trial.run('a', 'start');
+  trial.mustPromote('a');
+  for (let count = 0; count < segments; count += 1)
+    trial.sql('a', "select pg_create_restore_point('work'), pg_switch_wal()");
+  await until(() => readdirSync(archive).length > 0);
+  const isCut = (name: string) =>
+    !name.includes('.') && statSync(join(archive, name)).size <= FIRST_BYTES;
+  return { trial, release: () => rmSync(held), cutFiles: () => readdirSync(archive).filter(isCut) };
+}
+
+test('a client that connects to a demoted primary does not end its archiver', async (t) => {
+  const { trial, release, cutFiles } = await primaryWithBacklog(t, 1);
+  t.is(trial.run('a', 'demote', PLANNED).code, 0);
+  // The server starts a process to refuse this client, which stays because the client says nothing.
+  const connect = `exec 3<>/dev/tcp/${trial.network.addressOf('a')}/5432 && echo && exec sleep 200`;
+  const client = trial.network.start('b', 'bash', '-c', connect);
+  await until(() => client.stdout?.read() !== null);
+  t.is(trial.run('a', 'demote', { ...PLANNED, KOI_TIME: '5000' }).code, 0);
+  t.true(existsSync(trial.fileOf('a', 'data/postmaster.pid')), 'the archiver still works');
+  client.kill();
+  release();
+  t.is(trial.run('a', 'start').code, 0);
+  t.deepEqual(cutFiles(), []);
+});
+
+test('a backlog that outlasts a start and a stop leaves only whole files', async (t) => {
+  const { trial, release, cutFiles } = await primaryWithBacklog(t, 25);
+  trial.run('a', 'demote', PLANNED);
+  release();
+  t.notRegex(trial.run('a', 'start', { KOI_TIME: '12000' }).said, /koi kills it/);
+  const stop = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
+  t.deepEqual(cutFiles(), [], 'the host may be switched off now');
+  t.regex(stop.said, /the archive lacks \w{24} until this host runs again/);
+});
+
+test('a stop waits for the file that koi archives for an old primary', async (t) => {
+  const { trial, release, cutFiles } = await primaryWithBacklog(t, 25);
+  trial.run('a', 'demote', PLANNED);
+  release();
+  trial.run('a', 'start', { KOI_TIME: '12000' });
+  trial.master = '';
+  await trial.untilSaid('a', /has archived \w+ of the old primary/);
+  trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
+  t.deepEqual(cutFiles(), []);
+});
