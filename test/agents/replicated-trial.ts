@@ -1,58 +1,77 @@
-// Runs the scripts of an agent for a replicated database on three hosts, one after the other, as koi would. So a test
-// can cause an accident at any moment. All hosts see the value that the master stores in the cluster.
+// Runs the scripts of an agent for a replicated database on its hosts, one after the other, as koi would. So a test
+// can cause an accident at any moment. All hosts see the value that the master stores in the cluster. Each database has
+// a subclass, which knows how to ask its servers.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
+import { type Look, until } from '@koi/lib/base/until.fixture';
+import { UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
 import { reportIn } from '../../services/runner/src/io/reports/report-texts.ts';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
 import { pauseHost } from '../cluster/host-pause.ts';
-import { killHostProcesses } from '../cluster/host-processes.ts';
+import { hostProcesses, killHostProcesses } from '../cluster/host-processes.ts';
 import type { TestNetwork } from '../cluster/test-network.ts';
 import { TrialLeader } from './trial-leader.ts';
 import { type ScriptEnd, type Settings, TrialService } from './trial-service.ts';
 
 export const HOSTS = ['a', 'b', 'c'] as const;
 export type Host = (typeof HOSTS)[number];
-type Changes = Readonly<Record<string, string>>;
+/** The primary, and then the other hosts. */
+export type Roles = readonly [Host, Host, Host];
+/** Variables that differ from those that koi would give to a script. */
+export type Changes = Readonly<Record<string, string>>;
 
 /** The files of the hosts' servers. */
 export interface ServerFiles {
   readonly folder: string;
-  /** The server's log. */
-  logOf(host: string): string;
   settingsOf(host: string, changes: Settings): Settings;
   remove(): void;
 }
 
-/** A copy is written to disk file by file, which is slow on a busy machine. */
-export const waitMax: Duration = 120_000;
+/** Each look starts processes. */
+const LOOK_EVERY: Duration = 100;
 
 const ONE_LINE = { compact: true, breakLength: Number.POSITIVE_INFINITY };
 
-export class ReplicatedTrial<Files extends ServerFiles> {
+export abstract class ReplicatedTrial<Files extends ServerFiles> {
   readonly files: Files;
   readonly network: TestNetwork;
   /** The service's value in the cluster. */
   value = '';
   master: Host | '' = '';
   epoch = 0;
-  readonly leader = new TrialLeader(HOSTS);
+  leader: TrialLeader;
+  readonly #hosts: readonly Host[];
   readonly #agent: string;
   /** Whether the last master has shut down in order. */
   #isReleased = false;
   readonly #services = new Map<string, TrialService>();
   readonly #paused = new Set<Host>();
 
-  constructor(agent: string, network: TestNetwork, files: Files) {
+  constructor(agent: string, network: TestNetwork, files: Files, hosts: readonly Host[] = HOSTS) {
+    this.#hosts = hosts;
+    this.leader = new TrialLeader(hosts);
     this.#agent = agent;
     this.network = network;
     this.files = files;
-    for (const host of HOSTS) this.enter(host);
+    for (const host of this.#hosts) this.enter(host);
   }
+
+  /** The log of a host's server. */
+  abstract logFileOf(host: Host): string;
+
+  /** Whether a standby receives the primary's writes. */
+  protected abstract follows(standby: Host): boolean;
+
+  /** How far a server has written. */
+  protected abstract positionOf(host: Host): string;
+
+  /** Whether clients of a server see all writes up to a position. May throw while it does not answer. */
+  protected abstract hasReplayed(host: Host, position: string): boolean;
 
   /** Changes a host's settings from now on, and the words that precede its commands. */
   enter(host: Host, words: readonly string[] = [], changes: Settings = {}): void {
@@ -67,7 +86,7 @@ export class ReplicatedTrial<Files extends ServerFiles> {
   /** What koi tells the scripts of a host now. */
   #wordsOf(host: Host): Changes {
     const isMaster = host === this.master;
-    const members = HOSTS.map((name) => ({ name, address: this.network.addressOf(name) }));
+    const members = this.#hosts.map((name) => ({ name, address: this.network.addressOf(name) }));
     const words = wordsFor({
       promoted: isMaster,
       state: isMaster ? 'master' : 'standby',
@@ -91,34 +110,35 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     if (action !== 'dry-run') this.leader.begins(host, action);
     if (action === 'status') writeFileSync(join(service.tell, 'health'), '');
     const end = service.run(action, { ...this.#wordsOf(host), ...changes });
-    const take = (name: string) => {
-      const file = join(service.tell, name);
-      if (!existsSync(file)) return undefined;
-      const text = readFileSync(file, 'utf8');
-      if (name !== 'data') rmSync(file);
-      return text;
-    };
-    this.value = take('value') ?? this.value;
-    this.leader.ended(host, take('replication'), take('data') ?? '');
+    this.value = this.told(host, 'value') ?? this.value;
+    this.leader.ended(host, this.told(host, 'replication'), this.dataOf(host));
     if (action === 'demote' && isMaster) this.#isReleased = end.code === 0;
     return end;
+  }
+
+  /** Runs a host's status as koi does, and starts its server if that does not run. Returns the code of the status. */
+  tend(host: Host): number {
+    const { code } = this.run(host, 'status');
+    if (code === 92) this.run(host, 'start');
+    return code;
+  }
+
+  /** There is no master any more. `isReleased`: it has stepped down in order. */
+  seek(isReleased = false): void {
+    this.master = '';
+    this.leader.seek(isReleased);
+    this.#isReleased = false;
   }
 
   /** Makes a host master, if the leader allows that; returns the end of its promote script. */
   promote(host: Host, changes: Changes = {}): ScriptEnd {
     const before = this.master;
-    this.master = '';
-    this.leader.seek(this.#isReleased);
-    this.#isReleased = false;
+    this.seek(this.#isReleased);
     // A server that has just stopped following reports that a moment later.
-    for (const one of this.leader.isSealing ? [...HOSTS, host] : []) {
+    for (const one of this.leader.isSealing ? [...this.#hosts, host] : []) {
       if (!this.#paused.has(one)) this.run(one, 'status', one === host ? changes : {});
     }
-    this.epoch += 1;
-    const objection = this.leader.elect(host, this.epoch);
-    if (objection === undefined) this.master = host;
-    const end =
-      objection === undefined ? this.run(host, 'promote', changes) : { code: 94, said: objection };
+    const end = this.elect(host, changes);
     if (end.code !== 0) {
       this.master = before === host ? '' : before;
       this.leader.goBack(this.master);
@@ -132,27 +152,68 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     if (code !== 0) throw new Error(`${host} is not promoted (${code}): ${said}\n${this.tell()}`);
   }
 
-  /** Runs the status of hosts as koi does, and starts servers that do not run, until something is so. */
-  async until(what: string, isSo: () => boolean, hosts: readonly Host[] = HOSTS): Promise<void> {
-    const deadline = performance.now() + waitMax;
-    do {
-      for (const host of hosts) if (this.run(host, 'status').code === 92) this.run(host, 'start');
-      if (performance.now() > deadline) throw new Error(`never came: ${what}\n${this.tell()}`);
-      await sleep(100);
-    } while (!isSo());
+  /** Ends the search for a master with this host, unless the leader objects or its promotion fails. */
+  protected elect(host: Host, changes: Changes): ScriptEnd {
+    this.epoch += 1;
+    const objection = this.leader.elect(host, this.epoch);
+    if (objection !== undefined) return { code: 94, said: objection };
+    this.master = host;
+    const end = this.run(host, 'promote', changes);
+    if (end.code !== 0) this.master = '';
+    return end;
+  }
+
+  /** Waits until something is so, and runs no script of its own accord. */
+  async untilSeen(what: string, isSo: Look<boolean>, every = LOOK_EVERY): Promise<void> {
+    await until(isSo, { what, every, explain: () => this.tell() });
+  }
+
+  /** Tends hosts at least once, and until something is so. */
+  until(what: string, isSo: () => boolean, hosts = this.#hosts): Promise<void> {
+    const look = async () => {
+      for (const host of hosts) this.tend(host);
+      await sleep(LOOK_EVERY);
+      return isSo();
+    };
+    return this.untilSeen(what, look, 0);
   }
 
   /** Waits until exactly these hosts are in sync and keep up. After a promotion they are members before they follow. */
-  async untilInStep(...hosts: readonly Host[]): Promise<void> {
-    const wanted = [...hosts].toSorted().join(' ');
+  untilInStep(...hosts: readonly Host[]): Promise<void> {
+    return this.until(`the hosts in sync are ${hosts}`, () => this.#areInStep(hosts), hosts);
+  }
+
+  #areInStep(hosts: readonly Host[]): boolean {
     const keepUp = () => this.leader.leaving.length === 0;
-    const areInStep = () => {
-      if (this.leader.set?.members.toSorted().join(' ') !== wanted || !keepUp()) return false;
-      // The server applies the set that the cluster has now, and sees whether the last statuses have stopped a standby.
-      if (this.master !== '') this.run(this.master, 'status');
-      return keepUp();
+    if (this.leader.set?.members.toSorted().join() !== hosts.toSorted().join() || !keepUp())
+      return false;
+    // The server applies the set that the cluster has now, and sees whether the last statuses have stopped a standby.
+    if (this.master !== '') this.run(this.master, 'status');
+    return keepUp();
+  }
+
+  /** Waits until a host has replayed everything that another one has now. */
+  async untilHas(host: Host, source: Host): Promise<void> {
+    const position = this.positionOf(source);
+    const has = () => {
+      try {
+        return this.hasReplayed(host, position);
+      } catch {
+        return false;
+      }
     };
-    await this.until(`in sync: ${wanted}`, areInStep, hosts);
+    await this.until(`${host} has ${position}`, has);
+  }
+
+  /** Settled: all standbys follow in sync, none repairs its data, and each has replayed what the primary has. */
+  async untilSettled(): Promise<Roles> {
+    const { primary, standbys } = this;
+    const isSound = (host: Host) => this.follows(host) && this.health(host).progress === undefined;
+    const areSound = () => this.#areInStep(this.#hosts) && standbys.every(isSound);
+    await this.until(`all hosts follow ${primary} in sync, without a repair`, areSound);
+    for (const host of standbys) await this.untilHas(host, primary);
+    const [one = 'b', other = 'c'] = standbys;
+    return [primary, one, other];
   }
 
   /** Pauses a whole host. `runStatus` tells its agent what was true before the pause, and the leader hears nothing. */
@@ -167,10 +228,8 @@ export class ReplicatedTrial<Files extends ServerFiles> {
         paused.wake();
       },
       runStatus: () => {
-        const service = this.#service(host);
-        const end = service.run('status', words);
-        for (const name of ['value', 'replication'])
-          rmSync(join(service.tell, name), { force: true });
+        const end = this.#service(host).run('status', words);
+        for (const name of ['value', 'replication']) this.told(host, name);
         return end;
       },
     };
@@ -189,32 +248,37 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     this.#service(host).clearMemory();
   }
 
+  /** What a host's scripts have written to one of the files for koi since the last call. */
+  told(host: Host, name: string): string | undefined {
+    const file = join(this.#service(host).tell, name);
+    const text = textIn(file);
+    if (text !== undefined) rmSync(file);
+    return text;
+  }
+
   /** How much data a host has last reported. */
   dataOf(host: Host): string {
-    return readFileSync(join(this.#service(host).tell, 'data'), 'utf8');
+    return textIn(join(this.#service(host).tell, 'data')) ?? '';
   }
 
   /** The checks, lags and progress that a host's last status has reported. */
   health(host: Host): Health {
     const file = join(this.#service(host).tell, 'health');
-    const { report } = reportIn({ health: existsSync(file) ? readFileSync(file, 'utf8') : '' });
+    const { report } = reportIn({ health: textIn(file) });
     return report.health ?? { checks: [], lags: [], progress: undefined };
   }
 
-  /** Runs a host's status until a check has this result; returns its text. */
+  /** Runs a host's status until a check has been tried with this result; returns its text. */
   async untilCheck(host: Host, name: string, result: CheckResult, hosts = [host]): Promise<string> {
     const check = () => this.health(host).checks.find((one) => one.name === name);
-    await this.until(`${name} of ${host}: ${result}`, () => check()?.result === result, hosts);
+    const isSo = () => check()?.result === result && !check()?.text.includes(UNTRIED_CHECK_TEXT);
+    await this.until(`${name} of ${host} has the result ${result}`, isSo, hosts);
     return check()?.text ?? '';
   }
 
   /** Whether a process of a host has asked for a status since this was last called. */
   hasAskedForStatus(host: Host): boolean {
-    const { tell } = this.#service(host);
-    const file = join(tell, '../ask', basename(tell));
-    const hasAsked = existsSync(file);
-    rmSync(file, { force: true });
-    return hasAsked;
+    return this.told(host, join('../ask', basename(this.#service(host).tell))) !== undefined;
   }
 
   /** The directory in which a host's agent remembers something until the host boots. */
@@ -232,6 +296,11 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     return this.#service(host).agentId;
   }
 
+  /** All processes that a host's scripts have left running. */
+  processesOf(host: Host): readonly number[] {
+    return hostProcesses(basename(this.#service(host).folder), host);
+  }
+
   /** The output of a host's scripts. */
   said(host: Host): string {
     return this.#service(host).log;
@@ -243,14 +312,13 @@ export class ReplicatedTrial<Files extends ServerFiles> {
 
   /** For the message of a failure. The reports come first, since the summary of a run has only its start. */
   tell(): string {
-    const reports = HOSTS.map((host) => {
+    const reports = this.#hosts.map((host) => {
       const troubles = this.health(host).checks.filter(({ result }) => result !== 'passed');
       const texts = troubles.map(({ name, text }) => `  ${name}: ${text}`);
       return [`${host} reports ${inspect(this.leader.reportOf(host), ONE_LINE)}`, ...texts];
     });
-    const logs = HOSTS.map((host) => {
-      const file = this.files.logOf(host);
-      const log = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(-15) : [];
+    const logs = this.#hosts.map((host) => {
+      const log = textIn(this.logFileOf(host))?.split('\n').slice(-15) ?? [];
       const said = this.said(host).split('\n').slice(-15);
       return [`--- ${host}, value "${this.value}"`, ...said, ...log];
     });
@@ -258,14 +326,27 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     return [set, ...reports.flat(), ...logs.flat()].join('\n');
   }
 
-  /** Stops all processes, and removes all files. */
   close(): void {
-    for (const host of HOSTS) {
+    this.removeHosts();
+    this.network.close();
+  }
+
+  /** Stops all processes, and removes all files. */
+  protected removeHosts(): void {
+    for (const host of this.#hosts) {
       this.cutPower(host);
       this.#service(host).remove();
     }
     this.files.remove();
-    this.network.close();
+  }
+
+  protected get primary(): Host {
+    if (this.master === '') throw new Error('nobody is master');
+    return this.master;
+  }
+
+  protected get standbys(): readonly Host[] {
+    return this.#hosts.filter((host) => host !== this.master);
   }
 
   /** A setting of a host's service. */
@@ -278,4 +359,8 @@ export class ReplicatedTrial<Files extends ServerFiles> {
     if (service === undefined) throw new Error(`there is no ${host}`);
     return service;
   }
+}
+
+function textIn(file: string): string | undefined {
+  return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
 }

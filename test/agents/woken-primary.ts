@@ -5,6 +5,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
 import { RowWriter, type RowWriting } from '../cluster/row-writer.ts';
 import type { Host, ReplicatedTrial, ServerFiles } from './replicated-trial.ts';
+import type { Settled } from './shared-trial.ts';
 
 /** Longer than the 5 s after which servers and agents give up a standby, and the leader's 1.5 s. */
 const believesFor: Duration = 8_000;
@@ -16,13 +17,6 @@ interface Trial extends ReplicatedTrial<ServerFiles> {
   rows(host: Host): string;
 }
 
-interface Hosts {
-  readonly trial: Trial;
-  readonly a: Host;
-  readonly b: Host;
-  readonly c: Host;
-}
-
 /** A client of a's server. */
 interface Client extends Pick<RowWriting, 'command' | 'fatal'> {
   insert(row: string): string;
@@ -32,7 +26,7 @@ interface Client extends Pick<RowWriting, 'command' | 'fatal'> {
 
 export async function wakeWithLease(
   t: ExecutionContext,
-  { trial, a, b, c }: Hosts,
+  { trial, a, b, c }: Settled<Trial>,
   client: Client,
 ): Promise<void> {
   const confirmed: string[] = [];

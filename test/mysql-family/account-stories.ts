@@ -22,7 +22,7 @@ export function testAccounts(kind: ServerKind): void {
     const { trial, a, b, c } = await settledTrial(t, kind);
     changeAccount(trial, a, b, `alter user 'koi-${b}' identified by 'another' account lock`);
     changeAccount(trial, a, c, `revoke replication slave on *.* from 'koi-${c}'`);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     trial.write(a, 'confirmed');
     t.is(trial.rows(a), 'confirmed');
   });
@@ -44,11 +44,9 @@ export function testAccounts(kind: ServerKind): void {
       new RegExp(`^the primary cannot ask ${b} .Access denied; you need`),
     );
     trial.sql(a, `drop user koi@'${address}'`);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     await trial.untilCheck(a, 'sees-standbys', 'passed');
   });
-
-  if (kind.agent !== 'mariadb') return;
 
   test('a standby that cannot confirm leaves the hosts in sync, and says why', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
@@ -60,7 +58,7 @@ export function testAccounts(kind: ServerKind): void {
       /Access denied for user 'koi-/,
     );
     trial.sql(a, `set sql_log_bin = 0; drop user ${rival}`);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     await trial.untilCheck(b, 'confirms', 'passed');
   });
 }

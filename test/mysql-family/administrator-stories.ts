@@ -65,7 +65,7 @@ export function testActs(kind: ServerKind): void {
       ['a'],
     );
     const { answer } = await trial.beginAlone("insert into shop.deed values ('early')");
-    await trial.untilFollowed();
+    await trial.untilSettled();
     await answer;
     t.is(trial.rows('b'), trial.rows('a'));
     trial.sql('a', 'delete from shop.deed');
@@ -73,7 +73,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('A5: a lease that ends in the middle of a promotion keeps the server read-only', async (t) => {
-    const [primary, standby] = await trial.untilFollowed();
+    const [primary, standby] = await trial.untilSettled();
     t.is(trial.run(primary, 'demote', { KOI_REASON: 'planned' }).code, 0);
     const isBefore = `select @@rpl_semi_sync_${kind.source}_enabled = 0`;
     const { said } = trial.promote(standby, { KOI_LEASE: leaseWhile(t, standby, isBefore) });
@@ -84,7 +84,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('settings that somebody has changed are set back', async (t) => {
-    const [primary, standby] = await trial.untilFollowed();
+    const [primary, standby] = await trial.untilSettled();
     const start = `rpl_semi_sync_${kind.source}`;
     trial.sql(
       primary,
@@ -96,12 +96,12 @@ export function testActs(kind: ServerKind): void {
       trial.sql(primary, `select @@${start}_timeout > 1000, @@sync_binlog, @@${start}_enabled`),
       '1\t1\t1',
     );
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.sql(standby, `select @@${replica}_exec_mode`), 'STRICT');
   });
 
   test('a foreign replica may follow, but not confirm', async (t) => {
-    const [primary] = await trial.untilFollowed();
+    const [primary] = await trial.untilSettled();
     trial.sql(primary, 'create user report; grant replication slave on *.* to report');
     const follow = () => {
       const socket = `--socket=${join(trial.files.folder, primary, 'socket')}`;
@@ -145,22 +145,22 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('FLUSH and MEMORY tables on standbys cost no copy, and a disabled event stays disabled', async (t) => {
-    const [primary, standby, other] = await trial.untilFollowed();
+    const [primary, standby, other] = await trial.untilSettled();
     const before = copies();
     const event = (name: string) =>
       `create event shop.${name} on schedule every 1 day do delete from shop.deed`;
     trial.sql(primary, `${event('runs')}; ${event('rests')}; alter event shop.rests disable`);
     trial.sql(primary, 'create table shop.visit (number int) engine = MEMORY');
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.run(other, 'stop').code, 0);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.sql(other, 'select count(*) from shop.visit'), '0');
     for (const host of [standby, other]) trial.sql(host, 'flush privileges');
     trial.write(primary, 'after flush');
-    await trial.untilFollowed();
+    await trial.untilSettled();
     trial.sql(standby, 'flush privileges');
     switchOver(t, primary, standby);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(
       trial.sql(
         standby,
@@ -171,12 +171,12 @@ export function testActs(kind: ServerKind): void {
     t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'warning'), /shop\.visit/);
     trial.sql(standby, 'drop event shop.runs; delete from shop.deed');
     switchOver(t, standby, primary);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(copies(), before);
   });
 
   test('standbys that a backup or a dump holds up take over with every byte', async (t) => {
-    const [primary, stopped, locked] = await trial.untilFollowed();
+    const [primary, stopped, locked] = await trial.untilSettled();
     const before = copies();
     trial.sql(stopped, `stop ${replica} sql_thread`);
     trial.begin(t, locked, 'lock tables shop.deed read; do sleep(29)');
@@ -194,13 +194,13 @@ export function testActs(kind: ServerKind): void {
     // With both threads stopped, a plain start would delete the relay log.
     trial.sql(stopped, `stop ${replica}`);
     trial.mustPromote(locked);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     for (const host of HOSTS) t.is(trial.sql(host, 'select hex(text) from shop.deed'), bytes, host);
     t.is(copies(), before);
   });
 
   test('a delay is ended, and a source of its own does not keep the old primary from following', async (t) => {
-    const [primary, delayed] = await trial.untilFollowed();
+    const [primary, delayed] = await trial.untilSettled();
     const { source } = kind;
     const change = kind.agent === 'mariadb' ? 'change master' : 'change replication source';
     trial.sql(delayed, `stop ${replica}; ${change} to ${source}_delay = 3600; start ${replica}`);
@@ -213,15 +213,15 @@ export function testActs(kind: ServerKind): void {
     trial.sql(primary, feed[kind.agent]);
     trial.write(primary, 'not delayed');
     t.true((await trial.untilCheck(primary, 'has-no-other-source', 'warning')).includes(address));
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.regex(trial.said(delayed), /ends the delay of its replication/);
     switchOver(t, primary, delayed);
     t.regex(trial.said(primary), /no longer replicates from/);
-    await trial.untilFollowed();
+    await trial.untilSettled();
   });
 
   test('a table past the binary log fails a check, and a standby with a filter is copied', async (t) => {
-    const [primary, standby] = await trial.untilFollowed();
+    const [primary, standby] = await trial.untilSettled();
     trial.sql(primary, 'set sql_log_bin = 0; create table shop.unlogged (number int)');
     t.regex(
       await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'),
@@ -233,7 +233,7 @@ export function testActs(kind: ServerKind): void {
     await trial.until('the restored table is named', isOutdated, [primary]);
     trial.sql(primary, restore);
 
-    await trial.untilFollowed();
+    await trial.untilSettled();
     const filter = (names: string) => {
       const change = {
         mariadb: `stop slave; set global replicate_ignore_table = '${names}'; start slave`,
@@ -247,13 +247,13 @@ export function testActs(kind: ServerKind): void {
     trial.write(primary, 'filtered');
     await trial.until('it is copied', () => copies() !== before);
     t.regex(trial.said(standby), /a filter or a skip counter may have kept changes/);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.regex(trial.rows(standby), /filtered/);
     await trial.untilCheck(primary, 'standbys-have-all-tables', 'passed');
   });
 
   test('the primary continues alone although waiting commits have used all connections', async (t) => {
-    const [primary, ...standbys] = await trial.untilFollowed();
+    const [primary, ...standbys] = await trial.untilSettled();
     for (const host of standbys) trial.kill(host);
     const insert = (row: number) =>
       trial.begin(t, primary, `insert into shop.deed values (${row})`);
@@ -276,7 +276,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('a restored dump and a new password lock koi out of nothing', async (t) => {
-    const [primary, standby] = await trial.untilFollowed();
+    const [primary, standby] = await trial.untilSettled();
     const table = kind.agent === 'mariadb' ? 'mysql.global_priv' : 'mysql.user';
     trial.sql(
       primary,
@@ -287,9 +287,9 @@ export function testActs(kind: ServerKind): void {
       HOSTS.every((host) => trial.sql(host, accounts) === '2'),
     );
     writeFileSync(join(trial.files.folder, 'password'), 'another\n');
-    await trial.untilFollowed();
+    await trial.untilSettled();
     trial.kill(standby);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     trial.write(primary, 'new password');
     for (const host of HOSTS) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
     await trial.untilHas(standby, primary);
@@ -297,7 +297,7 @@ export function testActs(kind: ServerKind): void {
   });
 
   test('after a reset of the binary log, the next primary has every confirmed row', async (t) => {
-    const [primary, away, next] = await trial.untilFollowed();
+    const [primary, away, next] = await trial.untilSettled();
     trial.kill(away);
     await trial.untilInStep(primary, next);
     const position = (host: Host) => Number(trial.dataOf(host).split('.')[1]);
@@ -305,7 +305,7 @@ export function testActs(kind: ServerKind): void {
     trial.sql(primary, kind.reset);
     const client = trial.begin(t, primary, "insert into shop.deed values ('after the reset')");
     await trial.until('it is confirmed', () => client.exitCode === 0, [primary, next]);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.regex(trial.said(primary), /somebody has reset the binary log/);
     t.true(position(primary) > before, 'koi would not count a host that has less than before');
     trial.kill(primary);

@@ -19,7 +19,7 @@ import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
-import { closeSharedTrial, settledTrial } from './shared-mysql-trial.ts';
+import { settledTrial } from './shared-mysql-trial.ts';
 
 const LOGS_EVERYTHING = `general_log = 1
 general_log_file = general.log
@@ -32,7 +32,6 @@ performance_schema_consumer_events_statements_history_long = ON`;
 
 export function testData(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
-  anyTest.after.always('remove', closeSharedTrial);
 
   test('after a power cut of all hosts, standbys that may have lost rows wait for the last primary', async (t) => {
     const { trial, a, b, c } = await settledTrial(t, kind);
@@ -136,7 +135,7 @@ export function testData(kind: ServerKind): void {
     trial.network.unplug(b);
     t.regex(trial.run(b, 'status', { KOI_SEAL: '1' }).said, /may have lost commits/);
     trial.network.plug(b);
-    await trial.untilFollowed();
+    await trial.untilSettled();
 
     t.is((await restartBehind('second', '')).code, 0);
     await trial.untilAnswer(b, 'select count(*) from shop.deed', '2');
@@ -160,7 +159,7 @@ export function testData(kind: ServerKind): void {
     symlinkSync(outside, join(data, 'linked'));
     trial.configure(c, 'log_bin = linked/new\nlog_bin_index = linked/list');
     writeFileSync(join(data, 'koi.role'), `${trial.value} broken \n`);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.rows(c), '1');
     for (const name of foreign) t.is(readFileSync(join(data, name), 'utf8'), 'kept', name);
     const saved = readdirSync(data).find((name) => name.includes('saved'));

@@ -6,14 +6,13 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { COPIES, MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
-import { closeSharedTrial, settledTrial } from './shared-mysql-trial.ts';
+import { settledTrial } from './shared-mysql-trial.ts';
 
 const WAITING = `select count(*) from information_schema.processlist
   where info like 'insert into shop.large%' and time > 1`;
 
 export function testLogs(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
-  anyTest.after.always('remove the cluster of the logs', closeSharedTrial);
 
   test('a switchover tears no event that waits for room in the binary log', async (t) => {
     const trial = await MysqlTrial.openFor(t, kind);
@@ -65,7 +64,7 @@ export function testLogs(kind: ServerKind): void {
     );
     const text = readFileSync(log, 'latin1').replaceAll('damaged', 'DAMAGED');
     writeFileSync(log, text, { encoding: 'latin1', flag: 'r+' });
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.rows(b), 'damaged later');
     t.is(trial.said(b).split(COPIES).length - 1, 1);
   });

@@ -15,7 +15,7 @@ import { COPIES, MysqlTrial } from './mysql-trial.ts';
 import { testWokenAgent } from './pause-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
-import { testTakeovers } from './takeover-stories.ts';
+import { testMariadbTakeovers, testTakeovers } from './takeover-stories.ts';
 
 const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
@@ -23,6 +23,7 @@ testData(MARIADB);
 testLogs(MARIADB);
 testAccounts(MARIADB);
 testTakeovers(MARIADB);
+testMariadbTakeovers();
 
 test('an old primary takes back what nobody has confirmed, or is copied, as an empty host is', async (t) => {
   const { trial, a, b, c } = await settledTrial(t, MARIADB);
@@ -205,7 +206,7 @@ test('no error shows a password, and one that is too long is refused', async (t)
   trial.run(b, 'status', { ...settings, KOI_SEAL: '1' });
   t.regex(trial.run(b, 'status', settings).said, /cannot make .* its source: error 1470/);
 
-  await trial.untilFollowed();
+  await trial.untilSettled();
   trial.sql(a, 'set sql_log_bin = 0; create user lonely');
   trial.sql(a, "alter user lonely identified by 'hush'");
   await trial.untilAnswer(b, 'show slave status', /hush/);

@@ -122,7 +122,7 @@ test('the standbys get a dump with GTIDs by copies, also the rows at its end', a
   await trial.until('b follows', () => trial.run(b, 'status').code === 91, [a, b]);
   t.deepEqual(trial.leader.set?.members, [a]);
   trial.sql(a, `kill query ${/connection (\d+) of root/.exec(text)?.[1]}`);
-  await trial.untilFollowed();
+  await trial.untilSettled();
   for (const host of [b, c]) t.is(trial.rows(host), 'early late');
 });
 

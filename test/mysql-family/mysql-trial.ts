@@ -3,10 +3,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import type { ExecutionContext } from 'ava';
-import { HOSTS, type Host, ReplicatedTrial } from '../agents/replicated-trial.ts';
+import { HOSTS, type Host, ReplicatedTrial, type Roles } from '../agents/replicated-trial.ts';
 import type { Settings } from '../agents/trial-service.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { MysqlFiles } from './mysql-files.ts';
@@ -33,34 +32,16 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
     return trial;
   }
 
-  /**
-   * Waits for a primary, two standbys in sync and an empty table `deed`. On new hosts, a becomes the primary. Returns
-   * the three hosts, the primary first.
-   */
-  async settle(): Promise<readonly [Host, Host, Host]> {
+  /** Waits for a settled cluster with an empty table `deed`. On new hosts, a becomes the primary. */
+  async settle(): Promise<Roles> {
     if (this.master === '') {
       for (const host of HOSTS) this.run(host, 'start');
       this.mustPromote('a');
     }
-    const [primary] = await this.untilFollowed();
+    const [primary] = await this.untilSettled();
     const table = 'create table shop.deed (text varchar(100) primary key)';
     this.sql(primary, `drop database if exists shop; create database shop; ${table}`);
-    return await this.untilFollowed();
-  }
-
-  /** Waits until both standbys confirm and have everything. Returns the primary, and then them. */
-  async untilFollowed(): Promise<readonly [Host, Host, Host]> {
-    const primary = this.#primary;
-    const [one = 'b', other = 'c'] = HOSTS.filter((host) => host !== primary);
-    await this.untilInStep(...HOSTS);
-    for (const host of [one, other]) await this.untilConfirmed(host);
-    for (const host of [one, other]) await this.untilHas(host, primary);
-    return [primary, one, other];
-  }
-
-  get #primary(): Host {
-    if (this.master === '') throw new Error('nobody is master');
-    return this.master;
+    return await this.untilSettled();
   }
 
   sql(host: Host, statement: string): string {
@@ -105,29 +86,28 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
 
   /** Starts a statement on the primary whose commit no standby confirms. `answer` is the client's exit code. */
   async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
-    const [command = '', ...words] = this.files.clientOf(this.#primary, statement);
+    const [command = '', ...words] = this.files.clientOf(this.primary, statement);
     const client = spawn(command, words, { stdio: 'ignore' });
     const answer = new Promise<number | null>((resolve) => client.once('exit', resolve));
     const state =
       "select count(*) from information_schema.processlist where state like '%semi-sync ACK%'";
-    await this.untilAnswer(this.#primary, state, '1');
+    await this.untilAnswer(this.primary, state, '1');
     return { answer };
   }
 
   /** Waits for an answer of a server, and runs no script meanwhile. */
   async untilAnswer(host: Host, statement: string, wanted: string | RegExp): Promise<void> {
-    const deadline = performance.now() + 30_000;
-    for (;;) {
-      let answer: string;
+    let answer = '';
+    const isSo = () => {
       try {
         answer = this.sql(host, statement);
       } catch (error) {
         answer = String(error);
       }
-      if (typeof wanted === 'string' ? answer === wanted : wanted.test(answer)) return;
-      if (performance.now() > deadline) throw new Error(`${statement}: ${answer}\n${this.tell()}`);
-      await sleep(50);
-    }
+      return typeof wanted === 'string' ? answer === wanted : wanted.test(answer);
+    };
+    const what = `${host} answers ${wanted} to ${statement}`;
+    await until(isSo, { what, every: 50, explain: () => `${answer}\n${this.tell()}` });
   }
 
   /** Starts a host's server without koi. Returns a function that stops it in order. */
@@ -137,34 +117,34 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
     await this.untilAnswer(host, 'select 1', '1');
     return async () => {
       server.kill('SIGTERM');
-      await until(() => server.exitCode !== null || server.signalCode !== null, { limit: 60_000 });
+      await until(() => server.exitCode !== null || server.signalCode !== null);
     };
   }
 
   /** Waits until a standby confirms the commits of the primary. */
   async untilConfirmed(standby: Host): Promise<void> {
-    const master = this.#primary;
-    const followers =
-      "select count(*) from information_schema.processlist where command like 'Binlog Dump%'";
-    const follows = () => this.sql(master, `${followers} and user = 'koi-${standby}'`) === '1';
     // A standby that was slow to follow has left the hosts in sync. Only the primary's status brings it back.
-    await this.until(`${standby} confirms commits of ${master}`, follows, [standby, master]);
+    await this.until(`${standby} confirms`, () => this.follows(standby), [standby, this.primary]);
   }
 
-  /** Waits until a host has executed everything that another one has now. */
-  async untilHas(host: Host, source: Host): Promise<void> {
-    const question = `select ${this.files.kind.executed}`;
-    const position = this.sql(source, question);
-    const has = () => {
-      try {
-        if (!this.files.kind.hasAll(this.sql(host, question), position)) return false;
-        // MariaDB counts a transaction before it syncs its log and commits. This statement waits for that sync.
-        this.sql(host, 'show binary logs');
-        return true;
-      } catch {
-        return false;
-      }
-    };
-    await this.until(`${host} has ${position}`, has);
+  override logFileOf(host: Host): string {
+    return this.files.logOf(host);
+  }
+
+  protected override follows(standby: Host): boolean {
+    const followers =
+      "select count(*) from information_schema.processlist where command like 'Binlog Dump%'";
+    return this.sql(this.primary, `${followers} and user = 'koi-${standby}'`) === '1';
+  }
+
+  protected override positionOf(host: Host): string {
+    return this.sql(host, `select ${this.files.kind.executed}`);
+  }
+
+  protected override hasReplayed(host: Host, position: string): boolean {
+    if (!this.files.kind.hasAll(this.positionOf(host), position)) return false;
+    // MariaDB counts a transaction before it syncs its log and commits. This statement waits for that sync.
+    this.sql(host, 'show binary logs');
+    return true;
   }
 }

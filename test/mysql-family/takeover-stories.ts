@@ -7,7 +7,7 @@ import anyTest from 'ava';
 import { fillDirectory } from '../agents/full-directory.ts';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import type { MysqlTrial } from './mysql-trial.ts';
-import type { ServerKind } from './server-kind.ts';
+import { MARIADB, type ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 
 const FORMAT = 'select @@global.binlog_format';
@@ -50,16 +50,14 @@ export function testTakeovers(kind: ServerKind): void {
     t.notRegex(trial.run(c, 'master-changed').said, /follow: /);
     trial.write(b, '1');
     t.is(trial.run(a, 'start').code, 0, trial.said(a));
-    await trial.untilFollowed();
+    await trial.untilSettled();
     await trial.until('a has new accounts', () => trial.sql(a, accounts).includes(`koi-${b}`));
     t.is(trial.run(b, 'demote', { KOI_REASON: 'planned' }).code, 0);
     trial.mustPromote(a);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     if (kind.agent === 'mariadb') t.is(trial.sql(a, 'select @@strict_password_validation'), '1');
     trial.sql(a, relent);
   });
-
-  if (kind.agent !== 'mariadb') return;
 
   test('T1: a switchover needs no room in /run', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
@@ -67,77 +65,17 @@ export function testTakeovers(kind: ServerKind): void {
     for (const host of HOSTS) t.teardown(fillDirectory(`${trial.recordOf(host)}.agent`));
     t.is(trial.run(a, 'demote', { KOI_REASON: 'planned' }).code, 0);
     trial.mustPromote(b);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     trial.write(b, '1');
     t.is(trial.files.serverOf(a), server);
     for (const host of HOSTS) t.notRegex(trial.said(host), /ENOSPC/);
   });
 
-  test('a standby restarts during a session with a temporary table, also after a failover', async (t) => {
-    const { trial, a, b, c } = await settledTrial(t, kind);
-    trial.sql(a, 'create table shop.result (text text)');
-    await trial.untilHas(b, a);
-    await untilFormat(trial, a, 'ROW');
-    trial.kill(a);
-    trial.mustPromote(b);
-    await trial.untilFollowed();
-    await untilFormat(trial, b, 'ROW');
-    t.is(trial.sql(a, FORMAT), 'MIXED');
-    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
-      do sleep(300); insert into shop.deed select text from shop.work`;
-    trial.begin(t, b, job);
-    await trial.untilAnswer(b, SLEEPERS, '1');
-    await trial.untilHas(c, b);
-    const before = trial.filesOf(c);
-    trial.kill(c);
-    await trial.untilFollowed();
-    trial.sql(b, `kill query ${trial.sql(b, SLEEPERS.replace('count(*)', 'id'))}`);
-    await trial.untilAnswer(c, 'select text from shop.deed', 'sum');
-    t.is(trial.filesOf(c), before);
-  });
-
-  test('a later table that ROW would harm brings MIXED back, and a chosen format stays', async (t) => {
-    const { trial, a, b } = await settledTrial(t, kind);
-    await untilFormat(trial, a, 'ROW');
-    trial.begin(t, a, 'do sleep(29)');
-    await trial.untilAnswer(a, SLEEPERS, '1');
-    trial.sql(a, 'create table shop.`log ü` (number int unique)');
-    await trial.untilHas(b, a);
-    trial.sql(a, 'insert into shop.`log ü` select seq from shop.seq_1_to_1001');
-    await untilFormat(trial, a, 'MIXED');
-    t.regex(
-      await trial.untilCheck(a, 'log-format-suits-tables', 'warning'),
-      /^shop\.log ü has no primary key, and connection \d+/,
-    );
-    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
-    await trial.untilCheck(a, 'log-format-suits-tables', 'passed');
-    trial.sql(a, 'alter table shop.`log ü` add primary key (number)');
-    await untilFormat(trial, a, 'ROW');
-    trial.sql(a, 'create table shop.visit (number int primary key) engine = MEMORY');
-    await untilFormat(trial, a, 'MIXED');
-
-    trial.sql(a, 'set global binlog_format = STATEMENT; drop table shop.visit');
-    await trial.untilFollowed();
-    t.is(trial.sql(a, FORMAT), 'STATEMENT');
-    trial.sql(a, 'set global binlog_format = MIXED');
-    await untilFormat(trial, a, 'ROW');
-  });
-
-  test('a time limit for statements ends no copy', async (t) => {
-    const { trial, a, c } = await settledTrial(t, kind);
-    trial.sql(a, 'set global max_statement_time = 0.3');
-    trial.kill(c);
-    writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);
-    await trial.untilHas(c, a);
-    trial.sql(a, 'set global max_statement_time = 0');
-    const log = `${trial.recordOf(a)}.agent/backup.log`;
-    const why = `${trial.said(a)}${existsSync(log) ? readFileSync(log, 'utf8') : ''}`;
-    t.notRegex(trial.said(c), /incomplete|sends no copy/, why);
-  });
-
   test('T4: a switchover is declined while a large transaction is open', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
-    const batch = 'begin; insert into shop.deed select seq from shop.seq_1_to_101000; do sleep(29)';
+    const batch = `begin; insert into shop.deed
+      with recursive up (n) as (select 1 union all select n + 1 from up where n < 500)
+      select concat(x.n, ' ', y.n) from up x, up y where y.n <= 202; do sleep(29)`;
     trial.begin(t, a, batch);
     await trial.untilAnswer(a, SLEEPERS, '1');
     const { code, said } = trial.run(a, 'before-demote', {
@@ -156,10 +94,10 @@ export function testTakeovers(kind: ServerKind): void {
     execFileSync('chown', ['mysql', directory]);
     trial.configure(b, `tmpdir = ${directory}`);
     t.is(trial.run(b, 'stop').code, 0);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     t.is(trial.run(a, 'demote', { KOI_REASON: 'planned' }).code, 0);
     trial.mustPromote(b);
-    await trial.untilFollowed();
+    await trial.untilSettled();
     execFileSync('mount', [
       '-t',
       'tmpfs',
@@ -182,5 +120,72 @@ export function testTakeovers(kind: ServerKind): void {
     } finally {
       execFileSync('umount', ['--lazy', directory]);
     }
+  });
+}
+
+/** koi chooses the format of the binary log only for MariaDB, and MySQL has no `max_statement_time`. */
+export function testMariadbTakeovers(): void {
+  const test = skipIfMissing(anyTest.serial, MARIADB.missing);
+
+  test('a standby restarts during a session with a temporary table, also after a failover', async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, MARIADB);
+    trial.sql(a, 'create table shop.result (text text)');
+    await trial.untilHas(b, a);
+    await untilFormat(trial, a, 'ROW');
+    trial.kill(a);
+    trial.mustPromote(b);
+    await trial.untilSettled();
+    await untilFormat(trial, b, 'ROW');
+    t.is(trial.sql(a, FORMAT), 'MIXED');
+    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
+      do sleep(300); insert into shop.deed select text from shop.work`;
+    trial.begin(t, b, job);
+    await trial.untilAnswer(b, SLEEPERS, '1');
+    await trial.untilHas(c, b);
+    const before = trial.filesOf(c);
+    trial.kill(c);
+    await trial.untilSettled();
+    trial.sql(b, `kill query ${trial.sql(b, SLEEPERS.replace('count(*)', 'id'))}`);
+    await trial.untilAnswer(c, 'select text from shop.deed', 'sum');
+    t.is(trial.filesOf(c), before);
+  });
+
+  test('a later table that ROW would harm brings MIXED back, and a chosen format stays', async (t) => {
+    const { trial, a, b } = await settledTrial(t, MARIADB);
+    await untilFormat(trial, a, 'ROW');
+    trial.begin(t, a, 'do sleep(29)');
+    await trial.untilAnswer(a, SLEEPERS, '1');
+    trial.sql(a, 'create table shop.`log ü` (number int unique)');
+    await trial.untilHas(b, a);
+    trial.sql(a, 'insert into shop.`log ü` select seq from shop.seq_1_to_1001');
+    await untilFormat(trial, a, 'MIXED');
+    t.regex(
+      await trial.untilCheck(a, 'log-format-suits-tables', 'warning'),
+      /^shop\.log ü has no primary key, and connection \d+/,
+    );
+    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
+    await trial.untilCheck(a, 'log-format-suits-tables', 'passed');
+    trial.sql(a, 'alter table shop.`log ü` add primary key (number)');
+    await untilFormat(trial, a, 'ROW');
+    trial.sql(a, 'create table shop.visit (number int primary key) engine = MEMORY');
+    await untilFormat(trial, a, 'MIXED');
+
+    trial.sql(a, 'set global binlog_format = STATEMENT; drop table shop.visit');
+    await trial.untilSettled();
+    t.is(trial.sql(a, FORMAT), 'STATEMENT');
+    trial.sql(a, 'set global binlog_format = MIXED');
+    await untilFormat(trial, a, 'ROW');
+  });
+
+  test('a time limit for statements ends no copy', async (t) => {
+    const { trial, a, c } = await settledTrial(t, MARIADB);
+    trial.sql(a, 'set global max_statement_time = 0.3');
+    trial.kill(c);
+    writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);
+    await trial.untilHas(c, a);
+    trial.sql(a, 'set global max_statement_time = 0');
+    const log = `${trial.recordOf(a)}.agent/backup.log`;
+    const why = `${trial.said(a)}${existsSync(log) ? readFileSync(log, 'utf8') : ''}`;
+    t.notRegex(trial.said(c), /incomplete|sends no copy/, why);
   });
 }

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
 import type { ExecutionContext } from 'ava';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { test } from './namespaced-test.ts';
@@ -185,9 +186,11 @@ test('a primary that dies while its status changes its configuration has failed'
   writeFileSync(configuration, `${before}\nbroken\n`);
   const killer = spawn('sh', ['-c', `sleep 1; kill -s KILL ${id}`], { stdio: 'ignore' });
   t.teardown(() => killer.kill('SIGKILL'));
-  let end = trial.run(a, 'status');
-  const deadline = performance.now() + 30_000;
-  while (end.code === 90 && performance.now() < deadline) end = trial.run(a, 'status');
+  const failedStatus = () => {
+    const end = trial.run(a, 'status');
+    return end.code !== 90 && end;
+  };
+  const end = await until(failedStatus, { what: `the status of ${a} fails`, every: 0 });
   writeFileSync(configuration, before);
   t.is(end.code, 1, end.said);
   t.regex(end.said, /the server has ended: /);

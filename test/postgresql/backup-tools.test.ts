@@ -58,7 +58,7 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   trial.sql('a', 'select pg_switch_wal()');
   const before = performance.now();
   t.is(trial.run('a', 'demote', PLANNED).code, 0);
-  t.true(performance.now() - before < 10_000);
+  t.true(performance.now() - before < 20_000, 'it does not spend its 30 s on the archive');
   // Two epochs have had no primary.
   trial.epoch += 2;
   trial.mustPromote('b');
@@ -143,7 +143,7 @@ async function rowsOf(trial: PostgresTrial, data: string): Promise<string> {
   asPostgres(`${BIN}/pg_ctl`, '-w', '-D', data, '-l', `${data}.log`, '-o', options, 'start');
   try {
     const hasRecovered = () => runSql(sockets, 'select pg_is_in_recovery()') !== 't';
-    await until(hasRecovered, { limit: 60_000, every: 100 });
+    await until(hasRecovered, { every: 100 });
     return runSql(sockets, "select string_agg(text, ' ' order by text) from deed");
   } finally {
     asPostgres(`${BIN}/pg_ctl`, '-w', '-m', 'immediate', '-D', data, 'stop');

@@ -5,22 +5,18 @@ import { test } from './namespaced-test.ts';
 import { asPostgres } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 
-/** Twice the time after which koi gives up a replay that gets nothing. */
-const decideMax = 60_000;
-
-/** The primary writes, as it does in production. Resolves with whether c has given up the backup. */
-async function givesUp(trial: PostgresTrial, backup: string): Promise<boolean> {
+/** The primary writes, as it does in production. Resolves when c has given up the backup. */
+async function untilGivenUp(trial: PostgresTrial, backup: string): Promise<void> {
   trial.kill('c');
   trial.forgetOutput('c');
   trial.files.write(trial.fileOf('c', 'data.koi'), 'broken\n');
   trial.enter('c', [], { restore: `cp -aT ${backup}` });
-  const start = performance.now();
-  while (!/of no use/.test(trial.said('c')) && performance.now() < start + decideMax) {
+  const hasGivenUp = () => {
     trial.sql('b', "set synchronous_commit = local; insert into deed values ('more')");
-    if (trial.run('c', 'status').code === 92) trial.run('c', 'start');
-    await sleep(1_000);
-  }
-  return /of no use/.test(trial.said('c'));
+    trial.tend('c');
+    return /of no use/.test(trial.said('c'));
+  };
+  await trial.untilSeen('c gives up the backup', hasGivenUp, 1_000);
 }
 
 test('a backup during which the histories parted is given up, although the primary writes', async (t) => {
@@ -40,5 +36,5 @@ test('a backup during which the histories parted is given up, although the prima
   trial.kill('a');
   for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
   trial.mustPromote('b');
-  t.true(await givesUp(trial, backup), trial.tell());
+  await untilGivenUp(trial, backup);
 });

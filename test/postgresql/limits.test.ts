@@ -1,17 +1,15 @@
-// Tests a full disk, a wrong password, connections by TLS, and logical slots.
+// Tests a full disk, a wrong password, and connections by TLS.
 
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import anyTest from 'ava';
 import { signalQuietly } from '../../services/agent/src/io/server-processes.ts';
 import { partOf } from '../../services/agent/src/postgresql/server/server-parts.ts';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
-import { asPostgres, VERSION } from './postgres-files.ts';
+import { asPostgres } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 
 /**
@@ -113,56 +111,6 @@ test('the servers connect by TLS with the configured CA, and authenticate by pas
   await trial.untilInStep('a', 'b');
   rmSync(`${folder}/other`);
   t.regex(trial.run('c', 'start').said, /^postgres cannot read /);
-});
-
-const from17 =
-  Number(VERSION) >= 17 ? test : skipIfMissing(anyTest.serial, 'PostgreSQL 17 or later');
-
-from17('a logical slot follows the primary, and is replaced on the old one', async (t) => {
-  const trial = await PostgresTrial.openFor(t);
-  for (const host of HOSTS) {
-    const file = join(trial.files.folder, host, 'configuration/postgresql.conf');
-    writeFileSync(file, 'wal_level = logical\nsync_replication_slots = on\n', { flag: 'a' });
-  }
-  await trial.settle();
-  const create = "pg_create_logical_replication_slot('feed', 'test_decoding', false, false, true)";
-  trial.sql('a', `select ${create}`);
-  const changes = "pg_logical_slot_get_changes('feed', null, null)";
-  const read = (host: Host) => trial.sql(host, `select string_agg(data, ' ') from ${changes}`);
-  // PostgreSQL copies the slot to a standby while its client makes progress.
-  const untilCopied = async (primary: Host, ...standbys: readonly Host[]) => {
-    const copied = 'select count(*) from pg_replication_slots where synced and not temporary';
-    const deadline = performance.now() + 90_000;
-    while (standbys.some((host) => trial.sql(host, copied) !== '1')) {
-      if (performance.now() > deadline) throw new Error(`no copy of the slot\n${trial.tell()}`);
-      trial.write(primary, 'old');
-      trial.sql(primary, 'select pg_log_standby_snapshot()');
-      read(primary);
-      for (const host of HOSTS) trial.run(host, 'status');
-    }
-  };
-  await untilCopied('a', 'b');
-  // A status that changes nothing must not reload the configuration: the agent would ask for the next one.
-  const loadTime = () => trial.sql('a', 'select pg_conf_load_time()');
-  const loaded = loadTime();
-  trial.run('a', 'status');
-  t.is(loadTime(), loaded);
-  trial.write('a', 'new');
-  trial.kill('a');
-  trial.mustPromote('b');
-  await trial.untilFollows('c');
-  await trial.untilInStep('b', 'c');
-  t.regex(read('b'), /'new'/);
-  await trial.untilFollows('a');
-  await trial.untilInStep('a', 'b', 'c');
-  // Until then, a switchover back would lose the slot.
-  t.regex(
-    await trial.untilCheck('a', 'has-failover-slots', 'failed'),
-    /logical slot feed|not seen/,
-  );
-  await untilCopied('b', 'a', 'c');
-  await trial.untilCheck('a', 'has-failover-slots', 'passed');
-  t.regex(trial.said('a'), /drops the replication slot feed of the old primary/);
 });
 
 test("verify-full accepts only a certificate with the host's name, in the servers and in the checks", async (t) => {

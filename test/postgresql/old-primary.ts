@@ -2,7 +2,6 @@
 // enough, and nothing is removed before a copy is complete.
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import type { Host } from '../agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
@@ -138,11 +137,10 @@ async function untilMending(
   host: Host,
   isThere: () => boolean,
 ): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!isThere()) {
+  const look = () => {
+    if (isThere()) return true;
     if (trial.run(host, 'status').code === 92 && !isThere()) trial.run(host, 'start');
-    if (performance.now() > deadline)
-      throw new Error(`${host} does not repair its data\n${trial.tell()}`);
-    await sleep(5);
-  }
+    return false;
+  };
+  await trial.untilSeen(`${host} repairs its data`, look, 5);
 }

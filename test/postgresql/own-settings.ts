@@ -141,10 +141,12 @@ test('a replaced pg_hba.conf does not shut out the other servers', async (t) => 
 test('a working primary stays primary although koi gets no answer', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   // Every new session in this database waits for this lock, but not a statement that was prepared before.
-  const statement = 'begin; lock table pg_proc in access exclusive mode; select pg_sleep(60)';
-  const sockets = trial.fileOf(a, 'sockets');
-  const holder = trial.startClient(t, a, 'psql', '-Xqh', sockets, '-c', statement);
-  await sleep(1000);
+  const lock = 'begin; lock table pg_proc in access exclusive mode';
+  // No session could ask the server for this lock, so the client writes a file once it has the lock.
+  const sign = trial.fileOf(a, 'locked');
+  const commands = ['-c', lock, '-c', `\\! touch ${sign}`, '-c', 'select pg_sleep(600)'];
+  const holder = trial.startClient(t, a, 'psql', '-Xqh', trial.fileOf(a, 'sockets'), ...commands);
+  await trial.untilSeen('the catalog is locked', () => existsSync(sign));
   const locked = trial.run(a, 'status');
   t.is(locked.code, 90, locked.said);
   t.regex(locked.said, /the server works, but does not answer koi/);

@@ -2,9 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { HOSTS, type Host, ReplicatedTrial, waitMax } from '../agents/replicated-trial.ts';
+import { HOSTS, type Host, ReplicatedTrial, type Roles } from '../agents/replicated-trial.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { BIN, PostgresFiles } from './postgres-files.ts';
 import { runSql } from './run-sql.ts';
@@ -25,54 +24,37 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
 
   /** Runs a host's status until that ends with this code, and starts the server if it does not run. */
   async untilStatus(host: Host, code: number): Promise<void> {
-    const isSo = () => {
-      const end = this.run(host, 'status');
-      if (end.code === 92) this.run(host, 'start');
-      return end.code === code;
-    };
-    await this.until(`${host} reports ${code}`, isSo, []);
+    await this.until(`${host} reports ${code}`, () => this.tend(host) === code, []);
   }
 
-  /**
-   * Waits for a primary, two standbys in sync and an empty table `deed`. On new hosts, a becomes the primary. Returns
-   * the three hosts, the primary first.
-   */
-  async settle(): Promise<readonly [Host, Host, Host]> {
+  /** Waits for a settled cluster with an empty table `deed`. On new hosts, a becomes the primary. */
+  async settle(): Promise<Roles> {
     if (this.epoch === 0) {
       this.files.copyTemplate('a');
       for (const host of HOSTS) this.run(host, 'start');
       this.mustPromote('a');
       this.sql('a', 'create table deed (text text)');
     }
-    const primary = this.#primary;
-    const [one = 'a', other = 'a'] = HOSTS.filter((host) => host !== primary);
+    const { primary, standbys } = this;
     // Start both copies at once.
-    for (const host of [one, other]) this.run(host, 'start');
-    for (const host of [one, other]) await this.untilFollows(host);
+    for (const host of standbys) this.run(host, 'start');
+    await this.untilFollows(...standbys);
     const mode = this.settingOf(primary, 'synchronous');
-    for (let tries = 0; this.leader.set?.commits !== mode && tries < 50; tries += 1) {
-      this.run(primary, 'status');
-    }
+    await this.until(`commits are ${mode}`, () => this.leader.set?.commits === mode, [primary]);
     await this.untilInStep(...HOSTS);
     // The copies of earlier tests would count among the two after which koi gives up.
     const hasUnprovedCopy = (host: Host) => existsSync(join(this.recordOf(host), 'copies'));
-    await this.until('the copies count as good', () => ![one, other].some(hasUnprovedCopy));
+    await this.until('the copies count as good', () => !standbys.some(hasUnprovedCopy));
     this.sql(primary, 'truncate deed');
-    for (const host of [one, other]) await this.untilStatus(host, 91);
-    return [primary, one, other];
+    for (const host of standbys) await this.untilStatus(host, 91);
+    return await this.untilSettled();
   }
 
   /** Waits until a host's server is a standby of the primary. */
   async untilFollows(...hosts: readonly Host[]): Promise<void> {
     for (const host of hosts) {
-      const deadline = performance.now() + waitMax;
-      const query = `select count(*) from pg_stat_replication where application_name = '${host}'`;
-      while (this.sql(this.#primary, `${query} and state = 'streaming'`) !== '1') {
-        if (this.run(host, 'status').code === 92) this.run(host, 'start');
-        if (performance.now() > deadline)
-          throw new Error(`${host} does not follow\n${this.tell()}`);
-        await sleep(100);
-      }
+      if (!this.follows(host))
+        await this.until(`${host} follows`, () => this.follows(host), [host]);
     }
   }
 
@@ -84,11 +66,8 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
   }
 
   async untilAnswers(host: Host, statement: string, answer: string): Promise<void> {
-    const deadline = performance.now() + waitMax;
-    while (this.sql(host, statement) !== answer) {
-      if (performance.now() > deadline) throw new Error(`${host}: ${statement}\n${this.tell()}`);
-      await sleep(100);
-    }
+    const isSo = () => this.sql(host, statement) === answer;
+    await this.untilSeen(`${host} answers ${answer} to ${statement}`, isSo);
   }
 
   /** Runs a statement on a host; throws if it fails. */
@@ -147,15 +126,27 @@ export class PostgresTrial extends ReplicatedTrial<PostgresFiles> {
 
   /** The same, once a standby has replayed what the primary has now. */
   async replayedRows(host: Host): Promise<string> {
-    if (host !== this.#primary) {
-      const end = this.sql(this.#primary, 'select pg_current_wal_flush_lsn()');
-      await this.untilAnswers(host, `select pg_last_wal_replay_lsn() >= '${end}'`, 't');
+    if (host !== this.primary) {
+      const end = this.positionOf(this.primary);
+      await this.untilSeen(`${host} has ${end}`, () => this.hasReplayed(host, end));
     }
     return this.rows(host);
   }
 
-  get #primary(): Host {
-    if (this.master === '') throw new Error('nobody is master');
-    return this.master;
+  override logFileOf(host: Host): string {
+    return this.files.logOf(host);
+  }
+
+  protected override follows(standby: Host): boolean {
+    const query = `select count(*) from pg_stat_replication where application_name = '${standby}'`;
+    return this.sql(this.primary, `${query} and state = 'streaming'`) === '1';
+  }
+
+  protected override positionOf(host: Host): string {
+    return this.sql(host, 'select pg_current_wal_flush_lsn()');
+  }
+
+  protected override hasReplayed(host: Host, position: string): boolean {
+    return this.sql(host, `select pg_last_wal_replay_lsn() >= '${position}'`) === 't';
   }
 }

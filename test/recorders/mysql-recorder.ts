@@ -149,17 +149,17 @@ async function recordMysql(stage: Stage): Promise<void> {
 async function recordReplication(stage: Stage): Promise<void> {
   const { trial } = stage;
   const { replica } = trial.files.kind;
-  await trial.untilFollowed();
+  await trial.untilSettled();
   trial.run('b', 'status', { KOI_SEAL: '1' });
   await stage.record('sealed', 'b');
-  await trial.untilFollowed();
+  await trial.untilSettled();
 
   trial.sql('b', `stop ${replica} sql_thread`);
   trial.write('a', 'received');
   await trial.until('b has the row', () => hasRow(trial, 'received'), []);
   await stage.record('SQL thread stopped', 'b');
   trial.sql('b', `start ${replica} sql_thread`);
-  await trial.untilFollowed();
+  await trial.untilSettled();
 
   trial.sql('a', 'set sql_log_bin = 0; create user lonely');
   trial.sql('a', 'drop user lonely');

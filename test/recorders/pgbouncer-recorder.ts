@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
 import { Client } from 'pg';
 import { Recorder } from '../../services/agent/src/io/recorded-answers.fixture.ts';
-import { becomesTrue } from '../../services/agent/src/io/waiting.ts';
 import {
   consoleWith,
   POOLER_ANSWERS,
@@ -23,11 +23,6 @@ const recorder = new Recorder({ directory });
 const direct = consoleWith({ to: (_server, _question, ask) => ask() }, ini);
 const processes: ChildProcess[] = [];
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  if (!(await becomesTrue(holds, { limit: 20_000, signal: new AbortController().signal })))
-    throw new Error(`it did not happen that ${what}`);
-}
-
 async function start(): Promise<void> {
   const [data, file] = [join(directory, 'data'), join(directory, 'pgbouncer.ini')];
   chownSync(directory, asPostgres.uid, asPostgres.gid);
@@ -37,11 +32,9 @@ async function start(): Promise<void> {
   writeFileSync(join(directory, 'users'), '"app" ""\n"pgbouncer" ""\n');
   const lines = ini.pointedAt(directory).map(({ text }) => `${text}\n`);
   writeFileSync(file, lines.join(''));
-  await until('the server lets clients in', () =>
-    connect('postgres', 5432).then(Boolean, () => false),
-  );
+  await until(() => connect('postgres', 5432).then(Boolean, () => false));
   processes.push(spawn('pgbouncer', [file], asPostgres));
-  await until('PgBouncer listens', () => existsSync(join(directory, `.s.PGSQL.${ini.port}`)));
+  await until(() => existsSync(join(directory, `.s.PGSQL.${ini.port}`)));
 }
 
 async function connect(database: string, port = ini.port): Promise<Client> {
@@ -74,7 +67,7 @@ async function recordAll(): Promise<void> {
   await shop.query('commit');
   await direct.send('PAUSE', 'shop');
   const held = shop.query('select 1');
-  await until('a client waits', async () => (await direct.poolsOf(ini)).some((one) => one.waiting));
+  await until(async () => (await direct.poolsOf(ini)).some((one) => one.waiting));
   await record('a client is held', (poolerConsole) => poolerConsole.pools());
   await direct.resume('shop');
   await held;

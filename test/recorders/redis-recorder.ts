@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@koi/lib/base/until.fixture';
 import type { Invocation } from '../../services/agent/src/core/facts/invocation.ts';
 import { type Answers, Recorder } from '../../services/agent/src/io/recorded-answers.fixture.ts';
-import { becomesTrue } from '../../services/agent/src/io/waiting.ts';
 import {
   AS_MASTER,
   AS_REPLICA,
@@ -35,10 +35,9 @@ function ask(host: Host, ...words: readonly string[]): string {
   return spawnSync('redis-cli', [...clientWords(host), ...words], { env, encoding: 'utf8' }).stdout;
 }
 
-async function until(host: Host, command: string, pattern: RegExp): Promise<void> {
-  const waiting = { limit: 20_000, every: 50, signal: new AbortController().signal };
-  if (!(await becomesTrue(() => pattern.test(ask(host, command)), waiting)))
-    throw new Error(`${host} does not answer ${command} with ${pattern}`);
+async function untilAnswer(host: Host, command: string, pattern: RegExp): Promise<void> {
+  const what = `${host} answers ${command} with ${pattern}`;
+  await until(() => pattern.test(ask(host, command)), { what, every: 50 });
 }
 
 async function start(host: Host, ...lines: readonly string[]): Promise<void> {
@@ -56,7 +55,7 @@ repl-diskless-sync-delay 0
 replica-ignore-disk-write-errors yes
 min-replicas-max-lag 2`;
   server.stdin.end([usual, ...lines, ''].join('\n'));
-  await until(host, 'info', new RegExp(`process_id:${server.pid}\\b.*\\bloading:0`, 's'));
+  await untilAnswer(host, 'info', new RegExp(`process_id:${server.pid}\\b.*\\bloading:0`, 's'));
 }
 
 async function kill(name: string): Promise<void> {
@@ -77,8 +76,8 @@ async function startPair(master: Host, ...lines: readonly string[]): Promise<voi
   await start(master);
   ask(master, 'set', 'deed', '1');
   await start(replica, `replicaof ${RECORDED_HOSTS[master]} ${RECORDED_PORT}`, ...lines);
-  await until(replica, 'info', /master_link_status:up/);
-  await until(master, 'info', /state=online/);
+  await untilAnswer(replica, 'info', /master_link_status:up/);
+  await untilAnswer(master, 'info', /state=online/);
 }
 
 /** Of a command's description, the agent reads only whether there is one. */
@@ -114,16 +113,16 @@ async function recordReplicas(): Promise<void> {
   ask('a', 'acl', 'setuser', 'default', '+@all');
   ask('a', 'client', 'pause', '60000', 'write');
   ask('b', 'set', 'deed', LARGE);
-  await until('a', 'info', /slave_read_repl_offset:\d{4}/);
+  await untilAnswer('a', 'info', /slave_read_repl_offset:\d{4}/);
   await record('a replica is paused');
   ask('a', 'client', 'unpause');
   ask('b', 'config', 'set', 'requirepass', 'other');
   await record('the master has another password');
   await kill('b');
-  await until('a', 'info', /master_link_status:down/);
+  await untilAnswer('a', 'info', /master_link_status:down/);
   await record('the master has ended');
   ask('a', 'config', 'set', 'appendonly', 'yes');
-  await until('a', 'info', /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
+  await untilAnswer('a', 'info', /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
   await kill('a');
   await start('a', 'replicaof 127.0.0.1 0', 'appendonly yes');
   await record('a replica has loaded its AOF');
@@ -145,12 +144,12 @@ async function recordMasters(): Promise<void> {
   await start('a', 'dbfilename closed.rdb', 'busy-reply-threshold 100');
   mkdirSync(join(directory, 'a/closed.rdb'));
   ask('a', 'bgsave');
-  await until('a', 'ping', /MISCONF/);
+  await untilAnswer('a', 'ping', /MISCONF/);
   await record('a master cannot save', AS_MASTER);
   ask('a', 'config', 'set', 'save', '');
   const script = [...clientWords('a'), 'eval', 'while true do end', '0'];
   processes.set('script', spawn('redis-cli', script, { env, stdio: 'ignore' }));
-  await until('a', 'ping', /BUSY/);
+  await untilAnswer('a', 'ping', /BUSY/);
   await record('a server runs a script', AS_MASTER);
   await clear();
   await start('a');

@@ -7,9 +7,7 @@ const processes = (): readonly string[] => hosts.map((host) => infoOf(network, h
 
 test('the hosts that keep up become those in sync, and no server restarts', async (t) => {
   const trial = new RedisTrial(t);
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   ask(network, 'a', 'set', 'deed', '1');
   const before = processes();
   trial.leader.isEarlier = true;
@@ -18,7 +16,7 @@ test('the hosts that keep up become those in sync, and no server restarts', asyn
   for (const host of hosts) trial.run(host, 'status');
   t.is(trial.value, '1 + a b');
   trial.leader.isEarlier = false;
-  await trial.untilInSync();
+  await trial.untilSettled();
   t.is(trial.leader.set?.commits, 'off');
   t.is(trial.value, '1 + a b', 'a host that is not upgraded needs it');
   t.deepEqual(processes(), before);
@@ -26,11 +24,9 @@ test('the hosts that keep up become those in sync, and no server restarts', asyn
 
 test('the hosts that kept up count if the master dies before the cluster knows them', async (t) => {
   const trial = new RedisTrial(t);
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   ask(network, 'a', 'set', 'deed', '1');
-  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   trial.leader.isEarlier = true;
   trial.cut('a');
   trial.leader.lose('a');

@@ -53,11 +53,11 @@ test('without a working agent the master stays, is demoted in place, and saves i
   trial.begin();
   ask(network, 'a', 'set', 'deed', '1');
   signalProcess(trial.agentOf('a'), 'SIGKILL');
-  t.is(trial.run('a', 'status', {}, BROKEN).code, 90);
+  t.is(trial.run('a', 'status', BROKEN).code, 90);
   t.regex(trial.told('a', 'health') ?? '', /^check agent failed /);
-  t.is(trial.run('a', 'demote', {}, BROKEN).code, 0);
+  t.is(trial.run('a', 'demote', BROKEN).code, 0);
   t.is(infoOf(network, 'a', 'role'), 'slave');
-  t.is(trial.run('a', 'stop', {}, BROKEN).code, 0);
+  t.is(trial.run('a', 'stop', BROKEN).code, 0);
   t.is(ask(network, 'a', 'ping'), '');
   trial.begin();
   t.is(ask(network, 'a', 'get', 'deed'), '1');
@@ -67,8 +67,8 @@ test('after a lost lease a server that hangs is killed, with its agent', async (
   const trial = new RedisTrial(t);
   trial.begin();
   for (const id of [trial.agentOf('a'), serverId()]) signalProcess(id, 'SIGSTOP');
-  t.is(trial.run('a', 'demote', {}, { KOI_REASON: 'lost-lease', KOI_TIME: '700' }).code, 0);
-  await trial.until('no process is left', () => trial.processesOf('a').length === 0);
+  t.is(trial.run('a', 'demote', { KOI_REASON: 'lost-lease', KOI_TIME: '700' }).code, 0);
+  await trial.untilSeen('no process is left', () => trial.processesOf('a').length === 0);
   t.is(trial.run('a', 'status').code, 92);
 });
 
@@ -76,7 +76,7 @@ test('a server is not promoted after the lease has ended', (t) => {
   const trial = new RedisTrial(t);
   t.is(trial.run('a', 'start').code, 0);
   writeFileSync(join(trial.files.folder, 'lease'), '0 1 0\n');
-  const end = trial.run('a', 'promote', {}, { KOI_LEASE: trial.files.folder });
+  const end = trial.run('a', 'promote', { KOI_LEASE: trial.files.folder });
   t.deepEqual(end, { code: 94, said: 'its lease has ended before the promotion' });
   t.is(infoOf(network, 'a', 'role'), 'slave');
 });
@@ -88,7 +88,7 @@ test('a stopped service has no process', (t) => {
   trial.begin();
   t.is(trial.run('a', 'stop').code, 0);
   t.is(trial.run('a', 'status').code, 92);
-  return trial.until('no process is left', () => trial.processesOf('a').length === 0);
+  return trial.untilSeen('no process is left', () => trial.processesOf('a').length === 0);
 });
 
 test('if koi is uninstalled without a stop of its services, only the server stays', async (t) => {
@@ -106,6 +106,6 @@ test('if koi is uninstalled without a stop of its services, only the server stay
   t.is(trial.processesOf('a').length, 2);
   rmSync(usr, { recursive: true });
   trial.agents.a = AGENT;
-  await trial.until('the agent has ended', () => trial.processesOf('a').length === 1);
+  await trial.untilSeen('the agent has ended', () => trial.processesOf('a').length === 1);
   t.deepEqual(trial.processesOf('a'), [serverId()]);
 });

@@ -22,19 +22,16 @@ test('settings that koi decides are put back, and the agent asks for that status
   for (const [name, value] of changes) {
     const before = ask(network, 'b', 'config', 'get', name);
     trial.run('b', 'status');
-    trial.told('b', '../ask/50-trial');
+    trial.hasAskedForStatus('b');
     t.is(ask(network, 'b', 'config', 'set', name, value), 'OK');
-    await trial.until(
-      'a status is asked for',
-      () => trial.told('b', '../ask/50-trial') !== undefined,
-    );
-    await trial.until(`${name} is back`, () => {
+    await trial.untilSeen('a status is asked for', () => trial.hasAskedForStatus('b'));
+    await trial.untilSeen(`${name} is back`, () => {
       trial.run('b', 'status');
       return ask(network, 'b', 'config', 'get', name) === before;
     });
-    t.regex(trial.logOf('b'), new RegExp(`somebody has changed ${name}, `));
+    t.regex(trial.said('b'), new RegExp(`somebody has changed ${name}, `));
   }
-  t.false(trial.logOf('b').includes(password()));
+  t.false(trial.said('b').includes(password()));
 });
 
 test('writes that only one server has end READY, or are dropped', async (t) => {
@@ -42,7 +39,7 @@ test('writes that only one server has end READY, or are dropped', async (t) => {
   trial.files.configure('b', 'rename-command FLUSHDB ""');
   await trial.beginBoth();
   const untilB = (key: string, value: string) =>
-    trial.until(`b has ${key} ${value}`, () => {
+    trial.untilSeen(`b has ${key} ${value}`, () => {
       trial.run('b', 'status');
       return ask(network, 'b', 'get', key) === value;
     });
@@ -70,7 +67,7 @@ test('a demoted server takes no writes, whatever replica-read-only was', (t) => 
     trial.begin();
     ask(network, 'a', 'set', 'deed', '1');
     ask(network, 'a', 'config', 'set', 'replica-read-only', 'no');
-    t.deepEqual(trial.run('a', 'demote', {}, { KOI_REASON: reason }), { code: 0, said: '' });
+    t.deepEqual(trial.run('a', 'demote', { KOI_REASON: reason }), { code: 0, said: '' });
     t.regex(ask(network, 'a', 'set', 'deed', '2'), /^READONLY/);
     t.is(ask(network, 'a', 'get', 'deed'), '1');
     trial.cut('a');
@@ -102,13 +99,13 @@ test('a replica that is told to follow nobody, or is promoted, follows the maste
   const trial = new RedisTrial(t);
   await trial.beginBoth();
   ask(network, 'a', 'set', 'deed', '1');
-  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '1');
+  await trial.untilSeen('b has it', () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'replicaof', 'no', 'one');
   ask(network, 'b', 'set', 'deed', '2');
   t.is(trial.run('b', 'status').code, 90);
   t.is(trial.run('b', 'demote').code, 0);
   trial.run('b', 'status');
-  await trial.until("b has the master's data", () => ask(network, 'b', 'get', 'deed') === '1');
+  await trial.untilSeen("b has the master's data", () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'replicaof', network.addressOf('a'), '1');
   t.regex(trial.run('b', 'status').said, /^the server follows \S+ port 1, which is not koi's/);
   t.is(infoOf(network, 'b', 'master_port'), '6379');
@@ -138,16 +135,16 @@ test('a replica that has copied a foreign server is not promoted', async (t) => 
     ...words,
   );
   t.teardown(() => foreign.kill('SIGKILL'));
-  await trial.until(
+  await trial.untilSeen(
     'it runs',
     () => ask(network, 'b', '-p', '6380', 'set', 'deed', 'foreign') === 'OK',
   );
   ask(network, 'b', 'replicaof', '127.0.0.1', '6380');
-  await trial.until('b has copied it', () => ask(network, 'b', 'get', 'deed') === 'foreign');
+  await trial.untilSeen('b has copied it', () => ask(network, 'b', 'get', 'deed') === 'foreign');
   t.is(trial.run('a', 'demote').code, 0);
   trial.seek(true);
   await trial.untilCheck('b', 'own-history', 'failed');
-  const { code, said } = trial.run('b', 'promote', {}, { KOI_EPOCH: '2' });
+  const { code, said } = trial.run('b', 'promote', { KOI_EPOCH: '2' });
   t.deepEqual([code, said], [94, "it has the data of a server that is not koi's"]);
   t.deepEqual(trial.promote('a'), { code: 0, said: '' });
   await trial.untilCheck('b', 'own-history', 'passed');
@@ -161,7 +158,7 @@ test('without the command CONFIG a new password is taken, and appears in no log'
   writeFileSync(join(trial.files.folder, 'password'), 'very-new\n');
   t.is(trial.run('a', 'status').code, 90);
   t.is(ask(network, 'a', '-a', 'very-new', 'ping'), 'PONG');
-  t.notRegex(`${trial.logOf('a')}${trial.told('a', 'health')}`, /very-new/);
+  t.notRegex(`${trial.said('a')}${trial.told('a', 'health')}`, /very-new/);
 });
 
 test('an included file that can no longer be read does not keep a host from taking over', (t) => {

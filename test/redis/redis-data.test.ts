@@ -111,7 +111,7 @@ test('an empty server replaces neither a dump nor the data of a replica', (t) =>
   t.is(ask(network, 'b', 'get', 'deed'), '1');
   trial.cut('b');
   trial.files.wipe('b');
-  t.is(trial.run('b', 'start', {}, { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' }).code, 0);
+  t.is(trial.run('b', 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' }).code, 0);
   trial.run('b', 'stop');
   t.false(existsSync(join(trial.files.folder, 'b', 'dump.rdb')));
 });
@@ -119,11 +119,9 @@ test('an empty server replaces neither a dump nor the data of a replica', (t) =>
 test('after an outage of all hosts the first one waits, and a log is preferred to an older dump', async (t) => {
   const trial = new RedisTrial(t);
   trial.files.configure('b', 'appendonly no');
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   ask(network, 'a', 'set', 'deed', '1');
-  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'save');
   ask(network, 'a', 'set', 'deed', '2');
   trial.run('a', 'status');
@@ -156,30 +154,26 @@ test('a server that has lost its data is not promoted unless an administrator ac
   t.regex(trial.promote('a').said, /only on a, where the data are gone\. .* --accept-loss/);
   const lost = { KOI_DATA_NEEDED: '0', KOI_DATA_HOST: 'a' };
   t.is(trial.run('a', 'promote').code, 94);
-  t.is(trial.run('a', 'promote', {}, lost).code, 0);
+  t.is(trial.run('a', 'promote', lost).code, 0);
 });
 
 test('after a planned demotion the next master needs every write', async (t) => {
   const trial = new RedisTrial(t);
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   ask(network, 'a', 'set', 'deed', '1');
-  t.is(trial.run('a', 'demote', {}, { KOI_REASON: 'planned' }).code, 0);
+  t.is(trial.run('a', 'demote', { KOI_REASON: 'planned' }).code, 0);
   trial.seek(true);
   const { data = '', host } = trial.leader.set?.end ?? {};
   t.is(host, 'a');
   const more = { KOI_EPOCH: '2', KOI_DATA_NEEDED: `${data}0`, KOI_DATA_HOST: 'a' };
-  t.regex(trial.run('b', 'promote', {}, more).said, /^it does not have all writes of a$/);
+  t.regex(trial.run('b', 'promote', more).said, /^it does not have all writes of a$/);
   t.deepEqual(trial.promote('b'), { code: 0, said: '' });
   t.is(ask(network, 'b', 'get', 'deed'), '1');
 });
 
 test('a master whose server has restarted leaves the role to a replica', async (t) => {
   const trial = new RedisTrial(t);
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   trial.cut('a');
   t.is(trial.run('a', 'start').code, 0);
   const { code, said } = trial.run('a', 'promote');
@@ -194,7 +188,7 @@ test('a replica counts as one even if its master dies before a status has seen i
   ask(network, 'a', 'set', 'deed', '1');
   t.is(trial.run('b', 'start').code, 0);
   t.is(trial.run('b', 'status').code, 93);
-  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
+  await trial.untilSeen('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
   trial.cut('a');
   trial.seek();
   trial.run('b', 'status');
@@ -212,13 +206,16 @@ async function leaveBehind(trial: RedisTrial, appendonly: string): Promise<() =>
   // A dump has its time to the second.
   await sleep(1_100);
   ask(network, 'a', 'set', 'deed', '2');
-  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
+  await trial.untilSeen('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
   ask(network, 'b', 'replicaof', '127.0.0.1', '0');
-  await trial.until(
+  await trial.untilSeen(
     'a is alone',
     () => trial.run('a', 'status').code === 90 && /-:/.test(trial.value),
   );
-  await trial.until('a has saved', () => infoOf(network, 'a', 'rdb_bgsave_in_progress') === '0');
+  await trial.untilSeen(
+    'a has saved',
+    () => infoOf(network, 'a', 'rdb_bgsave_in_progress') === '0',
+  );
   return () => {
     trial.cut('a');
     trial.files.wipe('a');
@@ -240,7 +237,7 @@ for (const appendonly of ['no', 'yes']) {
     setBack();
     t.regex(await trial.untilCheck('a', 'newest-data', 'failed'), /older data than b has/);
     t.regex(trial.promote('a').said, /where the data are gone.* --accept-loss/);
-    t.is(trial.run('a', 'promote', {}, { KOI_EPOCH: '3' }).code, 94);
+    t.is(trial.run('a', 'promote', { KOI_EPOCH: '3' }).code, 94);
     t.is(ask(network, 'b', 'get', 'deed'), '2');
     trial.cut('b');
     t.is(trial.run('a', 'stop').code, 0);
@@ -256,7 +253,7 @@ test('a host that returns with more than the master has continued with keeps its
   ask(network, 'a', 'set', 'deed', '1');
   ask(network, 'a', 'save');
   ask(network, 'a', 'set', 'deed', '2');
-  await trial.until('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
+  await trial.untilSeen('b has it', () => ask(network, 'b', 'get', 'deed') === '2');
   trial.cut('a');
   t.is(trial.run('b', 'stop').code, 0);
   trial.leader.lose('b');
@@ -269,6 +266,6 @@ test('a host that returns with more than the master has continued with keeps its
     /has data of its own.*accept-loss: 2$/,
   );
   t.is(ask(network, 'b', 'get', 'deed'), '2');
-  trial.run('b', 'status', { 'accept-loss': '2' });
-  await trial.until('b has the data of a', () => ask(network, 'b', 'get', 'deed') === '1');
+  trial.run('b', 'status', { KOI_SET_ACCEPT_LOSS: '2' });
+  await trial.untilSeen('b has the data of a', () => ask(network, 'b', 'get', 'deed') === '1');
 });

@@ -14,18 +14,18 @@ test('a master that cannot save its data is replaced only by a replica that can'
   trial.begin();
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
-  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
+  await trial.untilSeen('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
   ask(network, 'a', 'set', 'deed', '1');
-  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
   const fill = async (host: 'a' | 'b') => {
     trial.files.lock(host);
     // For a moment after a copy, the master refuses to save: it has not yet noticed that the sending process has ended.
-    await trial.until(`${host} saves`, () => !ask(network, host, 'bgsave').startsWith('ERR'));
-    await trial.until('the save fails', () => ask(network, host, 'ping').startsWith('MISCONF'));
+    await trial.untilSeen(`${host} saves`, () => !ask(network, host, 'bgsave').startsWith('ERR'));
+    await trial.untilSeen('the save fails', () => ask(network, host, 'ping').startsWith('MISCONF'));
   };
   await fill('a');
   t.regex(ask(network, 'a', 'set', 'deed', '2'), /^MISCONF/);
-  await trial.until('a gives way', () => trial.run('a', 'status').code === 1);
+  await trial.untilSeen('a gives way', () => trial.run('a', 'status').code === 1);
   trial.value = '1 + a b';
   await fill('b');
   t.is(trial.run('b', 'status').code, 93);
@@ -43,7 +43,7 @@ test('a server whose directory is gone is found out before its next save', async
 test('a healthy server needs few statuses, but one as soon as its state changes', async (t) => {
   const trial = new RedisTrial(t);
   trial.begin();
-  const isAsked = () => trial.told('a', '../ask/50-trial') !== undefined;
+  const isAsked = () => trial.hasAskedForStatus('a');
   await until(async () => {
     trial.run('a', 'status');
     await sleep(200);
@@ -56,13 +56,14 @@ test('a healthy server needs few statuses, but one as soon as its state changes'
     await sleep(2500);
     return !isAsked();
   };
-  await until(isQuiet, { limit: 60_000 });
+  await until(isQuiet);
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
+  // After its rest, koi would run a status anyway.
   await until(isAsked, { limit: 10_000 });
   // The agent goes on asking until a status has seen the change.
-  await trial.untilInSync();
-  await until(isQuiet, { limit: 60_000 });
+  await trial.untilSettled();
+  await until(isQuiet);
   const id = Number(infoOf(network, 'a', 'process_id'));
   process.kill(id, 'SIGSTOP');
   await sleep(5000);

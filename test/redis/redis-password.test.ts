@@ -9,9 +9,7 @@ const NEW = `a "new" \\ $HOME one`;
 
 test('servers take a new password without a restart, and keep the old one until then', async (t) => {
   const trial = new RedisTrial(t);
-  trial.begin();
-  t.is(trial.run('b', 'start').code, 0);
-  await trial.untilInSync();
+  await trial.beginBoth();
   t.is(trial.told('a', 'pending'), undefined);
   const runs = hosts.map((host) => infoOf(network, host, 'run_id'));
   const askWithNew = (host: string, ...command: string[]) =>

@@ -1,7 +1,7 @@
 // Tests that the agent `redis` explains problems, and never replaces data that koi does not know.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Settings } from '../agents/trial-service.ts';
+import { type Settings, settingVariables } from '../agents/trial-service.ts';
 import { network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -19,7 +19,7 @@ test('wrong settings are refused at the start', (t) => {
     [{ configuration: closed }, /^the server does not start: its ACLs .*: user: NAME$/m],
   ];
   for (const [settings, sentence] of refusals) {
-    const { code, said } = trial.run('a', 'start', settings);
+    const { code, said } = trial.run('a', 'start', settingVariables(settings));
     t.is(code, 1);
     t.regex(said, sentence);
   }
@@ -40,16 +40,16 @@ test('a line that Redis refuses is named, and no password in it is repeated', as
     ['user app on >pass +hunter\nlogfile /dev/stdout', /koi leaves out a line about ACLs/],
   ] as const) {
     writeFileSync(file, `include ${folder}/a.conf\n${lines}\n`);
-    const before = trial.logOf('a').length;
-    t.is(trial.run('a', 'start', { configuration: file }).code, 1);
-    await trial.until(`${sentence}`, () => sentence.test(trial.logOf('a').slice(before)));
+    const before = trial.said('a').length;
+    t.is(trial.run('a', 'start', { KOI_SET_CONFIGURATION: file }).code, 1);
+    await trial.untilSeen(`${sentence}`, () => sentence.test(trial.said('a').slice(before)));
   }
-  t.notRegex(trial.logOf('a'), /hunter/);
+  t.notRegex(trial.said('a'), /hunter/);
   trial.files.configure('a', 'logfile ""');
   t.is(trial.run('a', 'start').code, 0);
-  await trial.until('its log is there', () => /Ready to accept/.test(trial.logOf('a')));
+  await trial.untilSeen('its log is there', () => /Ready to accept/.test(trial.said('a')));
   t.is(trial.run('a', 'stop').code, 0);
-  await trial.until('no process is left', () => trial.processesOf('a').length === 0);
+  await trial.untilSeen('no process is left', () => trial.processesOf('a').length === 0);
 });
 
 test('a server that runs with the same configuration on another port is refused', async (t) => {
@@ -57,7 +57,7 @@ test('a server that runs with the same configuration on another port is refused'
   trial.files.configure('a', 'port 6380');
   const old = network.start('a', 'redis-server', join(trial.files.folder, 'a.conf'));
   t.teardown(() => old.kill('SIGKILL'));
-  await trial.until('it answers', () => ask(network, 'a', '-p', '6380', 'ping') === 'PONG');
+  await trial.untilSeen('it answers', () => ask(network, 'a', '-p', '6380', 'ping') === 'PONG');
   const { code, said } = trial.run('a', 'start');
   t.is(code, 1);
   t.regex(said, new RegExp(`^process ${old.pid} is a server for .* that koi has not started`));
@@ -68,7 +68,7 @@ test('a host with another password logs that', (t) => {
   trial.begin();
   const other = join(trial.files.folder, 'other');
   writeFileSync(other, 'other\n');
-  const settings = { 'password-file': other };
+  const settings = { KOI_SET_PASSWORD_FILE: other };
   t.is(trial.run('b', 'start', settings).code, 0);
   trial.run('b', 'status', settings);
   const { code, said } = trial.run('b', 'status', settings);
@@ -87,8 +87,8 @@ test('data that koi does not know are replaced only if an administrator accepts 
   t.is(code, 93);
   t.regex(said, /^has data of its own, .*: accept-loss: 1$/);
   t.is(ask(network, 'b', 'get', 'deed'), '1');
-  trial.run('b', 'status', { 'accept-loss': '1' });
-  await trial.until('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
+  trial.run('b', 'status', { KOI_SET_ACCEPT_LOSS: '1' });
+  await trial.untilSeen('b follows', () => infoOf(network, 'b', 'master_link_status') === 'up');
   t.is(ask(network, 'b', 'get', 'deed'), '');
 });
 
@@ -100,5 +100,5 @@ test('a host that is behind waits for the others, until its settings accept the 
   trial.cut('a');
   trial.leader.lose('a');
   t.regex(trial.promote('b').said, /^trial waits for a: /);
-  t.is(trial.promote('b', { 'accept-loss': '1' }).code, 0);
+  t.is(trial.promote('b', { KOI_SET_ACCEPT_LOSS: '1' }).code, 0);
 });

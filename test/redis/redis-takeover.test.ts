@@ -13,11 +13,11 @@ test('T2, T4: a paused replica gets no switchover, but takes over with its write
   await trial.beginBoth();
   // After a copy, the master may send nothing until the replica's next acknowledgement.
   ask(network, 'a', 'set', 'deed', '0');
-  await trial.until('b has the write', () => ask(network, 'b', 'get', 'deed') === '0');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '0');
   ask(network, 'b', 'client', 'pause', '60000', 'write');
   ask(network, 'a', 'set', 'deed', '1');
   const planned = { KOI_REASON: 'planned', KOI_SUCCESSOR: 'b', KOI_TIME: '2000' };
-  const { code, said } = trial.run('a', 'before-demote', {}, planned);
+  const { code, said } = trial.run('a', 'before-demote', planned);
   t.is(code, 94);
   t.regex(said, /b needs more than 1 s/);
   t.is(ask(network, 'a', 'incr', 'deed'), '2');
@@ -34,13 +34,13 @@ test('T2: a script and the readers of a full replica give way to a takeover', as
   t.teardown(() => {
     for (const client of clients) client.kill('SIGKILL');
   });
-  await trial.until('b runs the script', () => ask(network, 'b', 'ping').startsWith('BUSY'));
+  await trial.untilSeen('b runs the script', () => ask(network, 'b', 'ping').startsWith('BUSY'));
   t.is(trial.run('b', 'status').code, 93);
   trial.cut('a');
   trial.leader.lose('a');
   trial.seek();
   t.is(trial.run('b', 'status').code, 91);
-  await trial.until('b is full', () => {
+  await trial.untilSeen('b is full', () => {
     if (infoOf(network, 'b', 'role') === '') return true;
     clients.push(network.start('b', 'redis-cli', '-r', '-1', '-i', '60', 'ping'));
     return false;
@@ -67,8 +67,8 @@ test('a demotion disconnects subscribers, also without the agent', async (t) => 
   for (const reason of ['planned', 'lost-lease']) {
     const subscriber = network.start('a', 'redis-cli', 'subscribe', 'news');
     t.teardown(() => void subscriber.kill('SIGKILL'));
-    await trial.until('it has subscribed', () => subscribers() !== '');
-    t.is(trial.run('a', 'demote', {}, { KOI_REASON: reason }).code, 0);
+    await trial.untilSeen('it has subscribed', () => subscribers() !== '');
+    t.is(trial.run('a', 'demote', { KOI_REASON: reason }).code, 0);
     t.is(infoOf(network, 'a', 'role'), 'slave');
     t.is(subscribers(), '', reason);
   }

@@ -36,18 +36,18 @@ async function switchOver(
 ): Promise<void> {
   const deed = `${performance.now()}`;
   t.is(ask(network, from, 'set', 'deed', deed), 'OK');
-  t.deepEqual(trial.run(from, 'demote', {}, { KOI_REASON: 'planned' }), { code: 0, said: '' });
+  t.deepEqual(trial.run(from, 'demote', { KOI_REASON: 'planned' }), { code: 0, said: '' });
   trial.seek(true);
   trial.run(from, 'status');
   t.deepEqual(trial.promote(to), { code: 0, said: '' });
   t.is(ask(network, to, 'get', 'deed'), deed);
-  await trial.until(`${from} follows ${to}`, () => {
+  await trial.untilSeen(`${from} follows ${to}`, () => {
     for (const host of hosts) trial.run(host, 'status');
     return (
       infoOf(network, from, 'master_link_status') === 'up' && trial.value.endsWith(` ${to} ${from}`)
     );
   });
-  await trial.untilInSync();
+  await trial.untilSettled();
 }
 
 test('hosts are upgraded one by one, and change roles meanwhile, without a restart', async (t) => {
@@ -56,7 +56,10 @@ test('hosts are upgraded one by one, and change roles meanwhile, without a resta
   t.true(trial.processesOf('a').length > 3, 'the watcher has children');
   trial.agents.a = AGENT;
   t.deepEqual(trial.run('a', 'status'), { code: 90, said: '' });
-  await trial.until('only the server and the agent run', () => trial.processesOf('a').length === 2);
+  await trial.untilSeen(
+    'only the server and the agent run',
+    () => trial.processesOf('a').length === 2,
+  );
   await switchOver(t, trial, 'a', 'b');
   await switchOver(t, trial, 'b', 'a');
   trial.agents.b = AGENT;
@@ -64,7 +67,7 @@ test('hosts are upgraded one by one, and change roles meanwhile, without a resta
   await switchOver(t, trial, 'a', 'b');
   t.deepEqual(servers(), before);
   for (const host of hosts) t.is(trial.run(host, 'stop').code, 0);
-  await trial.until('no process is left', () =>
+  await trial.untilSeen('no process is left', () =>
     hosts.every((host) => trial.processesOf(host).length === 0),
   );
 });
@@ -72,7 +75,7 @@ test('hosts are upgraded one by one, and change roles meanwhile, without a resta
 test('a lease that is lost before the first status demotes the server of that release', async (t) => {
   const trial = await releasedTrial(t);
   trial.agents.a = AGENT;
-  t.deepEqual(trial.run('a', 'demote', {}, { KOI_REASON: 'lost-lease' }), { code: 0, said: '' });
+  t.deepEqual(trial.run('a', 'demote', { KOI_REASON: 'lost-lease' }), { code: 0, said: '' });
   t.is(infoOf(network, 'a', 'role'), 'slave');
   trial.cut('a');
   t.deepEqual(trial.processesOf('a'), []);
