@@ -1,4 +1,5 @@
-// Declares a story with a power cut: one test with the production code, and one for each mutant that lacks a sync.
+// Collects stories with a power cut. A test file imports some, and plays them with the production code, or with the
+// mutants that lack a sync.
 import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,17 +43,32 @@ export interface CutStory<Found> {
   readonly mutants: Readonly<Record<string, CutMutant<Found>>>;
 }
 
+const stories: (CutStory<unknown> & { readonly title: string })[] = [];
+
 export function cutStory<Found>(title: string, story: CutStory<Found>): void {
-  const { needs = [], play, survives, mutants } = story;
-  const test = skipIfMissing(anyTest.serial, ...NEEDS, ...needs);
-  test(title, async (t) => {
-    t.deepEqual(await play(t, []), survives);
-  });
-  for (const [name, mutant] of Object.entries(mutants)) {
-    test(`${title}: this fails ${name}`, async (t) => {
-      t.notDeepEqual(mutant.leaves, survives);
-      await playMutant(t, play, mutant);
+  stories.push({ title, ...story });
+}
+
+/** Declares a test for each story so far. It is played once. */
+export function testProductionCode(): void {
+  for (const { title, needs = [], play, survives } of stories) {
+    const test = skipIfMissing(anyTest.serial, ...NEEDS, ...needs);
+    test(title, async (t) => {
+      t.deepEqual(await play(t, []), survives);
     });
+  }
+}
+
+/** Declares a test for each mutant of the stories so far. */
+export function testMutants(): void {
+  for (const { title, needs = [], play, survives, mutants } of stories) {
+    const test = skipIfMissing(anyTest.serial, ...NEEDS, ...needs);
+    for (const [name, mutant] of Object.entries(mutants)) {
+      test(`${title}: this fails ${name}`, async (t) => {
+        t.notDeepEqual(mutant.leaves, survives);
+        await playMutant(t, play, mutant);
+      });
+    }
   }
 }
 

@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingProgram } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import {
   parseUpgradeJson,
   type Upgrade,
@@ -20,11 +21,16 @@ import {
   type UpgradeStep,
 } from '@koi/lib/services/major-upgrade';
 import anyTest from 'ava';
-import { becomesTrue } from '../../services/agent/src/io/waiting.ts';
 import { placesText } from '../../services/agent/src/postgresql/server/server-places.ts';
-import { ALONE } from '../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
 import { editorOf } from '../sim/mutants/mutant.ts';
-import { type CutStory, cutStory, folderFor, PLAYS_MAX } from './cut-story.ts';
+import {
+  type CutStory,
+  cutStory,
+  folderFor,
+  PLAYS_MAX,
+  testMutants,
+  testProductionCode,
+} from './cut-story.ts';
 import {
   type DiskName,
   installSetup,
@@ -109,8 +115,7 @@ async function playCourse() {
   for (const host of [a, b]) host.start();
   a.sql("insert into deed values ('late')");
   const streams = () => a.sql('select state from pg_stat_replication') === 'streaming';
-  if (!(await becomesTrue(streams, { limit: 60_000, signal: ALONE.signal })))
-    throw new Error('b does not follow a');
+  await until(streams, { what: 'b follows a', every: 100 });
   a.stop('fast');
   const stoppedA = after(a, 'stop', begun);
   const stopped: Upgrade = { ...begun, end: stoppedA.end };
@@ -344,3 +349,6 @@ stepStory(
   },
   {},
 );
+
+testProductionCode();
+testMutants();

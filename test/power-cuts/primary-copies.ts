@@ -9,7 +9,7 @@ import { namesIn, textOf } from '../../services/agent/src/io/owned-files.ts';
 import type { ReplicatedTrial, ServerFiles } from '../agents/replicated-trial.ts';
 import { missingNetwork } from '../cluster/test-network.ts';
 import { MysqlTrial } from '../mysql-family/mysql-trial.ts';
-import { MARIADB, MYSQL, type ServerKind } from '../mysql-family/server-kind.ts';
+import type { ServerKind } from '../mysql-family/server-kind.ts';
 import { asPostgres, BIN } from '../postgresql/postgres-files.ts';
 import { PostgresTrial } from '../postgresql/postgres-trial.ts';
 import { type Edit, editorOf } from '../sim/mutants/mutant.ts';
@@ -45,7 +45,7 @@ function haltingPath(t: ExecutionContext): string {
 /** The server's log is on the disk, which is about to lose it. */
 function cutPowerOfB(trial: Trial): void {
   trial.cutPower('b');
-  const log = textOf(trial.files.logOf('b')) ?? '';
+  const log = textOf(trial.logFileOf('b')) ?? '';
   keepText(join(basename(trial.files.folder), 'b/before-cuts.log'), `${log}--- power cut\n`);
 }
 
@@ -85,73 +85,78 @@ async function postgresPrimary(t: ExecutionContext): Promise<PostgresTrial> {
   return trial;
 }
 
-cutStory<Condition>('PostgreSQL: a copy survives from the moment that the old data go', {
-  needs: [missingNetwork()],
-  async play(t, edits) {
-    const trial = await postgresPrimary(t);
-    const disk = moveToDisk(t, trial, trial.fileOf('b', ''));
-    trial.enter('b', ['env', await editedAgent(t, 'postgresql', edits), haltingPath(t)]);
-    const condition = await cutHalfPlaced(trial, disk);
-    if (condition === 'damaged') return condition;
-    trial.enter('b');
-    await trial.untilFollows('b');
-    t.deepEqual([trial.rows('b'), copiesOf(trial)], ['copied', 1]);
-    return condition;
-  },
-  survives: 'whole',
-  mutants: {
-    'if pg_basebackup does not sync': {
-      edits: [copyData("'-c', 'fast',", "'-c', 'fast', '--no-sync',")],
-      leaves: 'damaged',
-    },
-  },
-});
-
-// Here a sync of the mark says nothing about the data, and the data from before koi move to another file system.
-cutStory<Record<'copy' | 'kept', Condition>>(
-  'PostgreSQL: in a mount point, a copy and the old data survive',
-  {
+export function postgresCopyStories(): void {
+  cutStory<Condition>('PostgreSQL: a copy survives from the moment that the old data go', {
     needs: [missingNetwork()],
     async play(t, edits) {
       const trial = await postgresPrimary(t);
-      const data = trial.fileOf('b', 'data');
-      const outer = moveToDisk(t, trial, dirname(data));
-      asPostgres(`${BIN}/initdb`, '--no-sync', data);
-      const own = contentsOf(data);
-      const inner = moveToDisk(t, trial, data);
-      outer.settle();
-      trial.enter('b', ['env', await editedAgent(t, 'postgresql', edits)]);
-      await trial.until('b copies', () => copiesOf(trial) > 0, ['a', 'b']);
-      // Without a further call, the agent starts no server that would change the copy.
-      const isMarked = () => textOf(`${data}.koi`)?.startsWith('good') === true;
-      await trial.until('b has its copy', isMarked, []);
-      cutPowerOfB(trial);
-      const copy = contentsOf(data);
-      outer.commitJournal();
-      for (const disk of [inner, outer]) disk.cutPower();
-      for (const disk of [outer, inner]) disk.powerOn();
-      t.true(isMarked());
-      const kept = namesIn(outer.path).find((name) => name.startsWith('data.before-koi.'));
-      return { copy: conditionOf(data, copy), kept: conditionOf(join(outer.path, `${kept}`), own) };
+      const disk = moveToDisk(t, trial, trial.fileOf('b', ''));
+      trial.enter('b', ['env', await editedAgent(t, 'postgresql', edits), haltingPath(t)]);
+      const condition = await cutHalfPlaced(trial, disk);
+      if (condition === 'damaged') return condition;
+      trial.enter('b');
+      await trial.untilFollows('b');
+      t.deepEqual([trial.rows('b'), copiesOf(trial)], ['copied', 1]);
+      return condition;
     },
-    survives: { copy: 'whole', kept: 'whole' },
+    survives: 'whole',
     mutants: {
-      'without the last sync of the copy': {
-        edits: [
-          agent('io/data-directory.ts')(
-            'rmdir(rest);\n  await syncFileSystems([data]);',
-            'rmdir(rest);',
-          ),
-        ],
-        leaves: { copy: 'damaged', kept: 'whole' },
-      },
-      'without the sync of the old data': {
-        edits: [copyData('await syncFileSystems([kept]);', '')],
-        leaves: { copy: 'whole', kept: 'damaged' },
+      'if pg_basebackup does not sync': {
+        edits: [copyData("'-c', 'fast',", "'-c', 'fast', '--no-sync',")],
+        leaves: 'damaged',
       },
     },
-  },
-);
+  });
+
+  // Here a sync of the mark says nothing about the data, and the data from before koi move to another file system.
+  cutStory<Record<'copy' | 'kept', Condition>>(
+    'PostgreSQL: in a mount point, a copy and the old data survive',
+    {
+      needs: [missingNetwork()],
+      async play(t, edits) {
+        const trial = await postgresPrimary(t);
+        const data = trial.fileOf('b', 'data');
+        const outer = moveToDisk(t, trial, dirname(data));
+        asPostgres(`${BIN}/initdb`, '--no-sync', data);
+        const own = contentsOf(data);
+        const inner = moveToDisk(t, trial, data);
+        outer.settle();
+        trial.enter('b', ['env', await editedAgent(t, 'postgresql', edits)]);
+        await trial.until('b copies', () => copiesOf(trial) > 0, ['a', 'b']);
+        // Without a further call, the agent starts no server that would change the copy.
+        const isMarked = () => textOf(`${data}.koi`)?.startsWith('good') === true;
+        await trial.until('b has its copy', isMarked, []);
+        cutPowerOfB(trial);
+        const copy = contentsOf(data);
+        outer.commitJournal();
+        for (const disk of [inner, outer]) disk.cutPower();
+        for (const disk of [outer, inner]) disk.powerOn();
+        t.true(isMarked());
+        const kept = namesIn(outer.path).find((name) => name.startsWith('data.before-koi.'));
+        return {
+          copy: conditionOf(data, copy),
+          kept: conditionOf(join(outer.path, `${kept}`), own),
+        };
+      },
+      survives: { copy: 'whole', kept: 'whole' },
+      mutants: {
+        'without the last sync of the copy': {
+          edits: [
+            agent('io/data-directory.ts')(
+              'rmdir(rest);\n  await syncFileSystems([data]);',
+              'rmdir(rest);',
+            ),
+          ],
+          leaves: { copy: 'damaged', kept: 'whole' },
+        },
+        'without the sync of the old data': {
+          edits: [copyData('await syncFileSystems([kept]);', '')],
+          leaves: { copy: 'whole', kept: 'damaged' },
+        },
+      },
+    },
+  );
+}
 
 async function playMysql(t: ExecutionContext, kind: ServerKind, edits: readonly Edit[]) {
   const trial = await MysqlTrial.openFor(t, kind);
@@ -169,7 +174,7 @@ async function playMysql(t: ExecutionContext, kind: ServerKind, edits: readonly 
   return condition;
 }
 
-for (const kind of [MARIADB, MYSQL]) {
+export function mysqlCopyStory(kind: ServerKind): void {
   cutStory<Condition>(`${kind.name}: a copy survives from the moment that the old data go`, {
     needs: [kind.missing],
     play: (t, edits) => playMysql(t, kind, edits),
