@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { CACHE } from './guest-base.ts';
+import { keepGuestLogs } from './guest-logs.ts';
 
 /**
  * Waits for the end of its input, which closes when the test ends. Then it kills all processes in the cgroups
@@ -71,8 +72,9 @@ export class GuestFolder {
     return path;
   }
 
-  /** Kills all its processes, and removes it. */
+  /** Keeps its guests' logs, kills all its processes, and removes it. */
   async close(): Promise<void> {
+    keepGuestLogs(this.path);
     const exit = once(this.#caretaker, 'exit');
     this.#caretaker.stdin?.end();
     await exit;
