@@ -10,7 +10,9 @@ import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
 const LATER: readonly (readonly [string, string, string])[] = [
-  ['lib/src/base/version.ts', 'PROTOCOL = 1', 'PROTOCOL = 2'],
+  // Today's electors accept protocol 2, which is that of service groups.
+  ['lib/src/base/version.ts', 'PROTOCOL = 1', 'PROTOCOL = 3'],
+  ['lib/src/base/version.ts', 'GROUPS_PROTOCOL = 2', 'GROUPS_PROTOCOL = 4'],
   [
     'proto/koi/election/v1/charter.proto',
     '  repeated koi.cluster.v1.Event decisions = 16;',

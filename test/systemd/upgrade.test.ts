@@ -109,7 +109,7 @@ here(
         first,
         unit,
         since,
-        /protocol [12]\b.*\b[12]: install the same version of koi on both hosts/,
+        /protocol [13]\b.*\b[13]: install the same version of koi on both hosts/,
       );
     }
     // The other hosts continue.
