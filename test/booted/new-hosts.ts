@@ -3,7 +3,7 @@
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
 import { ROOT } from '../../packaging/bundles.ts';
-import { guestNames, PATIENT_TIMES } from '../systemd/guest-cluster.ts';
+import { guestNames, LONG_LEASES } from '../systemd/guest-cluster.ts';
 import { install, PRESENT, rollOut } from '../systemd/package-rollout.ts';
 import { DATABASE, passfileLine } from '../systemd/postgres-guests.ts';
 import {
@@ -32,7 +32,7 @@ here('init prints its lines, then does them, and does nothing twice', async (t) 
   await cluster.typeEverywhere(() => 'systemctl stop koi-runner koi-elector');
   await cluster.addServices();
   await cluster.typeEverywhere(
-    () => `echo 'timing: { ${PATIENT_TIMES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml &&
+    () => `echo 'timing: { ${LONG_LEASES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml &&
       systemctl start koi-elector koi-runner`,
   );
   await cluster.untilSettled();

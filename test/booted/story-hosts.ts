@@ -32,11 +32,8 @@ test.before('boot, and install PostgreSQL', async (t) => {
     lastReleasePackage(cluster.shared, LAST_VERSION),
     database.installServers(),
   ]);
-  // needrestart has its own test. Here it would check all processes after each installation.
-  await cluster.typeEverywhere(() => 'rm /etc/apt/apt.conf.d/99needrestart');
   await database.addVersion(NEWEST_HOME);
   await cluster.shutDown('d');
-  cluster.untilMax = 120_000;
 });
 
 test.after.always('remove', async () => await database?.close());

@@ -90,8 +90,8 @@ here('a unit is active on the master alone, and systemd leaves it to koi', async
   const group = await guest.property('web.service', 'ControlGroup');
   t.is(await guest.type('cat /run/tell/50-trial/cgroups'), `${group}\n`);
   // As koi does after a lost lease if nothing else works.
-  await guest.type(`echo 1 >/sys/fs/cgroup${group}/cgroup.kill; sleep 1`);
-  t.is(await stateOf('web.service'), 'failed');
+  await guest.type(`echo 1 >/sys/fs/cgroup${group}/cgroup.kill`);
+  await guest.untilSucceeds('systemctl is-failed web.service');
   const ended = 'web.service has ended: journalctl --unit=web.service says why';
   t.deepEqual(await run('status', ON_MASTER), { code: 1, said: ended });
   t.is((await run('promote', ON_MASTER)).code, 0);
@@ -153,8 +153,8 @@ here('what is between two states is asked again', async (t) => {
   t.is((await run('status', ON_MASTER)).code, 90);
   t.is((await run('stop')).code, 0);
   // A unit that systemd restarts again and again never becomes active.
-  await guest.type('systemctl start looping; sleep 0.5');
-  t.is(await stateOf('looping.service'), 'activating');
+  await guest.type('systemctl start looping');
+  await guest.untilSucceeds('systemctl is-active looping | grep -x activating');
   t.is((await unitService('looping.service')('start')).code, 0);
   t.is(await stateOf('looping.service'), 'inactive');
   t.is((await unitService('looping.service')('stop')).code, 0);
@@ -189,7 +189,8 @@ here('a unit has failed when its main process has, whatever goes on', async (t) 
   const run = unitService('parent.service');
   t.is((await run('start')).code, 0);
   t.is((await run('promote', ON_MASTER)).code, 0);
-  await guest.type('pkill -KILL -f "^sleep 1002"; sleep 0.2');
+  await guest.untilSucceeds('pkill -KILL -f "^sleep 1002"');
+  await guest.untilSucceeds('systemctl show -P MainPID parent | grep -x 0');
   const began = performance.now();
   t.is((await run('status', ON_MASTER)).code, 1);
   t.true(performance.now() - began < 5_000);

@@ -35,7 +35,7 @@ here('the Ansible role makes a cluster, and changes nothing the second time', as
   const master = await desk.untilReady();
   t.like(await desk.guests.membership(), { electors: 'abc', runners: 'ab' });
   t.regex(await desk.type('koi-setup status --via a --user ops'), /job +promoted/);
-  t.regex(await desk.host('c').type('cat /etc/koi/koi.yaml'), /^timing: .*masterLease.*9s/m);
+  t.regex(await desk.host('c').type('cat /etc/koi/koi.yaml'), /^timing: .*preset.*patient/m);
   const again = await desk.type(play);
   for (const name of guestNames) t.regex(again, new RegExp(`^${name} +: ok=\\d+ +changed=0 `, 'm'));
   t.is(await desk.untilReady(), master);

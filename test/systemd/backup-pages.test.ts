@@ -5,6 +5,7 @@ import { basename, dirname } from 'node:path';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import type { GuestCluster } from './guest-cluster.ts';
@@ -26,6 +27,8 @@ test.before('install', async (t) => {
   const packages = ['postgresql', 'pgbackrest', 'barman', 'barman-cli', 'rsync'];
   desk = await Workstation.open(trialPackage(), ['a', 'b', 'c'], packages);
   cluster = desk.guests;
+  // A standby restores a backup, and replays the archive over ssh.
+  cluster.untilMax = 180_000;
   await desk.install();
   await desk.typeLines([...postgresql.lines('add'), ...page.lines('ssh')]);
 });
@@ -87,6 +90,7 @@ async function restoreCluster(tool: Tool, moment: string): Promise<void> {
 /** Follows the guide from the first backup to new standbys. */
 async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
   t.timeout(900_000);
+  const since = Date.now();
   if ((await desk.untilReady()) !== 'a') await promote('a');
   await desk.typeLines(page.lines(`install-${tool}`));
   await writeFiles(page.block(`files-${tool}`));
@@ -110,7 +114,7 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
 
   for (const name of PAIR) {
     t.is(await ask(name, 'table deed'), '1', `the row on ${name}`);
-    const log = await cluster.guest(name).type('journalctl -u koi-runner -o cat');
+    const log = await cluster.guest(name).journal('koi-runner', since);
     t.is(/restores a backup to/.test(log), name !== 'a', `who restores: ${name}\n${log}`);
     t.notRegex(log, /of no use/, `the backup on ${name}`);
   }
@@ -128,14 +132,7 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
 
 /** Makes a host in sync the primary, even if its first promotion after a restore has just failed. */
 async function promote(host: string): Promise<void> {
-  const inSync = new RegExp(`^postgresql: .*\\b${host}\\b.* in sync with`, 'm');
-  await cluster.untilTrue(`${host} is in sync`, async () => {
-    // An old primary stays in sync, and counts as a standby until koi has found its server stopped.
-    const receiver = await ask(host, 'select status from pg_stat_wal_receiver').catch(() => '');
-    if (receiver !== 'streaming') return;
-    const { out } = await cluster.guest(host).attempt('koi-admin why');
-    return inSync.test(out) || undefined;
-  });
+  await cluster.until('both hosts are in sync', stayInSync(PAIR));
   await desk.untilReady();
   await cluster.guest(host).type(`koi-admin promote ${host} --force --wait`);
   await desk.untilReady();
@@ -147,6 +144,6 @@ here('pgBackRest', async (t) => {
 });
 
 here('Barman', async (t) => {
-  await desk.typeOnPair(`sed -i /^restore:/d ${SERVICE}; journalctl --rotate --vacuum-size=1`);
+  await desk.typeOnPair(`sed -i /^restore:/d ${SERVICE}`);
   await followPage(t, 'barman');
 });

@@ -6,7 +6,7 @@ import { assertWithin } from '../deadline.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { REBOOTED } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster, PATIENT_TIMES } from './guest-cluster.ts';
+import { GuestCluster, LONG_LEASES } from './guest-cluster.ts';
 import {
   ADMIT,
   DATABASE,
@@ -44,7 +44,7 @@ test.before('install', async (t) => {
   database = new PostgresGuests(cluster);
   await database.installServers('pgbouncer');
   await cluster.guest('a').type('apt-get install -y ./koi.deb && koi-setup pki init a b c');
-  const times = `${PATIENT_TIMES}, initialPromotion: 1s`;
+  const times = `${LONG_LEASES}, initialPromotion: 1s`;
   await type('a', `echo 'timing: { ${times} } # for a busy machine' >>/etc/koi/koi.yaml`);
   await type('a', 'koi-setup init a b c --package koi.deb');
 });
@@ -183,7 +183,7 @@ here(
     );
     t.like(await cluster.membership(), { master: 'b', epoch: before.epoch + 1n });
     t.is(await type('a', 'koi-admin failures'), 'no failures are on record\n');
-    t.regex(await type('a', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
+    await cluster.untilReadyWithoutWarning('a');
     await goesOn(t, SERVERS, since);
   },
 );

@@ -35,8 +35,7 @@ async function hasContainer(host: string): Promise<boolean> {
 }
 
 async function untilSucceeds(host: string, line: string): Promise<void> {
-  const succeeds = async () => (await desk.host(host).attempt(line)).code === 0 || undefined;
-  await desk.guests.untilTrue(`${host}# ${line}`, succeeds);
+  await desk.host(host).untilSucceeds(line, 500);
 }
 
 async function untilServes(host: string): Promise<void> {

@@ -10,6 +10,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { type Look, until, WAIT_MAX } from '@koi/lib/base/until.fixture';
 import { ROOT } from '../../packaging/bundles.ts';
 import {
   describeOverlap,
@@ -22,7 +23,6 @@ import { killedLine, type LogLine, readPromotionLog } from '../cluster/promotion
 import { writeServiceFolder } from '../cluster/service-folder.ts';
 import { TestAdmin } from '../cluster/test-admin.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
-import { timeoutError } from '../deadline.ts';
 import { MarkedPage, type TypedLine, WORKSTATION, withoutQuestion } from '../man/marked-page.ts';
 import { chosenDebian, type Debian } from './debian-release.ts';
 import { Guest } from './guest.ts';
@@ -38,8 +38,11 @@ const lookEveryMax: Duration = 1_000;
 /** Long enough that a killed koi-runner returns within its lease, even on a busy machine. */
 const TIMES = 'masterLease: 4s';
 
-/** For the guides. Their packages and databases make the daemons of two such clusters wait for a processor. */
-export const PATIENT_TIMES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s';
+/** Packages and databases make the daemons of two clusters wait for a processor. */
+export const PATIENT_TIMES = 'preset: patient';
+
+/** For tests in which leaders fail, and for releases that lack that preset. */
+export const LONG_LEASES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s';
 
 /** The port of the web service, on each guest's own loopback. */
 const WEB_PORT = 8_080;
@@ -47,8 +50,8 @@ const WEB_PORT = 8_080;
 export class GuestCluster {
   readonly debian: Debian;
   readonly network: TestNetwork;
-  /** The limit of every wait in a test, for a busy machine. */
-  untilMax: Duration = 60_000;
+  /** The limit of every wait. Restores and much data need more. */
+  untilMax: Duration = WAIT_MAX;
   readonly #folder: GuestFolder;
   readonly #guests: ReadonlyMap<string, Guest>;
   readonly #unplugged = new Set<string>();
@@ -278,19 +281,19 @@ export class GuestCluster {
   }
 
   /** Waits until `find` returns something. */
-  async untilTrue<T>(what: string, find: () => Promise<T | undefined>): Promise<T> {
-    const deadline = performance.now() + this.untilMax;
-    do {
+  async untilTrue<T>(what: string, find: Look<T>): Promise<T> {
+    let took: Duration = 0;
+    const look = async () => {
+      // A look that starts programs must leave the processors to the hosts.
+      await sleep(Math.min(2 * took, lookEveryMax));
       const begun = performance.now();
       const found = await find();
-      if (found !== undefined) return found;
-      // A look that starts programs must leave the processors to the hosts.
-      await sleep(Math.min(Math.max(lookEvery, 2 * (performance.now() - begun)), lookEveryMax));
-    } while (performance.now() < deadline);
-    throw timeoutError(
-      `waited ${this.untilMax} ms in vain until ${what}\n${this.tell()}`,
-      this.faults(),
-    );
+      took = performance.now() - begun;
+      return found;
+    };
+    // The test ends before it can look for two masters, so their signs come first.
+    const explain = () => [...this.faults(), this.tell()].join('\n');
+    return await until(look, { what, limit: this.untilMax, every: lookEvery, explain });
   }
 
   /** Waits until one host has promoted all its services, and every other running host with koi has started them. */
@@ -313,6 +316,13 @@ export class GuestCluster {
         );
       });
     });
+  }
+
+  /** After a server's start, its checks need a moment to pass again. */
+  async untilReadyWithoutWarning(name: string): Promise<void> {
+    const line =
+      'said=$(koi-admin get-cluster --check); echo "$said"; grep -qx "READY[^;]*" <<<"$said"';
+    await this.guest(name).untilSucceeds(line, lookEveryMax);
   }
 
   /** The scripts that have run since a moment, except `status`, on one guest or on all. */

@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { guestBase } from './guest-base.ts';
+import { CACHE, guestBase } from './guest-base.ts';
 import type { GuestCluster } from './guest-cluster.ts';
+import { alone } from './one-maker.ts';
 
 /**
  * Gives all guests an archive with only these packages and what they need. With Debian's whole list, each call of apt
@@ -14,28 +15,30 @@ export async function fetchPackages(
   ...names: string[]
 ): Promise<string> {
   const base = guestBase(cluster.debian);
-  const folder = join(cluster.shared, 'packages');
-  const lists = join(folder, 'var/lib/apt');
-  const archives = join(folder, 'var/cache/apt');
-  const debs = join(archives, 'archives');
+  // All tests share Debian's list, so apt only fetches it again if it has changed.
+  const lists = join(CACHE, `apt-${cluster.debian}`);
+  const debs = join(cluster.shared, 'packages');
   for (const path of [join(lists, 'lists/partial'), join(debs, 'partial')]) {
     mkdirSync(path, { recursive: true });
   }
   const options = [
     `Dir::State=${lists}`,
-    `Dir::Cache=${archives}`,
+    `Dir::Cache=${lists}`,
+    'Dir::Cache::pkgcache=pkgcache.bin',
+    'Dir::Cache::srcpkgcache=srcpkgcache.bin',
+    `Dir::Cache::archives=${debs}`,
     `Dir::State::status=${join(base, 'var/lib/dpkg/status')}`,
     `Dir::Etc::sourcelist=${join(base, 'etc/apt/sources.list')}`,
     'Dir::Etc::sourceparts=/dev/null',
     'APT::Sandbox::User=root',
     'Acquire::Languages=none',
-    // Another test may be downloading packages with the same Debian system.
-    'DPkg::Lock::Timeout=300',
   ].flatMap((option) => ['-o', option]);
   const apt = (...words: string[]) =>
     execFileSync('apt-get', [...options, ...words], { stdio: 'pipe' });
-  apt('update');
-  apt('install', '-y', '--download-only', ...names);
+  alone(lists, () => {
+    apt('update');
+    apt('install', '-y', '--download-only', ...names);
+  });
   const scan = ['--hash', 'sha256', '.'];
   writeFileSync(
     join(debs, 'Packages'),
@@ -44,5 +47,7 @@ export async function fetchPackages(
   await cluster.typeEverywhere(
     () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
   );
+  // needrestart has its own test. Here it would check all processes after each installation.
+  await cluster.typeEverywhere(() => 'rm -f /etc/apt/apt.conf.d/99needrestart');
   return debs;
 }

@@ -1,12 +1,13 @@
 // One booted host: a complete Debian with its own systemd and network, which starts in less than a second. It
 // can lose its power, reboot and shut down, and tests can type commands as root.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
 import type { GuestFolder } from './guest-folder.ts';
+import { readJournal } from './guest-logs.ts';
 
 /** The options of a guest. */
 export interface GuestOptions {
@@ -31,10 +32,8 @@ export interface Spoken {
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** A guest that has not booted by then has failed, even on a busy machine. */
-const bootMax: Duration = 60_000;
 const runMax: Duration = 300_000;
-const lookEvery: Duration = 20;
+const lookEvery: Duration = 50;
 
 /** The exit code of a guest that wants to reboot. The test has to boot it. */
 export const REBOOTED = 133;
@@ -170,6 +169,21 @@ export class Guest {
     };
   }
 
+  /** Types a line again and again until it succeeds. Returns its output. */
+  async untilSucceeds(line: string, every = lookEvery): Promise<string> {
+    let said = '';
+    const look = async () => {
+      const { code, out, err } = await this.attempt(line);
+      said = `${out}${err}`;
+      return code === 0 && out;
+    };
+    return await until(look, {
+      what: `${this.name}# ${line} succeeds`,
+      every,
+      explain: () => said,
+    });
+  }
+
   /** Cuts the power. Afterwards no process of the guest is left. */
   async cutPower(): Promise<void> {
     const { ended } = this;
@@ -197,12 +211,8 @@ export class Guest {
 
   /** Its last messages about koi and on its console, for the message of a failed test. */
   tell(): string {
-    const line = 'journalctl --no-pager --output=short-precise --lines=60 --unit="koi-*"';
-    const [command = '', ...parameters] = this.#enter(line);
-    const journal = this.runs
-      ? spawnSync(command, parameters, { encoding: 'utf8', timeout: 10_000 }).stdout
-      : 'it is off';
-    return `--- ${this.name}\n${this.#console}\n${journal}`;
+    const journal = readJournal(this.upper, '--lines=60', '--unit=koi-*');
+    return `--- ${this.name}${this.runs ? '' : ' (off)'}\n${this.#console}\n${journal}`;
   }
 
   #enter(line: string): readonly string[] {
@@ -220,17 +230,16 @@ ${line}`,
   }
 
   async #untilBooted(machine: ChildProcess): Promise<void> {
-    const deadline = performance.now() + bootMax;
-    while (this.runs && performance.now() < deadline) {
+    const hasBooted = async () => {
+      if (!this.runs) throw new Error(`${this.name} does not boot:\n${this.#console}`);
       this.#init = childOf(machine.pid);
-      if (this.#init !== undefined) {
-        // Waits itself as soon as systemd answers.
-        const { out } = await this.attempt('systemctl is-system-running --wait');
-        if (/^(running|degraded)$/.test(out.trim())) return;
-      }
-      await sleep(lookEvery);
-    }
-    throw new Error(`${this.name} does not boot:\n${this.#console}`);
+      if (this.#init === undefined) return false;
+      // Waits itself as soon as systemd answers.
+      const { out } = await this.attempt('systemctl is-system-running --wait');
+      return /^(running|degraded)$/.test(out.trim());
+    };
+    const what = `${this.name} has booted`;
+    await until(hasBooted, { what, every: lookEvery, explain: () => this.#console });
   }
 }
 

@@ -188,7 +188,7 @@ here('a standby that is behind is not linked', async (t) => {
   [newest, cluster.version] = [cluster.version, 17];
   // It confirms all commits, and its files keep their sizes. Only its last checkpoint shows that it is behind.
   const command = cluster.attempt('upgrade', 'c', '--way-back b >upgrade.log');
-  await on('c', "timeout 300 sh -c 'until grep -qs prepares upgrade.log; do sleep 0.1; done'");
+  await cluster.guests.guest('c').untilSucceeds('grep prepares upgrade.log');
   await cluster.sql('a', 'select pg_wal_replay_pause()');
   await cluster.sql('c', "update large set md5 = 'changed' where number = 1", "'the shop'");
   content = await contentOn('c');
@@ -209,8 +209,7 @@ here('the end links the last standby, and removes the old version', async (t) =>
     oldWal.set(host, (await on(host, `readlink -f ${OLD_DATA}/pg_wal`)).trim());
   // The command loses its host in the middle. That is a standby: after its copy it lacks the WAL that b needs.
   const command = cluster.attempt('finish', 'a', '&>finish.log');
-  const untilRemoval = 'until grep -qs removes.the.data finish.log; do sleep 0.05; done';
-  await on('a', `timeout 120 sh -c '${untilRemoval}' || { cat finish.log; false; }`);
+  await cluster.guests.guest('a').untilSucceeds('grep removes.the.data finish.log');
   await cluster.guests.cutPower('a');
   await command;
   await cluster.guests.switchOn('a');
@@ -229,7 +228,7 @@ here('the end links the last standby, and removes the old version', async (t) =>
     t.is(left.out, '', `the old WAL on ${host}`);
   }
   t.regex(await cluster.type('upgrade'), /all hosts have PostgreSQL \d+ already/);
-  t.regex(await on('a', 'koi-admin get-cluster --check'), /^READY[^;]*$/);
+  await cluster.guests.untilReadyWithoutWarning('a');
   t.deepEqual(cluster.guests.faults(), []);
 });
 
@@ -255,7 +254,7 @@ here(
     await cluster.guests.untilTrue(
       'it is delayed',
       async () =>
-        (await cluster.sql(replica, 'show recovery_min_apply_delay')) === '1h' || undefined,
+        (await cluster.sql(replica, 'show recovery_min_apply_delay').catch(String)) === '1h',
     );
     await cluster.sql(primary, 'drop view past');
     cluster.version = newest;

@@ -6,7 +6,6 @@ import type { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { testMysqlPage } from './mysql-family-page.ts';
 
-/** As on Ubuntu, root logs in by its user ID. As with Oracle's RPM packages, weak passwords are refused. */
 const installation = (home: string) => `set -e
 apt install -y openssl
 for name in mysqld mysql mysqldump my_print_defaults; do ln -s '${home}'/bin/$name /usr/bin; done
@@ -34,9 +33,11 @@ WantedBy=multi-user.target
 END
 install -d -o mysql -g mysql /var/log/mysql
 mysqld --initialize-insecure
-systemctl enable --now mysql
-timeout 60 sh -c 'until mysql -e "do 1"; do sleep 0.2; done'
-mysql -e "install plugin auth_socket soname 'auth_socket.so'; alter user root@localhost identified with auth_socket;
+systemctl enable --now mysql`;
+
+/** As on Ubuntu, root logs in by its user ID. As with Oracle's RPM packages, weak passwords are refused. */
+const LOGINS = `mysql -e "install plugin auth_socket soname 'auth_socket.so';
+  alter user root@localhost identified with auth_socket;
   install component 'file://component_validate_password'"`;
 
 async function install(cluster: GuestCluster): Promise<void> {
@@ -44,6 +45,8 @@ async function install(cluster: GuestCluster): Promise<void> {
   cpSync(dirname(MYSQL_PROGRAMS), home, { recursive: true, verbatimSymlinks: true });
   await fetchPackages(cluster, 'openssl');
   await cluster.typeEverywhere(() => installation(home));
+  for (const guest of cluster.others()) await guest.untilSucceeds('mysql -e "do 1"', 500);
+  await cluster.typeEverywhere(() => LOGINS);
 }
 
 testMysqlPage('mysql', install, MYSQL.missing);

@@ -138,14 +138,11 @@ export async function makeWithRepmgr(cluster: GuestCluster): Promise<void> {
 
 /** Removes the last cluster, and installs the packages for the next one. */
 async function install(cluster: GuestCluster, ...packages: readonly string[]): Promise<void> {
-  const environment = 'DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1';
-  const apt = `${environment} apt-get -o DPkg::Lock::Timeout=100 --no-install-recommends`;
+  const apt = 'DEBIAN_FRONTEND=noninteractive apt-get --no-install-recommends';
   await Promise.all(
     cluster.others().map(async (guest) => {
       const line = `${apt} install -y postgresql ${packages.join(' ')}`;
-      // On a busy machine, the time for a command may be over first. The installation continues then.
-      for (let tries = 0; tries < 3 && (await guest.attempt(line)).code !== 0; tries += 1);
-      await guest.type(line);
+      await guest.type(line, 600_000);
       await guest.type(`systemctl stop repmgrd; pg_dropcluster --stop 15 main; umount ${DATA}
         rm -rf ${DATA}{,.koi} ${CONFIGURATION} /srv/{data,wal,space}`);
     }),

@@ -14,7 +14,7 @@ export const ADMIT = 'host all app all trust';
 export const DATABASE =
   'agent: postgresql\nfirst-host: a\npassfile: /etc/koi/postgresql.pass\nstatus: { every: 1s }\n';
 
-/** Longer than a switchover on a busy machine, and shorter than a failover with `PATIENT_TIMES`. */
+/** Longer than a switchover on a busy machine, and shorter than a failover with `LONG_LEASES`. */
 export const SWITCHOVER_MAX: Duration = 8_000;
 
 /** A host without power closes no connection. */
@@ -42,7 +42,7 @@ export class PostgresGuests {
   async installServers(...more: readonly string[]): Promise<void> {
     await fetchPackages(this.guests, 'postgresql', ...more);
     await this.guests.typeEverywhere(
-      () => `NEEDRESTART_SUSPEND=1 apt-get install -y --no-install-recommends postgresql &&
+      () => `apt-get install -y --no-install-recommends postgresql &&
         echo '${ADMIT}' >>/etc/postgresql/${this.packaged}/main/pg_hba.conf`,
     );
   }

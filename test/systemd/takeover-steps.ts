@@ -1,8 +1,9 @@
 // Types docs/guides/postgresql-takeover.md on three hosts, and checks what clients and disks notice.
 
 import type { ExecutionContext } from 'ava';
+import { stayInSync } from '../cluster/in-sync.ts';
 import { MarkedPage } from '../man/marked-page.ts';
-import type { GuestCluster } from './guest-cluster.ts';
+import { type GuestCluster, guestNames } from './guest-cluster.ts';
 import { sql } from './old-clusters.ts';
 
 const page = new MarkedPage('guides/postgresql-takeover.md');
@@ -45,8 +46,8 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   for (const answer of answers) t.regex(answer, /^kept: /m);
   t.notRegex(answers.join(''), /will lose/);
   await typeBlock(cluster, takeover, 'take-over');
+  await untilInSync(cluster, takeover);
   await typeBlock(cluster, takeover, 'slots');
-  await cluster.untilSettled();
   await cluster.untilTrue('the old slots are gone', async () => {
     const count = 'select count(*) from pg_replication_slots';
     return (await sql(cluster, 'a', count)) === '0' || undefined;
@@ -74,7 +75,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
 export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise<void> {
   const { section } = takeover;
   await cluster.guest('a').type('koi-admin promote b --wait');
-  await cluster.untilSettled();
+  await untilInSync(cluster, takeover);
   await delayNextStart(cluster, takeover);
   await typeBlock(cluster, takeover, 'go-back');
   if (section === 'Patroni') {
@@ -93,6 +94,15 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
     const count = "select count(*) from pg_stat_replication where state = 'streaming'";
     return (await sql(cluster, 'a', count)) === '2' || undefined;
   });
+}
+
+/** The view also has the in-sync sets of the earlier takeovers. */
+async function untilInSync(cluster: GuestCluster, { service }: Takeover): Promise<void> {
+  await cluster.untilSettled();
+  const areInSync = stayInSync(guestNames);
+  await cluster.until('all hosts are in sync', (view) =>
+    areInSync({ ...view, replicated: view.replicated.filter((set) => set.service === service) }),
+  );
 }
 
 /** On a busy host the old primary needs a while to come back as a standby. The page has to wait for that. */

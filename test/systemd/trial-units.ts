@@ -67,17 +67,13 @@ export async function addUnits(guest: Guest): Promise<void> {
   await guest.type('chmod +x /root/daemon /etc/init.d/*; systemctl daemon-reload');
 }
 
-async function untilTrue(guest: Guest, command: string): Promise<void> {
-  await guest.type(`timeout 20 sh -c 'until ${command}; do sleep 0.05; done'`);
-}
-
 /** The init script ends before its daemon has started. */
 export async function untilDaemonRuns(guest: Guest): Promise<void> {
-  await untilTrue(guest, '[ -s /run/daemon.pid ]');
+  await guest.untilSucceeds('[ -s /run/daemon.pid ]');
 }
 
 export async function killDaemon(guest: Guest): Promise<void> {
   await untilDaemonRuns(guest);
   await guest.type('kill -KILL $(cat /run/daemon.pid) && rm /run/daemon.pid');
-  await untilTrue(guest, 'systemctl show -P SubState daemon | grep -qxE "exited|dead"');
+  await guest.untilSucceeds('systemctl show -P SubState daemon | grep -qxE "exited|dead"');
 }

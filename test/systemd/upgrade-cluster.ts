@@ -7,7 +7,7 @@ import { NEWEST_POSTGRESQL } from '../parts.ts';
 import { PooledClient } from '../pgbouncer/pooled-client.ts';
 import type { Spoken } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster, guestNames, PATIENT_TIMES } from './guest-cluster.ts';
+import { GuestCluster, guestNames, LONG_LEASES } from './guest-cluster.ts';
 import { ADMIT, DATABASE, PostgresGuests, passfileLine } from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
 
@@ -39,8 +39,7 @@ export class UpgradeCluster extends PostgresGuests {
 
   /** Three hosts with a role `app`, its tables `row` and `pooled`, and a pooler on each host. */
   static async open(setup: Setup): Promise<UpgradeCluster> {
-    const guests = await GuestCluster.openReady(trialPackage(), setup.times ?? PATIENT_TIMES);
-    guests.untilMax = 180_000;
+    const guests = await GuestCluster.openReady(trialPackage(), setup.times ?? LONG_LEASES);
     const cluster = new UpgradeCluster(guests);
     await cluster.#install(setup).catch(async (error) => {
       await guests.close();
@@ -72,7 +71,7 @@ export class UpgradeCluster extends PostgresGuests {
     await this.installServers('pgbouncer');
     await guests.typeEverywhere(
       () => `set -e
-        NEEDRESTART_SUSPEND=1 apt-get install -y --no-install-recommends pgbouncer
+        apt-get install -y --no-install-recommends pgbouncer
         ${passfileLine('secret')}
         sed -i -e '/^\\[databases\\]/a postgres =' -e '/^\\[pgbouncer\\]/a pool_mode = transaction' \\
           -e 's/^listen_addr.*/listen_addr = */' /etc/pgbouncer/pgbouncer.ini

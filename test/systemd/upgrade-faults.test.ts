@@ -65,7 +65,7 @@ here('a conversion that fails goes back by itself, also without a terminal', asy
   const running = guest.attempt(
     `${cluster.command('upgrade')} 2>errors | sed '/^prepares/q' >seen`,
   );
-  await guest.type("timeout 300 sh -c 'until grep -qs prepares seen; do sleep 0.05; done'");
+  await guest.untilSucceeds('grep prepares seen');
   await cluster.sql(primary, 'create table late (one regproc)');
   await running;
   t.regex(

@@ -26,7 +26,7 @@ const COMMAND_MAX: Duration = 600_000;
 const HOME = `/home/${USER}`;
 
 /** The user takes over root's key, and what root knows about the hosts' keys. */
-const ADD_USER = `rm /etc/apt/apt.conf.d/99needrestart && useradd -m -s /bin/bash ${USER} &&
+const ADD_USER = `useradd -m -s /bin/bash ${USER} &&
   mv /root/.ssh /root/*.deb ${HOME} && chown -R ${USER}: ${HOME}`;
 
 const ON_HOST = `rm ${HOME}/.ssh/id_ed25519* ${HOME}/*.deb && apt-get install -y sudo &&
@@ -54,7 +54,6 @@ export class Workstation {
     debian = chosenDebian(),
   ): Promise<Workstation> {
     const guests = await GuestCluster.open(deb, [...hosts, DESK], debian);
-    guests.untilMax = 180_000;
     try {
       await fetchPackages(guests, 'sudo', ...packages);
       await guests.typeEverywhere(
@@ -117,19 +116,8 @@ export class Workstation {
   async untilReady(): Promise<string> {
     const [host] = this.guests.running;
     if (host === undefined) throw new Error('all hosts are off');
-    const said = await this.#untilSucceeds(host, 'koi-admin get-cluster --check');
+    const said = await host.untilSucceeds('koi-admin get-cluster --check', 1_000);
     return /^READY: (\w)/.exec(said)?.[1] ?? '';
-  }
-
-  async #untilSucceeds(host: Guest, line: string): Promise<string> {
-    let last: Spoken | undefined;
-    const find = async () => {
-      last = await host.attempt(line);
-      return last.code === 0 ? last.out : undefined;
-    };
-    return await this.guests.untilTrue(`${line} succeeds`, find).catch((cause) => {
-      throw new Error(`${host.name}# ${line}\n${last?.out}${last?.err}`, { cause });
-    });
   }
 }
 
