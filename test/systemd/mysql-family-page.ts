@@ -140,22 +140,42 @@ export function testMysqlPage(
     }
   });
 
-  // From 11.4 on, a standby of MariaDB checks the primary's certificate by default.
-  if (agent !== 'mariadb') return;
-  here('after a hand-back the standbys follow under systemd', async (t) => {
+  here('after a hand-back the standbys follow under systemd, also after a boot', async (t) => {
     t.timeout(600_000);
     const master = await untilReady();
-    await cluster.guest('a').type('koi-setup hand-back mariadb --keep-standbys --yes');
+    const primary = cluster.guest(master);
+    const asking = (statement: string) => `${agent} -N -e "${statement}"`;
+    const all = asking('select group_concat(number order by number) from shop.deed');
+    const before = (await primary.type(all)).trim();
+    await cluster.guest('a').type(`koi-setup hand-back ${agent} --keep-standbys --yes`);
     // As after an interruption just before a host has noted that it is done.
-    const again = JSON.stringify({ step: 'release', services: ['mariadb'] });
+    const again = JSON.stringify({ step: 'release', services: [agent] });
     await cluster.typeEverywhere(() => `koi-setup hand-back-step '${again}'`);
-    await cluster.guest(master).type('mariadb -e "insert into shop.deed values (5)"');
-    for (const guest of cluster.others()) {
-      t.is(await guest.property('mariadb', 'ActiveState'), 'active');
-      await cluster.untilTrue(`${guest.name} follows`, async () => {
-        const { out } = await guest.attempt('mariadb -N -e "select max(number) from shop.deed"');
-        return out.trim() === '5' || undefined;
-      });
-    }
+    const assertHandedBack = async (rows: string) => {
+      for (const guest of cluster.others()) {
+        const ask = async (statement: string) => (await guest.type(asking(statement))).trim();
+        await guest.untilSucceeds(`${all} | grep -x ${rows}`, 500);
+        const server = await guest.type(`cat ${await ask('select @@pid_file')}`);
+        t.is(await guest.property(agent, 'MainPID'), server.trim(), guest.name);
+        const accounts = "select user, host from mysql.user where user like 'koi%'";
+        t.is(await ask(accounts), 'koi\t%', guest.name);
+        t.is(await ask("show tables from mysql like 'koi%'"), '', guest.name);
+        t.notRegex(await ask("show variables like 'rpl_semi_sync%enabled'"), /\tON/, guest.name);
+      }
+      for (const standby of cluster.others(master)) {
+        const { err } = await standby.attempt(asking('insert into shop.deed values (3)'));
+        t.regex(err, /^ERROR 1290 .*read-only/m, standby.name);
+      }
+    };
+    await primary.type(asking('insert into shop.deed values (5)'));
+    await assertHandedBack(`${before},5`);
+
+    await Promise.all(guestNames.map((name) => cluster.shutDown(name)));
+    // No commit may wait for the standbys, which are still off.
+    await cluster.switchOn(master);
+    await primary.untilSucceeds(asking('do 1'), 500);
+    await primary.type(asking('insert into shop.deed values (6)'));
+    await Promise.all(cluster.others(master).map(({ name }) => cluster.switchOn(name)));
+    await assertHandedBack(`${before},5,6`);
   });
 }

@@ -13,6 +13,11 @@ const units = new MarkedPage('guides/systemd-unit.md', PAIR);
 const gateways = new MarkedPage('guides/gateways.md', PAIR);
 const [FIRST, SECOND] = ['192.0.2.10', '192.0.2.11'];
 const hasValkey = chosenDebian() !== 'bookworm';
+const withValkey = skipIfMissing(
+  test.serial,
+  missingForGuests(),
+  hasValkey ? undefined : 'guests with Valkey (KOI_TEST_DEBIAN=trixie)',
+);
 let desk: Workstation;
 
 test.before('install', async (t) => {
@@ -37,30 +42,26 @@ const untilAddress = (host: string, address: string) =>
 const valkey = (command: string) =>
   `REDISCLI_AUTH=$(cat /etc/koi/redis.password) valkey-cli -e ${command}`;
 
-if (hasValkey) {
-  here('Valkey is installed, configured, switched over and handed back', async (t) => {
-    t.timeout(600_000);
-    await desk.typeLines(new MarkedPage('guides/redis.md').lines('add-valkey'));
-    const first = await desk.untilReady();
-    const next = otherThan(first);
-    t.is(await desk.host(first).property('valkey-server', 'UnitFileState'), 'disabled');
-    await desk
-      .host(first)
-      .type(`${valkey('set deed 1')} && echo 'hz 17' >>/etc/valkey/valkey.conf`);
-    await desk.type('koi-setup copy-config --yes');
-    t.is(await desk.host(next).type('grep ^hz /etc/valkey/valkey.conf | tail -n 1'), 'hz 17\n');
-    await desk.host(first).type(`koi-admin promote ${next} --wait`);
-    t.is(await desk.untilReady(), next);
-    await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
-    t.is(await desk.host(next).type(valkey('incr deed')), '2\n');
-    await untilSucceeds(first, `${valkey('get deed')} | grep -x 2`);
-    for (const host of PAIR) {
-      t.is(await desk.host(host).property('valkey-server', 'ActiveState'), 'active');
-      t.is(await desk.host(host).property('valkey-server', 'UnitFileState'), 'enabled');
-      t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
-    }
-  });
-}
+withValkey('Valkey is installed, configured, switched over and handed back', async (t) => {
+  t.timeout(600_000);
+  await desk.typeLines(new MarkedPage('guides/redis.md').lines('add-valkey'));
+  const first = await desk.untilReady();
+  const next = otherThan(first);
+  t.is(await desk.host(first).property('valkey-server', 'UnitFileState'), 'disabled');
+  await desk.host(first).type(`${valkey('set deed 1')} && echo 'hz 17' >>/etc/valkey/valkey.conf`);
+  await desk.type('koi-setup copy-config --yes');
+  t.is(await desk.host(next).type('grep ^hz /etc/valkey/valkey.conf | tail -n 1'), 'hz 17\n');
+  await desk.host(first).type(`koi-admin promote ${next} --wait`);
+  t.is(await desk.untilReady(), next);
+  await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
+  t.is(await desk.host(next).type(valkey('incr deed')), '2\n');
+  await untilSucceeds(first, `${valkey('get deed')} | grep -x 2`);
+  for (const host of PAIR) {
+    t.is(await desk.host(host).property('valkey-server', 'ActiveState'), 'active');
+    t.is(await desk.host(host).property('valkey-server', 'UnitFileState'), 'enabled');
+    t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
+  }
+});
 
 here('a unit runs on the master alone, and elsewhere when it has failed', async (t) => {
   t.timeout(600_000);
