@@ -66,11 +66,11 @@ test.serial(
   'nothing happens while the lease is renewed, in maintenance, and while nothing is promoted',
   async (t) => {
     const stage = open(t);
-    const host = await stage.host({ demoteGrace: 250, heartbeat: 50 });
+    const host = await stage.host({ heartbeat: 50 });
     const services = [stage.service('web')];
     await host.ask({ kind: 'watch', services });
-    await host.ask({ kind: 'lease', epoch: 7, length: 300, every: 50 });
-    await sleep(1_000);
+    await host.ask({ kind: 'lease', epoch: 7, length: 1_000, every: 50 });
+    await sleep(2_000);
     await host.ask({ kind: 'lease', epoch: 7, length: 100, maintenance: true });
     await sleep(500);
     await host.ask({ kind: 'watch', services: [] });
