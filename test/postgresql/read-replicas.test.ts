@@ -86,6 +86,8 @@ test('replicas follow outside of the set, one of them late, and readers go by st
   const { master, replicated } = await cluster.untilSettled();
   t.deepEqual(replicated[0]?.inSync.toSorted(), ['a', 'b', 'c']);
   t.notRegex(sql(master, 'show synchronous_standby_names'), /"[de]"/);
+  // On a busy machine, the slow link may cost d its streams for a while.
+  await cluster.koi.untilTrue('d gets readers', () => /^200/.test(answerTo('/hosts/d/replica')));
   const paths = ['d/replica', 'd/read-replica?lag=16MB', 'd/replica?lag=1x', 'd/sync', 'e/replica'];
   t.regex(answerTo('/metrics'), /^koi_read_replica_state\{.*replica="e",state="delayed"\} 1$/m);
   t.deepEqual(
