@@ -1,5 +1,6 @@
 // Tests the agent `virtual-ip` with a provider, whose program is a fake that keeps the address's owner in a file.
 
+import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
@@ -293,6 +294,24 @@ test('an API that fails is a failed check, and is asked ever less often', async 
     const [first = 0, second = 0, third = 0] = calls.map(({ at }) => at);
     t.true(second - first >= 1_000 && third - second >= 2_000, host.read('calls'));
   }
+});
+
+test('a check is not repeated if the last one has ended while its status ran', (t) => {
+  const host = new Host(t);
+  const agent = join(import.meta.dirname, '../../agents/virtual-ip');
+  const env = {
+    ...process.env,
+    KOI_AGENT: agent,
+    KOI_SET_PROVIDER: host.path('program'),
+    KOI_SET_PROVIDER_INTERVAL: HOUR,
+    KOI_SET_PROVIDER_TIMEOUT: HOUR,
+  };
+  host.write('settings', 'wanted');
+  const check = () =>
+    spawnSync('perl', [join(agent, 'provider-checker'), ADDRESS], { cwd: host.path(''), env });
+  check();
+  check();
+  t.is(host.calls('check').length, 1);
 });
 
 test('a rival, or a program that moves nothing, fails the check', async (t) => {
