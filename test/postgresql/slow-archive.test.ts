@@ -69,3 +69,37 @@ test('a stop waits for the file that koi archives for an old primary', async (t)
   trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.deepEqual(cutFiles(), []);
 });
+
+test('an old primary keeps its unarchived WAL through a stop and a boot, and no longer than needed', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const [archive, away] = [trial.fileOf('a', 'sockets'), trial.fileOf('a', 'away')];
+  const lines = `archive_mode = on\narchive_command = 'test ! -e ${away} && cp %p ${archive}/%f'\n`;
+  appendFileSync(trial.fileOf('a', 'configuration/postgresql.conf'), lines);
+  await trial.settle();
+  trial.configure('a', 'postgresql.conf', 'wal_keep_size = 16MB');
+  const fillSegment = (host: 'a' | 'b') => {
+    trial.write(host, 'row');
+    return trial.sql(host, 'select pg_walfile_name(pg_switch_wal())');
+  };
+  trial.files.write(away, '');
+  const segment = fillSegment('a');
+  trial.run('a', 'demote', PLANNED);
+  trial.mustPromote('b');
+  await trial.untilSaid('a', /archive_command fails/);
+  await trial.untilSettled();
+  for (let count = 0; count < 3; count += 1) fillSegment('b');
+  // A standby removes old WAL when it shuts down after the primary's checkpoint.
+  trial.sql('b', 'checkpoint');
+  await trial.untilHas('a', 'b');
+  trial.run('a', 'stop', PLANNED);
+  t.true(existsSync(trial.fileOf('a', `data/pg_wal/${segment}`)));
+
+  trial.cutPower('a');
+  trial.run('a', 'start');
+  const kept = () => trial.sql('a', 'show wal_keep_size');
+  const answer = async () => kept();
+  t.not(await until(() => answer().catch(() => undefined), { every: 100 }), '16MB');
+  rmSync(away);
+  await trial.until('a keeps no more than its owner wants', () => kept() === '16MB', ['a']);
+  t.true(existsSync(join(archive, segment)));
+});

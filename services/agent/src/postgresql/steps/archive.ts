@@ -109,27 +109,29 @@ export async function archiveAtStop(
     );
 }
 
-/** The same while its server runs as a standby, and keeps that WAL meanwhile. */
+/** A standby removes old WAL, also in its shutdown, and even if the archive lacks it. */
+export function keepUnarchivedWal(instance: Instance, keeps: boolean): void {
+  const lines = keeps ? settingLines(new Map([['wal_keep_size', walMax(instance.data)]])) : '';
+  instance.run.write('archive.conf', lines);
+  signalServer(instance.data, 'SIGHUP');
+}
+
+/** Whether koi has WAL of an old primary to archive. */
+export async function hasRestToArchive(instance: Instance): Promise<boolean> {
+  return unarchivedFiles(instance).length > 0 && Boolean(await archiveCommand(instance));
+}
+
+/** Archives the rest while the server runs as a standby. If this is interrupted, the server still keeps that WAL. */
 export async function archiveAsStandby(instance: Instance, task: Task): Promise<void> {
-  const keepWal = (text: string) => {
-    instance.run.write('archive.conf', text);
-    signalServer(instance.data, 'SIGHUP');
-  };
-  keepWal(settingLines(new Map([['wal_keep_size', walMax(instance.data)]])));
-  try {
-    // A primary archives by itself.
-    for (let told: string | undefined; existsSync(instance.inData('standby.signal')); ) {
-      const failed = await archiveRest(instance, task);
-      if (failed === undefined) return;
-      if (failed !== told)
-        task.say(
-          `archive_command fails for ${failed} of the old primary: koi repeats it every 5 s`,
-        );
-      told = failed;
-      await pause(retryAfter, task.signal);
-    }
-  } finally {
-    keepWal('');
+  keepUnarchivedWal(instance, true);
+  // A primary archives by itself.
+  for (let told: string | undefined; existsSync(instance.inData('standby.signal')); ) {
+    const failed = await archiveRest(instance, task);
+    if (failed === undefined) return;
+    if (failed !== told)
+      task.say(`archive_command fails for ${failed} of the old primary: koi repeats it every 5 s`);
+    told = failed;
+    await pause(retryAfter, task.signal);
   }
 }
 

@@ -13,7 +13,12 @@ import type { Instance } from '../server/instance.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import type { ServerFacts } from '../server/server-questions.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
-import { archiveAsStandby, archiveInherited, unarchivedFiles } from './archive.ts';
+import {
+  archiveAsStandby,
+  archiveInherited,
+  keepUnarchivedWal,
+  unarchivedFiles,
+} from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
 import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
 import { isStandInSpare, setConfirmers } from './set-confirmers.ts';
@@ -94,6 +99,15 @@ function dropping(move: SlotMove): ChoreRule['due'] {
     const [slot] = spareSlots(instance, facts, move);
     return slot && ((task) => dropSlot(instance, slot, task));
   };
+}
+
+/** Whether a standby has WAL from its time as the primary, which koi can archive. */
+function hasRest(instance: Instance, { look, details }: ChoreFacts): boolean {
+  if (!look?.isStandby || details === undefined) return false;
+  return (
+    runningValue(details.configuration, 'archive_command') !== '' &&
+    unarchivedFiles(instance).length > 0
+  );
 }
 
 const CHORES: readonly ChoreRule[] = [
@@ -221,13 +235,15 @@ const CHORES: readonly ChoreRule[] = [
         const isDue = run.flags.inherited !== undefined;
         return isDue && begin((task) => archiveInherited(instance, wal, task));
       }
-      const canArchive =
-        look.isStandby && runningValue(details.configuration, 'archive_command') !== '';
-      return (
-        canArchive &&
-        unarchivedFiles(instance).length > 0 &&
-        begin((task) => archiveAsStandby(instance, task))
-      );
+      return hasRest(instance, facts) && begin((task) => archiveAsStandby(instance, task));
+    },
+  },
+  {
+    name: 'releases-archived-wal',
+    due: (instance, facts) => {
+      if (facts.look === undefined || facts.details === undefined) return undefined;
+      const isDue = instance.run.read('archive.conf') !== '' && !hasRest(instance, facts);
+      return isDue && (async () => keepUnarchivedWal(instance, false));
     },
   },
 ];

@@ -32,6 +32,7 @@ import { socketOf } from '../server/postgres-settings.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { askSetting, type Places } from '../server/server-places.ts';
 import { admitPeers } from './admit.ts';
+import { hasRestToArchive, keepUnarchivedWal } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
@@ -242,6 +243,7 @@ export async function startStandby(
 ): Promise<void> {
   await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
+  keepUnarchivedWal(instance, await hasRestToArchive(instance));
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');
   if (!existsSync(signal)) await writeFile(signal, '');
