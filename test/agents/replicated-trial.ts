@@ -12,6 +12,7 @@ import { UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
 import { reportIn } from '../../services/runner/src/io/reports/report-texts.ts';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
+import { atEarlyEnd } from '../cluster/early-end.ts';
 import { pauseHost } from '../cluster/host-pause.ts';
 import { hostProcesses, killHostProcesses } from '../cluster/host-processes.ts';
 import type { TestNetwork } from '../cluster/test-network.ts';
@@ -51,6 +52,7 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   #isReleased = false;
   readonly #services = new Map<string, TrialService>();
   readonly #paused = new Set<Host>();
+  readonly #cancelEarlyEnd = atEarlyEnd(() => this.close());
 
   constructor(agent: string, network: TestNetwork, files: Files, hosts: readonly Host[] = HOSTS) {
     this.#hosts = hosts;
@@ -327,6 +329,7 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   }
 
   close(): void {
+    this.#cancelEarlyEnd();
     this.removeHosts();
     this.network.close();
   }

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import type { ExecutionContext } from 'ava';
-import { RowWriter, type RowWriting } from '../cluster/row-writer.ts';
+import { type Client, Writer } from '../databases/writer.ts';
 import type { Host, ReplicatedTrial, ServerFiles } from './replicated-trial.ts';
 import type { Settled } from './shared-trial.ts';
 
@@ -18,8 +18,7 @@ interface Trial extends ReplicatedTrial<ServerFiles> {
 }
 
 /** A client of a's server. */
-interface Client extends Pick<RowWriting, 'command' | 'fatal'> {
-  insert(row: string): string;
+interface NearClient extends Pick<Client, 'command' | 'insert'> {
   /** How many commits wait for a standby there. */
   countWaiting(): number;
 }
@@ -27,23 +26,13 @@ interface Client extends Pick<RowWriting, 'command' | 'fatal'> {
 export async function wakeWithLease(
   t: ExecutionContext,
   { trial, a, b, c }: Settled<Trial>,
-  client: Client,
+  client: NearClient,
 ): Promise<void> {
-  const confirmed: string[] = [];
-  const writers = WRITERS.map(
-    (name) =>
-      new RowWriter({
-        ...client,
-        reconnectAfter: 200,
-        insert: (number) => client.insert(`${name}${number}`),
-        confirmed: (row) => confirmed.push(row),
-      }),
-  );
-  const endWriters = () => {
-    for (const writer of writers) writer.end();
-  };
-  t.teardown(endWriters);
-  const haveAllWritten = () => WRITERS.every((name) => confirmed.includes(`${name}3`));
+  const insert = (row: string) => `${client.insert(row)};`;
+  const writer = new Writer(...WRITERS.map((name) => ({ ...client, name, insert })));
+  t.teardown(() => writer.end());
+  const haveAllWritten = () =>
+    WRITERS.every((name) => writer.confirmed.filter((one) => one.client === name).length >= 3);
   await trial.until('all clients write', haveAllWritten, [a]);
   const paused = trial.pause(a);
   trial.mustPromote(b);
@@ -59,11 +48,7 @@ export async function wakeWithLease(
   const waiting = client.countWaiting();
   trial.run(a, 'demote', { KOI_REASON: 'lost-lease', KOI_IS_PROMOTED: '1' });
   await sleep(200);
-  endWriters();
-  const kept = trial.rows(b).split(' ');
-  t.deepEqual(
-    confirmed.filter((row) => !kept.includes(row)),
-    [],
-  );
+  writer.end();
+  t.deepEqual(writer.missingIn(trial.rows(b).split(' ')), []);
   t.true(waiting > 0, 'the clients have tried to commit on the woken primary');
 }

@@ -11,6 +11,7 @@ import { Status } from 'nice-grpc';
 import type { Settings } from '../agents/trial-service.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { atEarlyEnd } from '../cluster/early-end.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
@@ -53,6 +54,7 @@ export class DatabaseCluster<Own extends Servers = Servers> {
   koi!: TestCluster;
   readonly #options: DatabaseOptions<Own>;
   #clients: readonly string[] = [];
+  #cancelEarlyEnd: (() => void) | undefined;
 
   constructor(database: Database<Own>, options: DatabaseOptions<Own> = {}) {
     this.database = database;
@@ -86,6 +88,7 @@ export class DatabaseCluster<Own extends Servers = Servers> {
         options.addServices?.(host, services, folder);
       },
     });
+    this.#cancelEarlyEnd = atEarlyEnd(() => this.servers.files.remove());
     for (const host of runners) {
       if (runnerFile !== undefined) this.koi.changeRunnerFile(host, runnerFile);
       this.koi.host(host).start();
@@ -202,6 +205,7 @@ export class DatabaseCluster<Own extends Servers = Servers> {
   }
 
   async close(): Promise<void> {
+    this.#cancelEarlyEnd?.();
     this.writer.end();
     if (this.koi !== undefined) {
       await this.koi.close();

@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { atEarlyEnd } from '../cluster/early-end.ts';
 import { CACHE } from './guest-base.ts';
 import { keepGuestLogs } from './guest-logs.ts';
 
@@ -43,6 +44,7 @@ export class GuestFolder {
   readonly path: string;
   readonly #groups: readonly string[];
   readonly #caretaker: ChildProcess;
+  readonly #cancelEarlyEnd = atEarlyEnd(() => keepGuestLogs(this.path));
 
   constructor() {
     mkdirSync(CACHE, { recursive: true });
@@ -74,6 +76,7 @@ export class GuestFolder {
 
   /** Keeps its guests' logs, kills all its processes, and removes it. */
   async close(): Promise<void> {
+    this.#cancelEarlyEnd();
     keepGuestLogs(this.path);
     const exit = once(this.#caretaker, 'exit');
     this.#caretaker.stdin?.end();

@@ -1,6 +1,6 @@
 // Waits for something that may never come, since that is a result of the run and no error.
 import type { Duration } from '@koi/lib/base/time';
-import { until, WaitError } from '@koi/lib/base/until.fixture';
+import { ignoreTimeout, until } from '@koi/lib/base/until.fixture';
 
 /** No time is measured by these looks, and each may cost the leader a call. */
 const lookEvery: Duration = 150;
@@ -10,12 +10,7 @@ export async function waitFor<Found>(
   patience: Duration,
   find: () => Promise<Found | undefined> | Found | undefined,
 ): Promise<Found | undefined> {
-  try {
-    return await until(find, { limit: patience, every: lookEvery });
-  } catch (error) {
-    if (error instanceof WaitError) return undefined;
-    throw error;
-  }
+  return await until(find, { limit: patience, every: lookEvery }).catch(ignoreTimeout);
 }
 
 /** Throws if the work does not end in time. */
