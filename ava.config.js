@@ -1,20 +1,17 @@
-// Configures ava. Long test files start first, so that none is left running alone at the end. Files that need the
-// machine for themselves start last, since they must wait for the other clusters.
+// Configures ava. Long test files start first, so that none is left running alone at the end.
 import { writeFileSync } from 'node:fs';
 import { KEPT_LOGS } from './lib/src/base/kept-logs.fixture.ts';
 import { leaveLogsOfFailures, newLogDirectory } from './test/failure-logs.ts';
-import { QUICK, TOGETHER } from './test/quick-tests.ts';
 import { RESULTS_FILE, recordResults } from './test/results.ts';
 
 const FIRST = [
-  'test/postgresql/one-cluster',
+  'test/postgresql/shared-accidents',
+  'test/postgresql/shared-readiness',
   'test/mysql-family/mysql-data',
   'test/mysql-family/mysql-by-hand',
   'test/mysql-family/mariadb-data',
   'test/hosts/faults',
-  'test/e2e/restarts',
   'services/runner/src/io/lost-lease/lost-lease-stories',
-  'test/hosts/forecast-faults',
   'test/booted/booted',
   'test/systemd/changing-hosts',
   'test/systemd/major-upgrade',
@@ -27,7 +24,9 @@ const FIRST = [
   'test/sim/storms',
   'test/sim/scenarios/scenarios',
   'test/quick',
+  'test/sim/rule-coverage',
   'test/sim/fuzz-seeds',
+  'test/tidy-shell',
   'services/runner/src/main',
   'services/elector/src/main',
   'services/runner/src/io/original-scripts',
@@ -38,22 +37,11 @@ const FIRST = [
   'test/cli/completion',
   'test/tls/tls-keeper',
 ];
-/** These need a machine without another cluster. */
-const LAST = [
-  'test/e2e/planned-restart',
-  'test/hosts/cut-off',
-  'test/hosts/attacks',
-  'test/alone/busy-host',
-];
 
 function placeOf(path) {
-  const is = (name) => path.endsWith(`/${name}.test.ts`);
-  if (LAST.some(is)) return FIRST.length + 1;
-  const place = FIRST.findIndex(is);
+  const place = FIRST.findIndex((name) => path.endsWith(`/${name}.test.ts`));
   return place === -1 ? FIRST.length : place;
 }
-
-const elsewhere = process.env[TOGETHER] === '1' ? QUICK : [];
 
 /** The milliseconds in which ava prints its summary. */
 const LAST_OUTPUT_MAX = 3_000;
@@ -72,7 +60,7 @@ async function observeRun(run) {
 }
 
 export default {
-  files: ['**/*.test.ts', '!gen/**', ...elsewhere.map((files) => `!${files}`)],
+  files: ['**/*.test.ts', '!gen/**', '!dist/**'],
   extensions: ['ts'],
   require: ['./test/file-mask.ts', './test/property-seed.ts', './test/log-directory.ts'],
   workerThreads: false,

@@ -1,58 +1,47 @@
-// Tests that the parts of the test suite contain every test file, and how they are selected.
-import { globSync } from 'node:fs';
-import { basename } from 'node:path';
+// Tests that no test file and no part is forgotten.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
 import { ROOT } from '../packaging/bundles.ts';
-import { hasFile, lanesOf, NEWEST_POSTGRESQL, PARTS, partsNamed } from './parts.ts';
+import { batchesOf, partsNamed, testFilesAt } from './batches.ts';
+import { LANES } from './lanes.ts';
+import { OUTSIDE_THE_GATE, PARTS } from './parts.ts';
 
-const exclude = (path: string) => basename(path) === 'node_modules';
-const FILES = globSync('**/*.test.ts', { cwd: ROOT, exclude });
+const textOf = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
-const namesOf = (...names: readonly string[]) => partsNamed(names).map(({ name }) => name);
-const commandsOf = (...names: readonly string[]) =>
-  lanesOf(partsNamed(names)).map(({ command }) => command.join(' '));
-
-test('each test file belongs to exactly one part', (t) => {
-  // The parts for the newest PostgreSQL repeat files of another one.
-  const parts = PARTS.filter(({ lane }) => !lane.command.join().includes(NEWEST_POSTGRESQL));
-  t.true(FILES.includes('test/parts.test.ts'));
-  for (const file of FILES) {
-    const own = parts.filter((part) => hasFile(part, file)).map(({ name }) => name);
-    t.is(own.length, 1, `${file}: test/parts.ts has ${own.join(' and ') || 'no place for it'}`);
+test('each test file runs once, and at most once more on the newest PostgreSQL', (t) => {
+  const [batches, files] = [batchesOf(PARTS), testFilesAt('**/*')];
+  t.true(files.includes('test/parts.test.ts'));
+  for (const file of files) {
+    const own = batches.filter((batch) => batch.files.includes(file));
+    const versions = new Set(own.map(({ command }) => command === LANES.newestPostgresql));
+    const places = own.map(({ part }) => part).join(' and ') || 'no place';
+    t.true(
+      own.length > 0 && own.length === versions.size,
+      `test/parts.ts has ${places} for ${file}`,
+    );
   }
 });
 
 test('each path of a part has a test file', (t) => {
-  for (const part of PARTS) {
-    for (const path of part.paths) {
-      const isUsed = FILES.some((file) => hasFile({ ...part, paths: [path] }, file));
-      t.true(isUsed, `${part.name}: ${path}`);
-    }
-  }
+  for (const path of PARTS.flatMap(({ lanes }) => lanes).flatMap(({ paths }) => paths))
+    t.true(testFilesAt(path).length >= (path.includes('*') ? 1 : path.split(',').length), path);
+  // Without files, ava would run all.
+  for (const { part, files } of batchesOf(PARTS)) t.not(files.length, 0, part);
 });
 
-test('parts of the same lane run in one call of ava', (t) => {
-  const [one = '', other = '', ...more] = commandsOf('hosts', 'unit', 'e2e');
-  t.regex(one, / lib /);
-  t.regex(other, / test\/e2e test\/hosts\//);
-  t.deepEqual(more, []);
-});
-
-test('the tests of PostgreSQL run a second time, with other programs', (t) => {
-  const [one = '', other = ''] = commandsOf('postgresql', 'postgresql-newest');
-  t.regex(one, /^env KOI_TEST_SHARED=1 ava .* test\/postgresql\/\S+$/);
-  t.regex(other, /^env KOI_TEST_POSTGRESQL=\/.* test\/postgresql\/\S+$/);
-});
-
-test('`all` selects every part once, and an unknown name is refused', (t) => {
+test('the gate and the release together have each part once', (t) => {
+  t.deepEqual([...partsNamed(['gate']), ...partsNamed(['release'])], PARTS);
   t.deepEqual(partsNamed(['unit', 'all']), PARTS);
-  t.deepEqual(namesOf('e2e', 'unit'), ['unit', 'e2e']);
   t.throws(() => partsNamed(['unti']), { message: /^there is no part "unti": choose from unit, / });
-  t.throws(() => partsNamed([]), { message: /^no part is named/ });
 });
 
-test('the two gates together have each part once', (t) => {
-  t.deepEqual([...namesOf('change'), ...namesOf('release')].toSorted(), namesOf('all').toSorted());
-  t.true(namesOf('change').includes('unit'));
-  t.false(namesOf('release').includes('unit'));
+test('the workflow runs each part, and CONTRIBUTING describes it', (t) => {
+  const matrix = textOf('.github/workflows/ci.yml').match(/(?<=^ {10}- ).*/gm);
+  t.deepEqual(
+    [...(matrix ?? [])],
+    OUTSIDE_THE_GATE.map(({ name }) => name),
+  );
+  for (const { name } of PARTS)
+    t.true(textOf('CONTRIBUTING.md').includes(`\n| \`${name}\` |`), name);
 });

@@ -1,12 +1,20 @@
 // Tests with the real ava, on small projects of test files, which results and times a run gets.
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../packaging/bundles.ts';
-import type { Command } from './parts.ts';
+import type { Command } from './lanes.ts';
 import type { Result } from './results.ts';
-import { type LaneRun, runSuite } from './suite.ts';
+import { type BatchRun, runSuite } from './suite.ts';
 
 const PRELUDE = `
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,8 +27,8 @@ const wrong = (t) => t.is(1, 2);
 /** The code of test files, by their names. */
 type Files = Readonly<Record<string, string>>;
 
-function run(t: ExecutionContext, files: Files): Promise<LaneRun> {
-  return runLane(['ava', '--concurrency=2'], projectWith(t, files));
+function run(t: ExecutionContext, files: Files): Promise<BatchRun> {
+  return runBatch(['ava', '--concurrency=2'], projectWith(t, files));
 }
 
 /** Creates a directory with these files and koi's configuration of ava. */
@@ -44,9 +52,9 @@ function projectWith(t: ExecutionContext, files: Files): string {
   return cwd;
 }
 
-async function runLane(command: Command, cwd = ROOT): Promise<LaneRun> {
-  const [one] = await runSuite([{ name: 'trial', command }], { cwd, stdio: 'ignore' });
-  if (one === undefined) throw new Error('the lane has not run');
+async function runBatch(command: Command, cwd = ROOT): Promise<BatchRun> {
+  const [one] = await runSuite([{ part: 'trial', command, files: [] }], { cwd, stdio: 'ignore' });
+  if (one === undefined) throw new Error('the batch has not run');
   return one;
 }
 
@@ -74,7 +82,7 @@ test.serial('a run ends although a killed test has left a process behind', async
       process.kill(process.pid, 'SIGKILL');
     });`;
   const cwd = projectWith(t, { killed });
-  const { results } = await runLane(['ava'], cwd);
+  const { results } = await runBatch(['ava'], cwd);
   const left = Number(readFileSync(join(cwd, 'left'), 'utf8'));
   t.regex(readFileSync(`/proc/${left}/cmdline`, 'utf8'), /^sleep/, 'it still runs');
   process.kill(left);
@@ -124,9 +132,27 @@ test.serial('a failure has its place and its cause', async (t) => {
   t.is(causeIn('crash'), 'at crash.test.ts:7\nError: no module');
 });
 
+test.serial('only a failed file leaves its logs, and a later run leaves them alone', async (t) => {
+  const logging = (verdict: string) => `
+    import { mkdirSync, writeFileSync } from 'node:fs';
+    import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
+    mkdirSync('hosts/a', { recursive: true });
+    for (const name of ['runner.log', 'data']) writeFileSync('hosts/a/' + name, '');
+    test.after.always(() => keepLogs('hosts'));
+    test('a', ${verdict});`;
+  const cwd = projectWith(t, { good: logging('fine'), bad: logging('wrong') });
+  await runBatch(['ava'], cwd);
+  await runBatch(['ava', 'good.test.ts'], cwd);
+  const kept = globSync('*/*/hosts/*/*', { cwd: join(cwd, 'dist/failures') });
+  t.deepEqual(
+    kept.map((path) => path.replace(/^[^/]+/, 'RUN')),
+    ['RUN/bad.test.ts/hosts/a/runner.log'],
+  );
+});
+
 for (const code of [0, 3]) {
   test.serial(`a command that ends with ${code} and leaves no results has failed`, async (t) => {
-    const { results } = await runLane(['sh', '-c', `exit ${code}`]);
+    const { results } = await runBatch(['sh', '-c', `exit ${code}`]);
     t.like(results, [{ file: '', outcome: 'failed' }]);
   });
 }

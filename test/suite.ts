@@ -1,15 +1,18 @@
-// Runs lanes of ava one after the other, and collects their results and times.
+// Runs batches of tests one after the other, and collects their results and times.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import type { Lane } from './parts.ts';
+import type { Batch } from './batches.ts';
 import { isFailure, RESULTS_FILE, type Recording } from './results.ts';
 
-export interface LaneRun extends Recording {
-  readonly lane: string;
+/** Node keeps compiled code, so that the next test file and the daemons that it starts need not compile it again. */
+const NODE_COMPILE_CACHE = resolve('node_modules/.cache/koi-tests');
+
+export interface BatchRun extends Recording {
+  readonly part: string;
   readonly duration: Duration;
 }
 
@@ -19,24 +22,24 @@ interface RunOptions {
 }
 
 export async function runSuite(
-  lanes: readonly Lane[],
+  batches: readonly Batch[],
   options: RunOptions,
-): Promise<readonly LaneRun[]> {
-  const runs: LaneRun[] = [];
-  for (const lane of lanes) {
+): Promise<readonly BatchRun[]> {
+  const runs: BatchRun[] = [];
+  for (const batch of batches) {
     const startedAt = performance.now();
-    const recording = await runAva(lane, options);
-    runs.push({ ...recording, lane: lane.name, duration: performance.now() - startedAt });
+    const recording = await runAva(batch, options);
+    runs.push({ ...recording, part: batch.part, duration: performance.now() - startedAt });
   }
   return runs;
 }
 
-async function runAva({ command }: Lane, options: RunOptions): Promise<Recording> {
-  const [program, ...parameters] = command;
+async function runAva({ command, files: paths }: Batch, options: RunOptions): Promise<Recording> {
+  const [program, ...parameters] = [...command, ...paths];
   const directory = mkdtempSync(join(tmpdir(), 'koi-results-'));
   try {
     const path = join(directory, 'results.json');
-    const env = { ...process.env, [RESULTS_FILE]: path };
+    const env = { NODE_COMPILE_CACHE, ...process.env, [RESULTS_FILE]: path };
     const [code, signal] = await once(spawn(program, parameters, { ...options, env }), 'exit');
     const { results, files }: Recording = existsSync(path)
       ? JSON.parse(readFileSync(path, 'utf8'))

@@ -1,12 +1,9 @@
 // Writes the end of a test run: the omitted parts, times, skipped tests, failures and counts.
-import { PARTS, type Part } from './parts.ts';
+import { FAILURES } from './failure-logs.ts';
+import type { Part } from './parts.ts';
 import { isFailure, type Result } from './results.ts';
-import { SEED } from './seed.ts';
-import type { LaneRun } from './suite.ts';
-import { describeTimes } from './times.ts';
-
-/** Gets the duration of every file and test. */
-export const TIMES_FILE = 'dist/test-times.tsv';
+import type { BatchRun } from './suite.ts';
+import { describeTimes, TIMES } from './times.ts';
 
 /** The characters for the cause of one failure, and for all causes. More would push the titles out of a cut log. */
 const CAUSE_MAX = 1_000;
@@ -16,9 +13,9 @@ const CAUSES_MAX = 8_000;
 const TITLES_MAX = 10;
 
 export interface Run {
-  readonly runs: readonly LaneRun[];
-  /** The parts that ran. */
-  readonly parts: readonly Part[];
+  readonly runs: readonly BatchRun[];
+  readonly leftOut: readonly Part[];
+  readonly seed: number;
   readonly isStrict: boolean;
 }
 
@@ -26,45 +23,37 @@ export interface Run {
 export function summarize(run: Run): { readonly text: string; readonly hasFailed: boolean } {
   const results = run.runs.flatMap((one) => one.results);
   const passed = results.filter(({ outcome }) => outcome === 'passed');
-  const skipped = results.filter((result) => ranNowhere(result, results));
+  const skipped = results.filter(({ outcome }) => outcome === 'skipped');
   const forbidden = run.isStrict ? skipped : [];
   const failed = results.filter(isFailure);
   const room = Math.min(CAUSE_MAX, Math.floor(CAUSES_MAX / failed.length));
-  const leftOut = PARTS.filter((part) => !run.parts.includes(part));
-  const gates = run.parts.map(({ gate }) => gate);
-  const missed = run.isStrict ? leftOut.filter(({ gate }) => gates.includes(gate)) : [];
   const failures = [
     ...failed.map((result) => describeFailure(result, room)),
     ...forbidden.map((result) => `${nameOf(result)} (skipped in a strict run)`),
-    ...missed.map(({ name }) => `${name} (left out of a strict run)`),
   ];
   if (passed.length === 0 && failures.length === 0) failures.push('no test has run');
   const counts = [`${passed.length} passed`, `${failures.length} failed`];
   if (skipped.length > forbidden.length)
     counts.push(`${skipped.length - forbidden.length} skipped`);
   const lines = [
-    ...section('Parts that were left out:', leftOut.flatMap(describePart)),
-    ...section(`Minutes (every test is in ${TIMES_FILE}):`, describeTimes(run.runs, run.parts)),
+    ...section(
+      'Other parts, most of which need root and packages (see CONTRIBUTING.md):',
+      run.leftOut.map(describePart),
+    ),
+    ...section(`Minutes (every test is in ${TIMES}):`, describeTimes(run.runs)),
     ...skippedSections(skipped),
-    ...section(`Failed, with KOI_SEED=${SEED}:`, failures),
+    ...section(`Failed, with KOI_SEED=${run.seed} (the logs are in ${FAILURES}):`, failures),
     counts.join(', '),
   ];
   return { text: `${lines.join('\n')}\n`, hasFailed: failures.length > 0 };
-}
-
-/** A test for some versions of PostgreSQL is skipped in one part, and runs in another. */
-function ranNowhere({ file, title, outcome }: Result, all: readonly Result[]): boolean {
-  const isRun = (other: Result) =>
-    other.file === file && other.title === title && other.outcome !== 'skipped';
-  return outcome === 'skipped' && !all.some(isRun);
 }
 
 function section(heading: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [heading, ...lines.map((line) => `  ${line}`), ''];
 }
 
-function describePart({ name, tests, needs }: Part): readonly string[] {
-  return [`${name}: ${tests}. Needs ${needs}.`, `  KOI_TEST_ALSO=${name} npm test`];
+export function describePart({ name, tests }: Part): string {
+  return `${name}: ${tests}`;
 }
 
 function skippedSections(skipped: readonly Result[]): readonly string[] {

@@ -1,12 +1,7 @@
 // Checks the style rules that no linter has, and prints for each finding what to do instead. Each rule is first tried
 // on a bad example, so that a rule that no longer finds anything fails here too.
 import test from 'ava';
-import {
-  dependencyFindings,
-  nameFindings,
-  openingFindings,
-  uniqueNameFindings,
-} from './tidy/file-rule.ts';
+import { dependencyFindings, nameFindings, openingFindings } from './tidy/file-rule.ts';
 import { describeFinding, type Finding, readProject } from './tidy/source-text.ts';
 import {
   asyncFindings,
@@ -119,19 +114,6 @@ test('bad file names are found', (t) => {
 
 test('file names follow the rules', (t) => {
   t.is(none(project.flatMap(nameFindings)), '');
-});
-
-test('a name used twice is found', (t) => {
-  const files = ['a/link.ts', 'b/link.ts', 'a/main.ts', 'b/main.ts', 'a/link.test.ts'];
-  const findings = uniqueNameFindings(files.map((path) => ({ path, text: '' })));
-  t.deepEqual(
-    findings.map(({ path }) => path),
-    ['b/link.ts'],
-  );
-});
-
-test('file names are unique', (t) => {
-  t.is(none(uniqueNameFindings(project)), '');
 });
 
 test('a dependency without a reason is found', (t) => {

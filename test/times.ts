@@ -1,37 +1,37 @@
-// Tells where the time of a test run went: a few lines for its summary, and a table of every file and test.
+// Tells where the time of a test run went: a few lines for its summary, and for each part a table of its tests.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { hasFile, type Part } from './parts.ts';
-import type { LaneRun } from './suite.ts';
+import type { BatchRun } from './suite.ts';
 
-const SLOWEST_MAX = 5;
+export const TIMES = 'dist/test-times';
 
-/** Each lane with its parts and its slowest files. A lane runs several files at a time, so its parts add up to more. */
-export function describeTimes(runs: readonly LaneRun[], parts: readonly Part[]): readonly string[] {
-  return runs.flatMap(({ lane, duration, files }) => {
-    const ofParts = parts
-      .filter((part) => part.lane.name === lane)
-      .map((part) => {
-        const own = files.filter(({ file }) => hasFile(part, file));
-        const sum = own.reduce((before, one) => before + one.duration, 0);
-        return `${inMinutes(sum)}   part ${part.name}, as the sum of its files`;
-      });
-    const slowest = files
+const SLOWEST_MAX = 3;
+
+/** Each part with its slowest files. */
+export function describeTimes(runs: readonly BatchRun[]): readonly string[] {
+  return [...Map.groupBy(runs, ({ part }) => part)].flatMap(([part, own]) => {
+    const sum = own.reduce((before, { duration }) => before + duration, 0);
+    const slowest = own
+      .flatMap(({ files }) => files)
       .toSorted((one, other) => other.duration - one.duration)
       .slice(0, SLOWEST_MAX)
-      .map((one) => `${inMinutes(one.duration)}     ${one.file}`);
-    return [`${inMinutes(duration)} ${lane}`, ...ofParts, ...slowest];
+      .map(({ duration, file }) => `${inMinutes(duration)}   ${file}`);
+    return [`${inMinutes(sum)} ${part}`, ...slowest];
   });
 }
 
-/** Lines with tabs. The line of a whole file, which includes its hooks, has no title. */
-export function tableOfTimes(runs: readonly LaneRun[]): string {
-  const rows = runs.flatMap(({ lane, files, results }) =>
-    [...files.map((one) => ({ ...one, title: '' })), ...results].flatMap(
-      ({ duration, file, title }) =>
-        duration === undefined ? [] : [[Math.round(duration), lane, file, title].join('\t')],
-    ),
-  );
-  return ['milliseconds\tlane\tfile\ttest', ...rows, ''].join('\n');
+/** The line of a whole file, which includes its hooks, has no title. */
+export function writeTimes(runs: readonly BatchRun[]): void {
+  mkdirSync(TIMES, { recursive: true });
+  for (const [part, own] of Map.groupBy(runs, (run) => run.part)) {
+    const rows = own
+      .flatMap(({ files, results }) => [...files.map((one) => ({ ...one, title: '' })), ...results])
+      .flatMap(({ duration, file, title }) =>
+        duration === undefined ? [] : [`${Math.round(duration)}\t${file}\t${title}\n`],
+      );
+    writeFileSync(join(TIMES, `${part}.tsv`), `milliseconds\tfile\ttest\n${rows.join('')}`);
+  }
 }
 
 function inMinutes(duration: Duration): string {

@@ -1,5 +1,5 @@
-// Measures how several hosts on a network of their own react to faults. It repeats the rounds that `npm run
-// test:hosts` runs once, often enough to find a worst case, and compares that with what koi promises.
+// Measures how several hosts on a network of their own react to faults. It repeats the rounds that
+// faults.test.ts runs once, often enough to find a worst case, and compares that with what koi promises.
 import type { Duration } from '@koi/lib/base/time';
 import { overlapsIn } from '../cluster/overlap.ts';
 import { describeRound, playFault, type RoundOutcome } from '../hosts/fault-round.ts';

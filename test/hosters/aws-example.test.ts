@@ -6,7 +6,7 @@ import anyTest from 'ava';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 import { EXAMPLES, runOffline, startStandIn } from './offline-run.ts';
 
-/** .ci/run installs it from conda-forge. */
+/** .ci/install installs it from conda-forge. */
 const MOTO = '/var/cache/koi-test/hosters/bin/moto_server';
 
 const test = skipIfMissing(

@@ -53,7 +53,7 @@ export const MARIADB: ServerKind = {
   reset: 'reset master',
 };
 
-/** Debian has no MySQL. .ci/run installs conda-forge's here. */
+/** Debian has no MySQL. .ci/install installs conda-forge's here. */
 export const MYSQL_PROGRAMS = process.env['KOI_TEST_MYSQL'] ?? '/var/cache/koi-test/mysql/bin';
 const server = join(MYSQL_PROGRAMS, 'mysqld');
 

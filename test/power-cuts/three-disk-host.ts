@@ -14,7 +14,7 @@ import {
 } from '@koi/lib/services/major-upgrade';
 import { textOf } from '../../services/agent/src/io/owned-files.ts';
 import { pidFileOf, postmasterOf } from '../../services/agent/src/postgresql/server/postmaster.ts';
-import { NEWEST_POSTGRESQL } from '../parts.ts';
+import { NEWEST_POSTGRESQL } from '../lanes.ts';
 import { asPostgres } from '../postgresql/postgres-files.ts';
 import { runSql } from '../postgresql/run-sql.ts';
 import { type Edit, editorOf } from '../sim/mutants/mutant.ts';
@@ -22,7 +22,7 @@ import { installEdited } from './edited-koi.ts';
 import { contentsOf } from './file-contents.ts';
 import { LoopDisk } from './loop-disk.ts';
 
-/** .ci/run installs both. */
+/** .ci/install installs both. */
 export const OLD_PROGRAMS = '/var/cache/koi-test/postgresql-17/bin';
 export const NEXT_PROGRAMS = NEWEST_POSTGRESQL;
 

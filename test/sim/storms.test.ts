@@ -1,4 +1,4 @@
-// Runs storms that follow from KOI_SEED. CI takes that from the commit, so each change meets new ones.
+// Runs storms that follow from KOI_SEED. `npm run explore` draws new ones.
 import test from 'ava';
 import { SEED } from '../seed.ts';
 import { replayCommand } from './runs/replay-command.ts';

@@ -1,5 +1,5 @@
 // Makes the Debian system that all guests share read-only. Each release is made once on each machine, which
-// takes a minute and needs the network. If it is removed, the next test makes it again.
+// takes some minutes and needs the network. If it is removed, the next test makes it again.
 
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -2,8 +2,8 @@
 import { cpSync, existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Missing } from '@koi/lib/base/needs.fixture';
+import { NEWEST_POSTGRESQL } from '../lanes.ts';
 import { MarkedPage } from '../man/marked-page.ts';
-import { NEWEST_POSTGRESQL } from '../parts.ts';
 import { PooledClient } from '../pgbouncer/pooled-client.ts';
 import type { Spoken } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';

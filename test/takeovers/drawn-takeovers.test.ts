@@ -3,11 +3,11 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { SEED } from '../seed.ts';
 import { missingToTry } from './databases/tried-databases.ts';
-import { drawForGate } from './plan/gate-draw.ts';
+import { drawFew } from './plan/small-draw.ts';
 import { describeResult } from './plan/takeover-summary.ts';
 import { playAll } from './worker-pool.ts';
 
-for (const [database, combinations] of Map.groupBy(drawForGate(SEED), (one) => one.database)) {
+for (const [database, combinations] of Map.groupBy(drawFew(SEED), (one) => one.database)) {
   const here = skipIfMissing(test.serial, missingToTry(database));
   here(`${database}: the application writes again as koi has promised`, async (t) => {
     const run = { combinations, parallel: 1, judgesTimes: true };

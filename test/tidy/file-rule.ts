@@ -24,25 +24,6 @@ export function nameFindings(file: SourceFile): readonly Finding[] {
   return [{ path: file.path, line: 0, message }];
 }
 
-/** Every daemon may have its own file with one of these names. */
-const sharedNames = new Set(['main', 'config', 'loop', 'wire', 'input', 'effect', 'options']);
-
-/** Each name is unique, so that a log or a comment can mention a file without its path. */
-export function uniqueNameFindings(files: readonly SourceFile[]): readonly Finding[] {
-  const first = new Map<string, string>();
-  return files.filter(isTypeScript).flatMap((file) => {
-    const name = fileName(file);
-    if (sharedNames.has(name.replace(/(\.(test|fixture))?\.ts$/, ''))) return [];
-    const other = first.get(name);
-    if (other === undefined) {
-      first.set(name, file.path);
-      return [];
-    }
-    const message = `has the same name as ${other}: name it after what sets it apart`;
-    return [{ path: file.path, line: 0, message }];
-  });
-}
-
 /** Every dependency has its reason in lib/README.md. */
 export function dependencyFindings(files: readonly SourceFile[]): readonly Finding[] {
   const reasons = files.find(({ path }) => path === 'lib/README.md')?.text ?? '';

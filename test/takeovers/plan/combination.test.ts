@@ -2,7 +2,7 @@
 import test from 'ava';
 import { commandFor, drawCombination, FAILURE_NAMES } from './combination.ts';
 import { CONDITIONS, DATABASES, type DatabaseName } from './condition-list.ts';
-import { drawForGate } from './gate-draw.ts';
+import { drawFew } from './small-draw.ts';
 import { readRequest } from './takeover-command-line.ts';
 
 function combinationsOf(line: string) {
@@ -64,9 +64,9 @@ test('the command line of the takeovers selects by words, and refuses mistakes',
   t.throws(() => combinationsOf('--database redis --with snow'), { message: /^no combination / });
 });
 
-test('a gate plays five combinations in both layouts', (t) => {
+test('the small draw has five combinations in both layouts', (t) => {
   for (let seed = 1; seed <= 20; seed += 1) {
-    const all = drawForGate(seed);
+    const all = drawFew(seed);
     t.is(all.length, 5);
     t.is(new Set(all.map(({ layout }) => layout)).size, 2);
     t.is(new Set(all.map(({ database, layout }) => `${database} ${layout}`)).size, 3);

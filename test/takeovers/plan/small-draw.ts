@@ -1,4 +1,4 @@
-// Chooses the few combinations that a gate plays.
+// Chooses the few combinations that the part `timed` plays.
 import { type Combination, drawCombination } from './combination.ts';
 import { DATABASES, type DatabaseName } from './condition-list.ts';
 
@@ -11,7 +11,7 @@ const COUNTS: Readonly<Record<DatabaseName, number>> = {
 };
 
 /** The combinations of a database have the same layout, so that one cluster serves them. */
-export function drawForGate(seed: number): readonly Combination[] {
+export function drawFew(seed: number): readonly Combination[] {
   return DATABASES.flatMap((database, place) =>
     Array.from({ length: COUNTS[database] }, (_, index) =>
       drawCombination({ database, seed, number: 1 + (place % 2) + 2 * index }),
