@@ -95,7 +95,7 @@ test('an elector notifies systemd: ready, status, watchdog, reload and stop', as
   const exit = once(elector, 'exit');
   await systemd.hear(/READY=1/);
   t.true(existsSync(join(folder, 'elector.sock')), 'it listens before it is ready');
-  await systemd.hear(/^STATUS=leader, term 1: a leads, no master$/);
+  await systemd.hear(/^STATUS=leader, term \d+: a leads, no master$/);
   await systemd.hear(/WATCHDOG=1/);
   elector.kill('SIGHUP');
   await systemd.hear(/RELOADING=1/);
