@@ -81,13 +81,16 @@ export function testFailovers<Own extends Servers>(database: Database<Own>): Dat
       cluster.network.plug(master);
     }));
 
-  test('all hosts lose power, and the first one its disk: it gets a copy, and nobody copies it', (t) =>
-    survive(t, cluster, 'failure', async () => {
+  test('all hosts lose power, and the first one its disk: it gets a copy, and nobody copies it', async (t) => {
+    // After such a cut, MariaDB and MySQL wait for the last primary: only its disk is certain to have everything.
+    if ((await cluster.untilSettled()).master === 'a') await cluster.switchOver('b');
+    await survive(t, cluster, 'failure', async () => {
       cluster.cutPower(...HOSTS);
       cluster.servers.wipe('a');
       for (const host of HOSTS) cluster.boot(host);
       t.not(await untilWritable(cluster, () => true), 'a');
-    }));
+    });
+  });
 
   return cluster;
 }
