@@ -10,6 +10,14 @@ import { PostgresTrial } from './postgres-trial.ts';
 const FIRST_BYTES = 100;
 const PLANNED = { KOI_REASON: 'planned' };
 
+function startArchivingPrimary(trial: PostgresTrial, lines: string): void {
+  const file = trial.fileOf('a', 'configuration/postgresql.conf');
+  appendFileSync(file, `archive_mode = on\n${lines}\n`);
+  trial.files.copyTemplate('a');
+  trial.run('a', 'start');
+  trial.mustPromote('a');
+}
+
 /** The primary a, with a backlog. Its command pauses in each file: for a second, and while the file `held` exists. */
 async function primaryWithBacklog(t: ExecutionContext, segments: number) {
   const trial = await PostgresTrial.openFor(t);
@@ -19,19 +27,18 @@ async function primaryWithBacklog(t: ExecutionContext, segments: number) {
   const store = `if test -e ${archive}/%f; then cmp %p ${archive}/%f; else (${copy}) >${archive}/%f; fi`;
   asPostgres('mkdir', archive);
   trial.files.write(held, '');
-  appendFileSync(
-    trial.fileOf('a', 'configuration/postgresql.conf'),
-    `archive_mode = on\narchive_command = '${store}'\n`,
-  );
-  trial.files.copyTemplate('a');
-  trial.run('a', 'start');
-  trial.mustPromote('a');
+  startArchivingPrimary(trial, `archive_command = '${store}'`);
   for (let count = 0; count < segments; count += 1)
     trial.sql('a', "select pg_create_restore_point('work'), pg_switch_wal()");
   await until(() => readdirSync(archive).length > 0);
   const isCut = (name: string) =>
     !name.includes('.') && statSync(join(archive, name)).size <= FIRST_BYTES;
-  return { trial, release: () => rmSync(held), cutFiles: () => readdirSync(archive).filter(isCut) };
+  return {
+    trial,
+    archive,
+    release: () => rmSync(held),
+    cutFiles: () => readdirSync(archive).filter(isCut),
+  };
 }
 
 test('a client that connects to a demoted primary does not end its archiver', async (t) => {
@@ -50,13 +57,41 @@ test('a client that connects to a demoted primary does not end its archiver', as
 });
 
 test('a backlog that outlasts a start and a stop leaves only whole files', async (t) => {
-  const { trial, release, cutFiles } = await primaryWithBacklog(t, 25);
+  const { trial, archive, release, cutFiles } = await primaryWithBacklog(t, 25);
   trial.run('a', 'demote', PLANNED);
   release();
   t.notRegex(trial.run('a', 'start', { KOI_TIME: '12000' }).said, /koi kills it/);
   const stop = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.deepEqual(cutFiles(), [], 'the host may be switched off now');
-  t.regex(stop.said, /the archive lacks \w{24} until this host runs again/);
+  const [, lacking = ''] = /the archive lacks (\w{24}) until this host runs/.exec(stop.said) ?? [];
+  t.false(existsSync(join(archive, lacking)), stop.said);
+});
+
+test('a stop names the unarchived WAL although the configuration has a mistake', async (t) => {
+  const { trial, release, cutFiles } = await primaryWithBacklog(t, 25);
+  trial.run('a', 'demote', PLANNED);
+  release();
+  appendFileSync(trial.fileOf('a', 'configuration/postgresql.conf'), 'no_such_setting = 1\n');
+  const { code, said } = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
+  t.is(code, 0, said);
+  t.deepEqual(cutFiles(), []);
+  t.regex(said, /cannot read archive_mode: .*the archive lacks \w{24}/s);
+});
+
+test('an archive_library gets the whole time of a stop, since koi cannot archive its rest', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const archive = trial.fileOf('a', 'archive');
+  asPostgres('mkdir', archive);
+  const library = `archive_library = basic_archive\nbasic_archive.archive_directory = '${archive}'`;
+  startArchivingPrimary(trial, library);
+  const query = "select pid from pg_stat_activity where backend_type = 'archiver'";
+  const archiver = await until(() => Number(trial.sql('a', query)) || undefined);
+  process.kill(archiver, 'SIGSTOP');
+  const segment = trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
+  // It continues in the second half of the stop's time.
+  trial.network.start('a', 'sh', '-c', `sleep 11; kill -CONT ${archiver}`);
+  trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '20000' });
+  t.true(existsSync(join(archive, segment)));
 });
 
 test('a stop waits for the file that koi archives for an old primary', async (t) => {

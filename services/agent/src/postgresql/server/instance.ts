@@ -45,8 +45,8 @@ export class Instance {
   readonly standIn: StandIn;
   readonly crashes = new Crashes();
   readonly confirmers: ConfirmersProof;
-  /** The last archive_command that koi has started. It may outlive its job. */
-  archiveCommand: Promise<unknown> = Promise.resolve();
+  /** The last archive_command that koi has started, and the file if it stores that. It may outlive its job. */
+  lastArchiving: Promise<string | undefined> = Promise.resolve(undefined);
   orders: Orders;
   places: Places;
 

@@ -2,6 +2,7 @@
 // itself, and only while it is one. A restore could not pass the gap.
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
@@ -37,8 +38,12 @@ export function unarchivedFiles(instance: Instance): readonly string[] {
 
 /** The command that koi may run; undefined if the server archives nothing, or also as a standby. */
 async function archiveCommand({ places, run }: Instance): Promise<string | undefined> {
-  const ask = async (name: string) =>
-    (await askSetting(places.bin, name, places.data, run.pathOf('postgresql.conf'))).out;
+  const ask = async (name: string) => {
+    const file = run.pathOf('postgresql.conf');
+    const { succeeded, out, errors } = await askSetting(places.bin, name, places.data, file);
+    if (!succeeded) throw new Error(`cannot read ${name}: ${errors}`);
+    return out;
+  };
   return (await ask('archive_mode')) === 'on' ? await ask('archive_command') : undefined;
 }
 
@@ -49,11 +54,11 @@ async function archiveFile(
   name: string,
   { signal }: Pick<Task, 'signal'>,
 ): Promise<boolean> {
-  await unlessAborted(instance.archiveCommand, signal);
+  await unlessAborted(instance.lastArchiving, signal);
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
   const running = runProgram('sh', words, { directory: instance.data, limit: commandMax });
-  instance.archiveCommand = running;
+  instance.lastArchiving = running.then(({ succeeded }) => (succeeded ? name : undefined));
   return (await unlessAborted(running, signal)).succeeded;
 }
 
@@ -89,20 +94,24 @@ export async function archiveAtStop(
   const deadline = now() + timeLeft;
   const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft / 2, stopWaitMax))));
   const signal = AbortSignal.any([task.signal, limit]);
-  const left = await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch(
+  const isDone = await archiveRest(instance, { signal, say: (text) => task.say(text) }).then(
+    (failed) => failed === undefined,
     (error) => {
-      if (error !== limit.reason) throw error;
-      return unarchivedFiles(instance)[0];
+      task.signal.throwIfAborted();
+      // The server is down, so the stop has succeeded.
+      if (error !== limit.reason) task.say(messageOf(error));
+      return false;
     },
   );
   // The host may be switched off next.
-  await within(
+  const stored = await within(
     Math.max(0, deadline - now()),
-    unlessAborted(instance.archiveCommand, task.signal),
+    unlessAborted(instance.lastArchiving, task.signal),
   ).catch((error) => {
     if (!(error instanceof NoAnswer)) throw error;
     task.say('archive_command has not ended: its file in the archive may stay incomplete');
   });
+  const left = isDone ? undefined : unarchivedFiles(instance).find((name) => name !== stored);
   if (left !== undefined)
     task.say(
       `the archive lacks ${left} until this host runs again. If it never does, take a new base backup`,
@@ -114,11 +123,6 @@ export function keepUnarchivedWal(instance: Instance, keeps: boolean): void {
   const lines = keeps ? settingLines(new Map([['wal_keep_size', walMax(instance.data)]])) : '';
   instance.run.write('archive.conf', lines);
   signalServer(instance.data, 'SIGHUP');
-}
-
-/** Whether koi has WAL of an old primary to archive. */
-export async function hasRestToArchive(instance: Instance): Promise<boolean> {
-  return unarchivedFiles(instance).length > 0 && Boolean(await archiveCommand(instance));
 }
 
 /** Archives the rest while the server runs as a standby. If this is interrupted, the server still keeps that WAL. */

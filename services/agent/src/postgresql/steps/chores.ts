@@ -105,6 +105,7 @@ function dropping(move: SlotMove): ChoreRule['due'] {
 function hasRest(instance: Instance, { look, details }: ChoreFacts): boolean {
   if (!look?.isStandby || details === undefined) return false;
   return (
+    runningValue(details.configuration, 'archive_mode') === 'on' &&
     runningValue(details.configuration, 'archive_command') !== '' &&
     unarchivedFiles(instance).length > 0
   );

@@ -32,7 +32,7 @@ import { socketOf } from '../server/postgres-settings.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { askSetting, type Places } from '../server/server-places.ts';
 import { admitPeers } from './admit.ts';
-import { hasRestToArchive, keepUnarchivedWal } from './archive.ts';
+import { keepUnarchivedWal, unarchivedFiles } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
@@ -243,7 +243,8 @@ export async function startStandby(
 ): Promise<void> {
   await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
-  keepUnarchivedWal(instance, await hasRestToArchive(instance));
+  // A chore releases it, also if koi cannot archive it.
+  keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');
   if (!existsSync(signal)) await writeFile(signal, '');

@@ -12,6 +12,7 @@ import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../serv
 import type { Flags } from '../server/run-files.ts';
 import { partOf } from '../server/server-parts.ts';
 import type { Look } from '../server/server-questions.ts';
+import { valueAfterReload } from './configure.ts';
 
 /** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
 const foreignClientsMax: Duration = 1_000;
@@ -107,7 +108,9 @@ async function shutDown(
 
   // A kill would cut a file short in the archive. After SIGTERM the archiver completes its file, and begins no other.
   const archiver = partOf(postmaster.id, 'archiver');
-  if (archiver !== undefined) signalQuietly(archiver.id, 'SIGTERM');
+  // Nobody would archive the rest for an archive_library.
+  if (archiver !== undefined && !(await valueAfterReload(instance, 'archive_library')))
+    signalQuietly(archiver.id, 'SIGTERM');
   return await isDownAfter(patience);
 }
 
