@@ -11,7 +11,8 @@ import { writeTimes } from './times.ts';
 
 const USAGE = `usage: npm run explore -- [--minutes 60]
 Asks the registry for known vulnerabilities. Then runs the tests that draw their cases, each round with a new seed,
-until one fails or the time is over. A round is always completed. Those with real faults need root.`;
+until one fails or the time is over. A round is always completed. Those with real faults need root.
+The exit code is 1 after a finding, and 3 if there was none, but the registry has not answered.`;
 
 const { values } = parseArgs({
   options: { minutes: { type: 'string', default: '60' }, help: { type: 'boolean' } },
@@ -42,11 +43,10 @@ async function passesWith(seed: number): Promise<boolean> {
 }
 
 const audit = spawnSync(process.execPath, ['packaging/audit.ts'], { encoding: 'utf8' });
-const NOT_ANSWERED = 3;
 
 let hasPassed: boolean;
 do hasPassed = await passesWith(randomInt(2, 10_000_000));
 while (hasPassed && performance.now() < end);
 
 process.stdout.write(`${audit.stdout}${audit.stderr}`);
-process.exitCode = hasPassed && (audit.status === 0 || audit.status === NOT_ANSWERED) ? 0 : 1;
+process.exitCode = hasPassed ? (audit.status ?? 1) : 1;

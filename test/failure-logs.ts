@@ -20,7 +20,9 @@ export function leaveLogsOfFailures({ results, files }: Recording, directory: st
     return false;
   }
   for (const { file } of files) {
-    if (!failures.some((failure) => failure.file === file)) remove(join(directory, file));
+    // ava's timeout names no file.
+    if (!failures.some((failure) => [file, ''].includes(failure.file)))
+      remove(join(directory, file));
   }
   const texts = failures.map(({ file, title, cause = '' }) => `${file}: ${title}\n${cause}\n`);
   mkdirSync(directory, { recursive: true });
