@@ -230,9 +230,7 @@ test("users order neither copies nor commands of koi's client", async (t) => {
   trial.run(a, 'status');
   const stranger = order('koi', PASSWORD, 'stranger');
   await trial.until('it is refused', () => stranger.exitCode === 1, [a]);
-  // After a slow survey of the new table, koi changes the format for a while.
-  const said = trial.said(a).replaceAll(/^sets binlog_format .*\n/gm, '');
-  t.is(said, 'refuses a copy for a host that koi does not know yet\n');
+  t.is(trial.said(a), 'refuses a copy for a host that koi does not know yet\n');
 
   // The server ends this text at the backslash. The client does not, and takes the next text for its own command.
   const file = join(trial.files.folder, a, 'ran');

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { fillDirectory } from '../agents/full-directory.ts';
-import { HOSTS, type Host } from '../agents/replicated-trial.ts';
-import type { MysqlTrial } from './mysql-trial.ts';
+import { HOSTS } from '../agents/replicated-trial.ts';
 import { MARIADB, type ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 
@@ -26,10 +25,6 @@ const WORDS = {
     backups: ['lock instance for backup', 'lock instance for backup; flush tables with read lock'],
   },
 } as const;
-
-function untilFormat(trial: MysqlTrial, host: Host, format: string): Promise<void> {
-  return trial.until(`${host} has ${format}`, () => trial.sql(host, FORMAT) === format);
-}
 
 export function testTakeovers(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
@@ -123,21 +118,17 @@ export function testTakeovers(kind: ServerKind): void {
   });
 }
 
-/** koi chooses the format of the binary log only for MariaDB, and MySQL has no `max_statement_time`. */
+/** MySQL has ROW by default, and no `max_statement_time`. */
 export function testMariadbTakeovers(): void {
   const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
-  test('a standby restarts during a session with a temporary table, also after a failover', async (t) => {
+  test('with ROW, a standby restarts during a session with a temporary table, also after a failover', async (t) => {
     const { trial, a, b, c } = await settledTrial(t, MARIADB);
-    trial.sql(a, 'create table shop.result (text text)');
-    await trial.untilHas(b, a);
-    await untilFormat(trial, a, 'ROW');
     trial.kill(a);
     trial.mustPromote(b);
     await trial.untilSettled();
-    await untilFormat(trial, b, 'ROW');
-    t.is(trial.sql(a, FORMAT), 'MIXED');
-    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');
+    const job = `set binlog_format = ROW;
+      create temporary table shop.work (text text); insert into shop.work values ('sum');
       do sleep(300); insert into shop.deed select text from shop.work`;
     trial.begin(t, b, job);
     await trial.untilAnswer(b, SLEEPERS, '1');
@@ -150,31 +141,16 @@ export function testMariadbTakeovers(): void {
     t.is(trial.filesOf(c), before);
   });
 
-  test('a later table that ROW would harm brings MIXED back, and a chosen format stays', async (t) => {
-    const { trial, a, b } = await settledTrial(t, MARIADB);
-    await untilFormat(trial, a, 'ROW');
-    trial.begin(t, a, 'do sleep(29)');
-    await trial.untilAnswer(a, SLEEPERS, '1');
-    trial.sql(a, 'create table shop.`log ü` (number int unique)');
-    await trial.untilHas(b, a);
-    trial.sql(a, 'insert into shop.`log ü` select seq from shop.seq_1_to_1001');
-    await untilFormat(trial, a, 'MIXED');
-    t.regex(
-      await trial.untilCheck(a, 'log-format-suits-tables', 'warning'),
-      /^shop\.log ü has no primary key, and connection \d+/,
-    );
-    trial.sql(a, `kill ${trial.sql(a, SLEEPERS.replace('count(*)', 'id'))}`);
-    await trial.untilCheck(a, 'log-format-suits-tables', 'passed');
-    trial.sql(a, 'alter table shop.`log ü` add primary key (number)');
-    await untilFormat(trial, a, 'ROW');
-    trial.sql(a, 'create table shop.visit (number int primary key) engine = MEMORY');
-    await untilFormat(trial, a, 'MIXED');
-
-    trial.sql(a, 'set global binlog_format = STATEMENT; drop table shop.visit');
+  test("binlog_format is the owner's choice, and koi takes back only the ROW of a00140ec", async (t) => {
+    const { trial, a } = await settledTrial(t, MARIADB);
+    t.is(trial.sql(a, FORMAT), 'MIXED');
+    trial.sql(a, 'set global binlog_format = ROW');
     await trial.untilSettled();
-    t.is(trial.sql(a, FORMAT), 'STATEMENT');
-    trial.sql(a, 'set global binlog_format = MIXED');
-    await untilFormat(trial, a, 'ROW');
+    t.is(trial.sql(a, FORMAT), 'ROW');
+    const flag = `${trial.recordOf(a)}.agent/log-format`;
+    writeFileSync(flag, 'ROW');
+    await trial.until('koi has forgotten its choice', () => !existsSync(flag), [a]);
+    t.is(trial.sql(a, FORMAT), 'MIXED');
   });
 
   test('a time limit for statements ends no copy', async (t) => {

@@ -128,11 +128,6 @@ async function recordSettings(stage: Stage): Promise<void> {
 
 async function recordMariadb(stage: Stage): Promise<void> {
   const { trial } = stage;
-  trial.sql('a', 'create table shop.keyless (number int)');
-  for (const host of STANDBYS) await trial.untilAnswer(host, 'show tables in shop', /keyless/);
-  await stage.during('a', 'lock tables shop.keyless write', () =>
-    stage.record('table locked', 'a'),
-  );
   const job = 'set binlog_format = mixed; create temporary table shop.sum (number int)';
   await stage.during('a', job, async () => {
     await trial.untilAnswer('b', "show global status like 'slave_open_temp_tables'", /\t1$/);

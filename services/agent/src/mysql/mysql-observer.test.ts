@@ -159,14 +159,6 @@ for (const dialect of [MARIADB, MYSQL]) {
   });
 }
 
-test('MariaDB: a survey of the tables that keeps failing is named', async (t) => {
-  const { lookAfter } = await watch(t, { dialect: MARIADB, name: 'table locked', host: 'a' });
-  t.deepEqual(faultsIn(await lookAfter()), []);
-  const snapshot = await lookAfter(60_000);
-  t.deepEqual(faultsIn(snapshot), ['log-format-suits-tables warning']);
-  t.regex(textOf(snapshot, 'log-format-suits-tables'), /cannot survey the tables.*Lock wait/);
-});
-
 test("MariaDB: a standby names the temporary tables of the primary's sessions", async (t) => {
   const snapshot = await snapshotOf(t, { dialect: MARIADB, name: 'temporary table', host: 'b' });
   t.deepEqual(faultsIn(snapshot), ['survives-a-restart warning']);

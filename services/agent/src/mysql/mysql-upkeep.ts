@@ -12,7 +12,6 @@ import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
 import { planEvents } from './core/event-plan.ts';
 import { mysqlChecks } from './core/mysql-checks.ts';
 import type { Unseen } from './core/unseen-standbys.ts';
-import { FormatWatch } from './format-watch.ts';
 import type { Import } from './import-watch.ts';
 import { isAnswer, literal } from './server/mysql-session.ts';
 import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
@@ -45,7 +44,7 @@ import {
 import { LoggedWrites } from './steps/logged-writes.ts';
 import type { MysqlServer } from './steps/mysql-server.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
-import { setVariables, wantedVariables } from './steps/variables.ts';
+import { restoreLogFormat, setVariables, wantedVariables } from './steps/variables.ts';
 import { releaseReceived } from './steps/waiting-commits.ts';
 import { TableWatch } from './table-watch.ts';
 
@@ -78,7 +77,6 @@ export class MysqlUpkeep {
   readonly #server: MysqlServer;
   readonly #writes: LoggedWrites;
   readonly #tableWatch: TableWatch;
-  readonly #format: FormatWatch;
   readonly #rehearsal: AccountRehearsal;
   #details = {
     at: Number.NEGATIVE_INFINITY,
@@ -102,7 +100,6 @@ export class MysqlUpkeep {
     this.#server = server;
     this.#writes = new LoggedWrites(server.instance);
     this.#tableWatch = new TableWatch(server.instance);
-    this.#format = new FormatWatch(server.instance);
     this.#rehearsal = new AccountRehearsal(server);
   }
 
@@ -134,16 +131,14 @@ export class MysqlUpkeep {
       confirms,
       waits,
       skips,
-      ...(primary && this.#format.isNeeded ? ['binlog_format'] : []),
     ]);
     const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
     const chores = new Map<string, Chore>();
     if (wrong.length > 0) chores.set('keeps-settings', (task) => setVariables(server, wrong, task));
     if (look.isReadOnly && look.channel !== undefined && values.get(waits) === '1')
       chores.set('waits-for-nobody', () => setWaiting(instance, false));
-    await this.#format.refresh(look, primary);
-    const setFormat = this.#format.dueWork(values.get('binlog_format'));
-    if (setFormat !== undefined) chores.set('chooses-log-format', setFormat);
+    if (flags.get('logFormat') === 'ROW')
+      chores.set('restores-log-format', (task) => restoreLogFormat(instance, task));
     const pauses = isPaused(instance, look);
     if (pauses !== isPauseNoted(instance))
       chores.set('notes-the-pause', () => notePause(instance, pauses));
@@ -184,7 +179,6 @@ export class MysqlUpkeep {
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? instance.tables.unsafe : [],
-      formatWarning: this.#format.warning(primary),
       importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
       missingTables: primary ? this.#missingTables(primary) : [],
       unread: accountFault?.why ?? this.#trouble,

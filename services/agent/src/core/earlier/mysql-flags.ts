@@ -1,12 +1,6 @@
 // What the agent of MariaDB and MySQL remembers until the host boots. Each flag is a file of its own, in the form of
 // earlier releases: their servers continue to run, and the kill after a lost lease removes `up` without Node.
 
-export interface FormatNote {
-  readonly format: 'ROW' | 'MIXED';
-  /** With MIXED: no later connection has started with ROW. */
-  readonly lastWithRows: bigint;
-}
-
 export interface Flags {
   /** koi has started the server, and has not stopped it. */
   readonly isStarted: boolean;
@@ -16,8 +10,8 @@ export interface Flags {
   readonly writableIn: number | undefined;
   /** The last promotion or demotion that koi has begun, until the server starts again or follows somebody. */
   readonly roleChange: { readonly to: 'primary' | 'standby'; readonly epoch: number } | undefined;
-  /** The `binlog_format` that koi has set since the server's start. */
-  readonly logFormat: FormatNote | undefined;
+  /** `ROW` while the server has the `binlog_format` that a00140ec has set. */
+  readonly logFormat: string | undefined;
   /** The host that the standby shall follow. It has an epoch if it is the master. */
   readonly source:
     | { readonly host: string; readonly address: string; readonly epoch: number | undefined }
@@ -65,15 +59,7 @@ export const FLAG_FILES: { readonly [Name in keyof Flags]: FlagFile<Flags[Name]>
     },
     textOf: (change) => change && `${change.to} ${change.epoch}`,
   },
-  logFormat: {
-    name: 'log-format',
-    valueIn(text = '') {
-      const [, format, id = '0'] = /^(ROW|MIXED)(?: (\d+))?$/.exec(text) ?? [];
-      if (format !== 'ROW' && format !== 'MIXED') return undefined;
-      return { format, lastWithRows: BigInt(id) };
-    },
-    textOf: (note) => (note?.format === 'MIXED' ? `MIXED ${note.lastWithRows}` : note?.format),
-  },
+  logFormat: plainText('log-format'),
   source: {
     name: 'source',
     valueIn(text = '') {

@@ -26,8 +26,6 @@ export interface MysqlFacts {
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
-  /** The warning about sessions whose `binlog_format` harms a table, or about tables that koi cannot survey. */
-  readonly formatWarning: string | undefined;
   /** Of a primary during an import past its binary log: the connections that may be importing. */
   readonly importers: readonly string[] | undefined;
   /** Of a primary: its tables that standbys lack, as "crm.customer on b". */
@@ -73,13 +71,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     failure: ({ hasTemporaryTables }) =>
       hasTemporaryTables
         ? "a restart would lose the temporary tables that the primary's statements use. " +
-          "New sessions need binlog_format = ROW: the primary's log says why koi has not set that"
+          'binlog_format = ROW avoids that, but needs a primary key in each large table'
         : undefined,
-  },
-  {
-    name: 'log-format-suits-tables',
-    isWarning: true,
-    failure: ({ formatWarning }) => formatWarning,
   },
   {
     name: 'replicates-everything',

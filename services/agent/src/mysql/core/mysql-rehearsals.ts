@@ -111,10 +111,6 @@ export const MYSQL_REHEARSALS: Rehearsals<InTakeover> = {
       cover: { rehearsedBy: 'prepares-accounts' },
       refusesFor: 'such a host could confirm commits',
     },
-    {
-      what: 'MariaDB: sets binlog_format, by one statement',
-      cover: { later: 'if that fails, a chore does it. A standby has surveyed its tables before' },
-    },
     { what: 'creates the accounts of its standbys', cover: { rehearsedBy: 'prepares-accounts' } },
     {
       what: 'checks the lease, and clears read_only',

@@ -24,7 +24,6 @@ import { type Connect, connectDriver } from './mysql-driver.ts';
 import { askPlaces, findProgram, type MysqlPlaces, placesIn } from './mysql-places.ts';
 import { ERRORS, keptSession, MysqlSession, numberOf, type Statement } from './mysql-session.ts';
 import type { Settings } from './mysql-settings.ts';
-import { RowSurvey } from './row-survey.ts';
 import { ServerFlags } from './server-flags.ts';
 import { type Look, lookAt } from './server-look.ts';
 import { TableSurvey } from './table-survey.ts';
@@ -71,11 +70,6 @@ export class MysqlInstance {
     () => this.openLocal(),
     (text) => this.agent.log(text),
   );
-  readonly rowSurvey = new RowSurvey({
-    open: () => this.openLocal(),
-    hasSetFormat: () => this.flags.get('logFormat') !== undefined,
-    wake: () => this.agent.wake(),
-  });
   /** By name: the state of each account when koi last set it. */
   readonly accounts = new Map<string, string>();
   protected readonly connect: Connect = connectDriver;

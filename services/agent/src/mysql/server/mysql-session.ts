@@ -25,7 +25,6 @@ export const ERRORS = {
   lockTimeout: 1205,
   limitOfAccount: 1226,
   lacksRight: 1227,
-  wrongValue: 1231,
   /** To hide that a user does not exist, MySQL may blame a plugin. */
   noSuchPlugin: 1524,
   deniedWithoutPassword: 1698,

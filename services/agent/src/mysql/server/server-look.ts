@@ -2,10 +2,9 @@
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { validated } from '../../io/answer-form.ts';
-import { mayChangeTables } from '../core/log-format.ts';
 import { errorText } from '../core/server-errors.ts';
 import type { Dialect } from './dialect.ts';
-import { Count, isAnswer, literal, type MysqlSession, Text } from './mysql-session.ts';
+import { Count, isAnswer, type MysqlSession, Text } from './mysql-session.ts';
 
 const Flag = v.pipe(
   v.string(),
@@ -273,21 +272,7 @@ export interface Replication {
   readonly eventChanges: string;
   /** The same for new tables. */
   readonly tableChanges: string;
-  /** The same for any change of tables or their keys, and for the end of a long one. */
-  readonly definitionChanges: string;
-  /** The connections of applications and people. */
-  readonly clientIds: readonly bigint[];
 }
-
-const DEFINITION_COUNTERS = [
-  'Com_create_table',
-  'Com_alter_table',
-  'Com_rename_table',
-  'Com_drop_table',
-  'Com_drop_db',
-  'Com_create_index',
-  'Com_drop_index',
-];
 
 export async function replicationOf(session: MysqlSession, dialect: Dialect): Promise<Replication> {
   const all = await connectionsOf(session);
@@ -304,7 +289,7 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
   const Variable = v.object({ Variable_name: Text, Value: Text });
   const status = await session.rows(
     `show global status where variable_name like '${dialect.semiSync}%' or variable_name like 'Com%event'
-      or variable_name in (${DEFINITION_COUNTERS.map(literal)})`,
+      or variable_name = 'Com_create_table'`,
     Variable,
   );
   const statusOf = (name: string) =>
@@ -321,13 +306,6 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
       .join(),
     tableChanges:
       status.find(({ Variable_name }) => Variable_name === 'Com_create_table')?.Value ?? '',
-    definitionChanges: [
-      ...status
-        .filter(({ Variable_name }) => DEFINITION_COUNTERS.includes(Variable_name))
-        .map(({ Value }) => Value),
-      ...all.filter(mayChangeTables).map(({ id }) => id),
-    ].join(),
-    clientIds: all.filter((one) => isClient(one) && one.user !== 'koi').map(({ id }) => id),
   };
 }
 

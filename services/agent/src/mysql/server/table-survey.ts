@@ -9,8 +9,7 @@ const surveyEvery: Duration = 600_000;
 /** While there is a warning. */
 const retryEvery: Duration = 30_000;
 
-export const OF_USERS =
-  "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
+const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 const UNSAFE = `select concat(table_schema, '.', table_name) name from information_schema.tables
   where engine in ('MEMORY', 'MyISAM', 'Aria') and ${OF_USERS} limit 4`;

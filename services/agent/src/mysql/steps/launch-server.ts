@@ -124,7 +124,6 @@ export async function launchServer(
   flags.set('writableIn', undefined);
   flags.set('roleChange', undefined);
   flags.set('logFormat', undefined);
-  instance.rowSurvey.forget();
   flags.set('isUnprepared', true);
   flags.set('isStarted', true);
   const output = openSync(places.log, 'a', 0o660);

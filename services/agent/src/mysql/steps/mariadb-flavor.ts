@@ -37,7 +37,6 @@ import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-
 import type { Login, MysqlServer, Pace } from './mysql-server.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { distrustRelayLog, relayLogBlocksFetch, stopMax } from './relay-log.ts';
-import { logMixed, logRowsAtPromotion } from './set-log-format.ts';
 
 /** It changes nothing, but is logged. */
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
@@ -209,8 +208,6 @@ export class MariadbFlavor implements MysqlServer {
       master_heartbeat_period = 1, master_delay = ${delay}`;
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
-    // With ROW, its own log would lack each statement of the primary that changes no row.
-    await logMixed(this.instance);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,
@@ -239,7 +236,6 @@ export class MariadbFlavor implements MysqlServer {
     if (!MARIADB_GTIDS.hasAnchor(executed))
       await writeLogged(instance, this.anchorStatements(look, undefined));
     await instance.execute([KEEP_POSITION, 'set global gtid_strict_mode = 1']);
-    await logRowsAtPromotion(instance);
   }
 
   anchorStatements(look: Look, offset: bigint | undefined): readonly string[] {

@@ -1,5 +1,9 @@
 // The server's variables on which koi's promises rest. It compares them at each look, and sets them back (A3).
 import type { Task } from '../../io/database.ts';
+import type { MysqlInstance } from '../server/mysql-instance.ts';
+import { askValues } from '../server/mysql-places.ts';
+import { literal } from '../server/mysql-session.ts';
+import { variableOf } from '../server/server-look.ts';
 import type { MysqlServer } from './mysql-server.ts';
 
 export function wantedVariables(
@@ -29,4 +33,16 @@ export async function setVariables(
     task.say(`sets ${name} to ${value}: koi decides this setting`);
     await instance.execute([`set global ${name} = ${value}`]);
   }
+}
+
+/** Takes back the ROW of a00140ec, which was safe only while that release watched the tables. */
+export async function restoreLogFormat(instance: MysqlInstance, task: Task): Promise<void> {
+  const [format] = await askValues(instance.settings, instance.dialect, ['binlog-format']);
+  if (!format) throw new Error('cannot read binlog_format: correct the configuration of MariaDB');
+  const session = await instance.steps.get();
+  if (format !== 'ROW' && (await variableOf(session, 'binlog_format')) === 'ROW') {
+    task.say(`sets binlog_format back to ${format}: an earlier release of koi has chosen ROW`);
+    await session.run(`set global binlog_format = ${literal(format)}`);
+  }
+  instance.flags.set('logFormat', undefined);
 }
