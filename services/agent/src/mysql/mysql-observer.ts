@@ -232,6 +232,7 @@ export class MysqlObserver {
     instance.disconnect();
     instance.flags.set('source', undefined);
     this.upkeep.forget();
+    this.#writes.forget();
     this.#comparison.forget();
     this.#imports.forget();
     this.#filtering = { kind: 'unknown' };

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { isHarmless } from '../core/harmless-statements.ts';
 import { type Gtid, gtidText } from '../core/mariadb-gtids.ts';
 
 const MAGIC = 0xfe_62_69_6e;
@@ -23,6 +24,12 @@ const COMPRESSED_QUERY = 165;
 /** Stop, rotate, format, earlier GTIDs, and checkpoint: they are about the log itself, and may lack a checksum. */
 const ABOUT_THE_LOG = [3, 4, 15, 35, 161, 163];
 
+/** They have the values of counters, of `RAND()` and of variables for the next statement. */
+const ABOUT_A_STATEMENT = [5, 13, 14];
+
+/** The flag of a statement that depends on its session, as by a temporary table. */
+const OF_ITS_SESSION = 4;
+
 /** The log is encrypted, damaged or gone. */
 export class Unreadable extends Error {}
 
@@ -31,53 +38,57 @@ export interface LoggedTransaction {
   readonly offset: number;
   /** In MySQL the domain is 0, and the writer is the `server_id`. */
   readonly gtid: Gtid;
-  /** Undefined if it has anything but a few short statements. */
-  readonly statements: readonly string[] | undefined;
+  /** If a read-only server has written it: whether it may have changed lasting data. */
+  readonly mayChangeData: boolean;
+}
+
+/** The part of the logs to read. */
+export interface Selection {
+  /** The offset of an event in the first file. */
+  readonly from?: number | undefined;
+  /** Only the events with this `server_id`. The others are skipped unchecked, which is much faster. */
+  readonly writer?: number | undefined;
 }
 
 interface LogEvent {
   readonly offset: number;
   readonly type: number;
   readonly writer: number;
+  readonly flags: number;
   readonly body: Buffer;
 }
 
 /** Ends silently where the file ends within an event, as after a crash. */
-async function* eventsIn(file: string): AsyncGenerator<LogEvent> {
+async function* eventsIn(file: string, only: Selection = {}): AsyncGenerator<LogEvent> {
   if (!existsSync(file)) throw new Unreadable(`${file} is gone`);
   await using handle = await open(file);
   const { size } = await handle.stat();
   let [chunk, start] = [Buffer.alloc(0), 0];
-  const bytesAt = async (offset: number, length: number) => {
-    if (offset + length > start + chunk.length) {
-      [chunk, start] = [
-        Buffer.alloc(Math.min(Math.max(length, CHUNK_BYTES), size - offset)),
-        offset,
-      ];
-      await handle.read(chunk, 0, chunk.length, offset);
-    }
-    return chunk.subarray(offset - start, offset - start + length);
+  const load = async (offset: number, length: number) => {
+    [chunk, start] = [Buffer.alloc(Math.min(Math.max(length, CHUNK_BYTES), size - offset)), offset];
+    await handle.read(chunk, 0, chunk.length, offset);
   };
-  if (size >= 4 && (await bytesAt(0, 4)).readUInt32BE() !== MAGIC)
+  await load(0, 4);
+  if (size >= 4 && chunk.readUInt32BE() !== MAGIC)
     throw new Unreadable(`${file} is encrypted or damaged`);
-  for (let offset = 4; offset + HEADER_BYTES <= size; ) {
-    const length = (await bytesAt(offset, HEADER_BYTES)).readUInt32LE(9);
+  for (let offset = only.from || 4, length = 0; offset + HEADER_BYTES <= size; offset += length) {
+    if (offset + HEADER_BYTES > start + chunk.length) await load(offset, HEADER_BYTES);
+    const type = chunk.readUInt8(offset - start + 4);
+    const writer = chunk.readUInt32LE(offset - start + 5);
+    length = chunk.readUInt32LE(offset - start + 9);
     if (length < HEADER_BYTES) throw new Unreadable(`${file} is damaged at byte ${offset}`);
     if (offset + length > size) return;
-    const event = await bytesAt(offset, length);
-    const [type, end] = [event.readUInt8(4), length - CHECKSUM_BYTES];
     if (type === ENCRYPTION) throw new Unreadable(`${file} is encrypted`);
-    if (!ABOUT_THE_LOG.includes(type)) {
-      if (crc32(event.subarray(0, end)) !== event.readUInt32LE(end))
-        throw new Unreadable(`${file} is damaged at byte ${offset}`);
-      yield {
-        offset,
-        type,
-        writer: event.readUInt32LE(5),
-        body: event.subarray(HEADER_BYTES, end),
-      };
-    }
-    offset += length;
+    // The first checksum shows that an event begins at `from`.
+    const isSkipped = writer !== (only.writer ?? writer) && offset !== only.from;
+    if (isSkipped || ABOUT_THE_LOG.includes(type)) continue;
+    if (offset + length > start + chunk.length) await load(offset, length);
+    const end = offset - start + length - CHECKSUM_BYTES;
+    const event = chunk.subarray(offset - start, end);
+    if (crc32(event) !== chunk.readUInt32LE(end))
+      throw new Unreadable(`${file} is damaged at byte ${offset}`);
+    const flags = event.readUInt16LE(17);
+    yield { offset, type, writer, flags, body: event.subarray(HEADER_BYTES) };
   }
 }
 
@@ -85,6 +96,12 @@ function statementIn({ type, body }: LogEvent): string | undefined {
   if (type !== QUERY || body.length > 4_000) return undefined;
   // Before it are 13 bytes, the session's variables, and the database with a zero.
   return body.toString('utf8', 13 + body.readUInt16LE(11) + body.readUInt8(8) + 1);
+}
+
+function isHarmlessEvent({ type, flags }: LogEvent, statement: string | undefined): boolean {
+  if (type !== QUERY && type !== COMPRESSED_QUERY)
+    return type === COMMIT || ABOUT_A_STATEMENT.includes(type);
+  return (flags & OF_ITS_SESSION) !== 0 || isHarmless(statement ?? '');
 }
 
 function gtidIn({ type, writer, body }: LogEvent): Gtid | undefined {
@@ -113,24 +130,28 @@ function uuidIn(bytes: Buffer): string {
 }
 
 /** Only complete ones. Rejects with `Unreadable` when it gets to a part that it cannot read. */
-export async function* transactionsIn(files: readonly string[]): AsyncGenerator<LoggedTransaction> {
-  let begun: Omit<LoggedTransaction, 'statements'> | undefined;
-  let statements: string[] | undefined;
+export async function* transactionsIn(
+  files: readonly string[],
+  { from, writer }: Selection = {},
+): AsyncGenerator<LoggedTransaction> {
+  let begun: Omit<LoggedTransaction, 'mayChangeData'> | undefined;
+  let mayChangeData = false;
   /** Whether it ends with a commit, and not with its only statement. */
   let isGroup = false;
   for (const file of files) {
-    for await (const event of eventsIn(file)) {
+    for await (const event of eventsIn(file, {
+      writer,
+      from: file === files[0] ? from : undefined,
+    })) {
       const gtid = gtidIn(event);
       if (gtid !== undefined) {
-        [begun, statements] = [{ file, offset: event.offset, gtid }, []];
+        [begun, mayChangeData] = [{ file, offset: event.offset, gtid }, false];
         isGroup = event.type === MARIADB_GTID && (event.body.readUInt8(12) & 1) === 0;
         continue;
       }
       if (begun === undefined) continue;
       const statement = statementIn(event);
-      if (statement !== undefined && statements !== undefined && statements.length < 10)
-        statements.push(statement);
-      else if (event.type !== COMMIT) statements = undefined;
+      mayChangeData ||= !isHarmlessEvent(event, statement);
       isGroup ||= /^(BEGIN$|XA START)/.test(statement ?? '');
       const isEnd = isGroup
         ? [COMMIT, XA_PREPARE].includes(event.type) ||
@@ -138,7 +159,7 @@ export async function* transactionsIn(files: readonly string[]): AsyncGenerator<
           statement === 'ROLLBACK'
         : [QUERY, COMPRESSED_QUERY].includes(event.type);
       if (!isEnd) continue;
-      yield { ...begun, statements };
+      yield { ...begun, mayChangeData };
       begun = undefined;
     }
   }

@@ -1,15 +1,16 @@
 // Finds out whether the transactions that a standby has written itself have changed data.
 
+import { statSync } from 'node:fs';
+import type { Duration } from '@koi/lib/base/time';
 import { writtenAt } from '../../io/owned-files.ts';
 import { highest } from '../core/gtid-form.ts';
-import { isHarmless } from '../core/harmless-statements.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
 import { binaryLogsOf } from './data-facts.ts';
 import type { MysqlInstance } from './mysql-instance.ts';
 import type { Look } from './server-look.ts';
 
-/** A file's time may lag behind the clock. */
-const CLOCK_SLACK = 5_000;
+/** koi.role is written a moment after the look that it notes. */
+const noteMax: Duration = 60_000;
 
 /** Whether a standby's binary log may have changes that it has made itself. */
 export async function hasLocalWrites(
@@ -18,10 +19,8 @@ export async function hasLocalWrites(
 ): Promise<boolean> {
   const known = highest([role?.own ?? 0n, role?.harmless ?? 0n]);
   try {
-    for await (const { gtid, statements } of transactionsIn([file])) {
-      const isOwn = gtid.writer === hostId && gtid.number > known;
-      if (isOwn && !statements?.every(isHarmless)) return true;
-    }
+    for await (const { gtid, mayChangeData } of transactionsIn([file], { writer: hostId }))
+      if (gtid.number > known && mayChangeData) return true;
     return false;
   } catch (error) {
     if (error instanceof Unreadable) return true;
@@ -29,10 +28,17 @@ export async function hasLocalWrites(
   }
 }
 
+interface Place {
+  readonly file: string;
+  readonly offset: number;
+}
+
 export class LocalWrites {
   readonly #instance: MysqlInstance;
-  /** When there was last nothing new, by the wall clock. Older logs need not be read. */
-  #cleanAt = 0;
+  /** The end of the log after the last look. The next look covers everything before it. */
+  #end: Place | undefined;
+  /** Nothing before this place has changed data. */
+  #clean: Place | undefined;
   #verdict: { readonly last: bigint; readonly areHarmless: boolean } | undefined;
 
   constructor(instance: MysqlInstance) {
@@ -48,33 +54,47 @@ export class LocalWrites {
     // MySQL writes under one name in both roles.
     const own = role?.own ?? (isMariadb ? 0n : last);
     const known = role === undefined ? last : highest([own, role.harmless]);
-    if (last <= known) {
-      this.#cleanAt = Date.now();
-      this.#verdict = undefined;
-    } else if (this.#verdict?.last !== last) {
-      this.#verdict = {
-        last,
-        areHarmless: await this.#areHarmless(binaryLogsOf(this.#instance, look), known, last),
-      };
-    }
+    const files = binaryLogsOf(this.#instance, look);
+    if (last <= known) this.#verdict = undefined;
+    else if (this.#verdict?.last !== last)
+      this.#verdict = { last, areHarmless: await this.#areHarmless(files, known, last) };
+    if (this.#verdict?.areHarmless !== false) this.#clean = this.#end;
+    const file = files.at(-1) ?? '';
+    this.#end = { file, offset: statSync(file, { throwIfNoEntry: false })?.size ?? 0 };
     return this.#verdict;
   }
 
-  async #areHarmless(files: readonly string[], known: bigint, last: bigint): Promise<boolean> {
-    const recent = files.filter((file) => writtenAt(file) >= this.#cleanAt - CLOCK_SLACK);
-    let hasSeenLast = false;
-    try {
-      for await (const { gtid, statements } of transactionsIn(recent)) {
-        if (gtid.writer !== this.#instance.hostId || gtid.number <= known) continue;
-        if (!statements?.every(isHarmless)) return false;
-        hasSeenLast ||= gtid.number === last;
+  /** The server has stopped, and may get other logs. */
+  forget(): void {
+    this.#end = undefined;
+    this.#clean = undefined;
+    this.#verdict = undefined;
+  }
+
+  async #areHarmless(all: readonly string[], known: bigint, last: bigint): Promise<boolean> {
+    const instance = this.#instance;
+    const { file = '', offset } = this.#clean ?? {};
+    const notedAt = writtenAt(instance.inData('koi.role'));
+    const files = all
+      .slice(Math.max(0, all.indexOf(file)))
+      .filter((one) => one === all.at(-1) || writtenAt(one) >= notedAt - noteMax);
+    // The server may have been in the middle of an event there.
+    for (const from of files[0] === file ? [offset, undefined] : [undefined]) {
+      let hasSeenLast = false;
+      try {
+        const writer = instance.hostId;
+        for await (const { gtid, mayChangeData } of transactionsIn(files, { from, writer })) {
+          if (gtid.writer !== writer || gtid.number <= known) continue;
+          if (mayChangeData) return false;
+          hasSeenLast ||= gtid.number === last;
+        }
+      } catch (error) {
+        if (!(error instanceof Unreadable)) throw error;
+        if (from === undefined)
+          instance.agent.log(`cannot tell what this standby has written itself: ${error.message}`);
       }
-    } catch (error) {
-      if (!(error instanceof Unreadable)) throw error;
-      this.#instance.agent.log(
-        `cannot tell what this standby has written itself: ${error.message}`,
-      );
+      if (hasSeenLast) return true;
     }
-    return hasSeenLast;
+    return false;
   }
 }
