@@ -4,7 +4,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Standby } from '../core/synchronous/facts/snapshot.ts';
 import { now } from '../io/waiting.ts';
 import { workOf } from './core/slow-work.ts';
-import { bytesAfter, endsOf, relayLogsOf } from './server/data-facts.ts';
+import { bytesAfter, relayLogsOf } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/mysql-instance.ts';
 import {
   connectionsOf,
@@ -34,7 +34,7 @@ export class BacklogWatch {
     if (channel === undefined || instance.isReplica) return {};
     const isComplete = !hasExecutedAll(instance, look);
     const backlogBytes = isComplete
-      ? bytesAfter(endsOf(relayLogsOf(instance, look)), channel.relayPlace)
+      ? bytesAfter(relayLogsOf(instance, look), channel.relayPlace)
       : 0n;
     if (!channel.executes || (!isComplete && deepEqual(channel.readTo, channel.executedTo)))
       return { backlogBytes };

@@ -7,7 +7,7 @@ import { confirmersOfSet } from '../core/synchronous/rules/confirmers.ts';
 import { now, within } from '../io/waiting.ts';
 import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
 import { type Failures, type Unseen, unseenAmong, withFailure } from './core/unseen-standbys.ts';
-import { binaryLogsOf, bytesAfter, endsOf } from './server/data-facts.ts';
+import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/mysql-instance.ts';
 import { type Connection, isConfirmer, isReplica, type Look } from './server/server-look.ts';
 import { confirmerUser } from './steps/confirming-accounts.ts';
@@ -119,8 +119,8 @@ export class StandbyWatch {
     return [...this.#peers].flatMap(([host, { answer }]) => {
       const channel = answer?.look.channel;
       if (channel?.receiveError?.number !== instance.dialect.lacksLog) return [];
-      const present = endsOf(binaryLogsOf(instance, own)).at(-1)?.file;
-      return channel.readTo.file === present ? [host] : [];
+      const present = binaryLogsOf(instance, own).at(-1);
+      return present?.endsWith(`/${channel.readTo.file}`) ? [host] : [];
     });
   }
 
@@ -133,7 +133,7 @@ export class StandbyWatch {
   /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
   followersOf(own: Look): readonly Follower[] {
     const instance = this.#instance;
-    const logs = endsOf(binaryLogsOf(instance, own));
+    const logs = binaryLogsOf(instance, own);
     const { members = [], next = [] } = instance.invocation.inSync ?? {};
     return [...this.#peers].flatMap(([host, { answer, lapse }]) => {
       const channel = answer?.look.channel;
@@ -154,7 +154,7 @@ export class StandbyWatch {
         members.includes(host) || (channel.executes && flushed - replayed < BEHIND_MAX);
       const unflushed = bytesAfter(logs, channel.readTo);
       const bytes = {
-        received: bytesAfter(logs, { file: '', offset: 0n }) - unflushed,
+        received: channel.readTo.offset,
         unflushed,
         unreplayed: flushed === replayed ? unflushed : bytesAfter(logs, channel.executedTo),
       };

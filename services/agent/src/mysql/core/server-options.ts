@@ -55,6 +55,34 @@ export function turnsLogOff(options: readonly ServerOption[]): boolean {
   return last !== undefined && last.name !== 'log-bin';
 }
 
+const EXPIRIES = ['binlog-expire-logs-seconds', 'expire-logs-days'];
+
+/** The options that koi adds unless the configuration has them. `hasLog`: the server writes a binary log without koi. */
+export function defaultOptions(
+  options: readonly ServerOption[],
+  hasLog: boolean,
+): readonly string[] {
+  const unless = (names: readonly string[], value: string) =>
+    names.some((name) => optionNamed(options, name)) ? [] : [`--${names[0]}=${value}`];
+  return [
+    // A primary reads a log from its beginning for each standby that connects, while commits wait.
+    ...unless(['max-binlog-size'], '128M'),
+    // koi reads the relay log at each start.
+    ...unless(['max-relay-log-size'], '16M'),
+    // MariaDB would keep the log for ever. MySQL has these 30 days by default.
+    ...(hasLog ? [] : unless(EXPIRIES, '2592000')),
+  ];
+}
+
+/** What applications can no longer do once koi has turned the binary log on. */
+export function logWarning(options: readonly ServerOption[], hasLog: boolean): string | undefined {
+  if (hasLog || optionNamed(options, 'log-bin-trust-function-creators')) return undefined;
+  return (
+    'koi turns the binary log on, and then only users with SUPER can create triggers and functions. ' +
+    'If your applications do that, set log_bin_trust_function_creators = 1 on all hosts'
+  );
+}
+
 /** The files of InnoDB's system tablespace. */
 export function systemFilesIn(options: readonly ServerOption[]): readonly string[] {
   const list = optionNamed(options, 'innodb-data-file-path')?.value || 'ibdata1';

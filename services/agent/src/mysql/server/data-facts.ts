@@ -27,19 +27,12 @@ export function filesInIndex(instance: MysqlInstance, index: string): readonly s
   return lines.filter((line) => line !== '').map((line) => resolve(instance.inData(), line));
 }
 
-export function endsOf(logs: readonly string[]): readonly LogPlace[] {
-  return logs.map((path) => ({
-    file: basename(path),
-    offset: statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n,
-  }));
-}
-
-/** The bytes of the logs with these ends that come after a place. */
-export function bytesAfter(ends: readonly LogPlace[], { file, offset }: LogPlace): bigint {
-  const later = ends.filter((log) => log.file >= file);
+/** The bytes of these logs that come after a place. There may be thousands of earlier ones. */
+export function bytesAfter(logs: readonly string[], { file, offset }: LogPlace): bigint {
+  const later = logs.filter((path) => basename(path) >= file);
   const bytes = later.reduce(
-    (sum, log) => sum + log.offset,
-    later[0]?.file === file ? -offset : 0n,
+    (sum, path) => sum + (statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n),
+    basename(later[0] ?? '') === file ? -offset : 0n,
   );
   return bytes > 0n ? bytes : 0n;
 }

@@ -9,8 +9,9 @@ import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { harmlessLogLine } from '../core/server-errors.ts';
+import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/mysql-instance.ts';
-import { configurationWords } from '../server/mysql-places.ts';
+import { configurationWords, optionsOf } from '../server/mysql-places.ts';
 import { textOfStatement } from '../server/mysql-session.ts';
 import { localAccountStatements, setAccounts } from './accounts.ts';
 import { endAllServers, waitPatiently } from './end-server.ts';
@@ -117,6 +118,9 @@ export async function launchServer(
   // MySQL takes a killed server for a running one until its parent has collected it.
   await rm(`${places.socket}.lock`, { force: true });
   const options = commandLineOf(server, takesBack);
+  const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
+  const warning = logWarning(configured, hasLog);
+  if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
   await server.beforeStart(options, task);
   await writeInitFile(instance);
   task.signal.throwIfAborted();
@@ -129,7 +133,7 @@ export async function launchServer(
   const output = openSync(places.log, 'a', 0o660);
   const child = spawn(
     instance.program(dialect.program),
-    [...configurationWords(settings), ...options],
+    [...configurationWords(settings), ...defaultOptions(configured, hasLog), ...options],
     {
       cwd: '/',
       detached: true,
