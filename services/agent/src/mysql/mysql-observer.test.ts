@@ -1,5 +1,5 @@
 // Tests the snapshots of MariaDB and MySQL with the answers of real servers: npm run record -- mysql.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -25,17 +25,24 @@ interface Scene {
   readonly name: string;
   readonly host: 'a' | 'b';
   readonly differs?: readonly string[];
+  readonly onQuestion?: (server: string) => void;
 }
 
-async function watch(t: ExecutionContext, { name, ...scene }: Scene) {
+async function watch(t: ExecutionContext, { name, onQuestion, ...scene }: Scene) {
   const folder = mkdtempSync(join(tmpdir(), 'koi-observed-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true, maxRetries: 9 }));
   const file = new URL(`./${scene.dialect.name.toLowerCase()}.answers.json`, import.meta.url);
   const answersIn = (one: string) => replay(t, file, one, { placeholders: { folder } });
   let present = answersIn(name);
-  const answers: Answers = { to: (...question) => present.to(...question) };
+  const answers: Answers = {
+    to(...question) {
+      onQuestion?.(question[0]);
+      return present.to(...question);
+    },
+  };
   const observer = await observerOf({ ...scene, folder, answers });
   return {
+    folder,
     observer,
     changeTo(next: string) {
       present = answersIn(next);
@@ -158,6 +165,21 @@ for (const dialect of [MARIADB, MYSQL]) {
     t.deepEqual(faultsIn(afterwards), []);
   });
 }
+
+test('a look that waits for a standby does not undo a demotion that has begun meanwhile', async (t) => {
+  const onQuestion = (server: string) => server === 'b' && rmSync(flag, { force: true });
+  const { folder, observer, lookAfter } = await watch(t, {
+    dialect: MARIADB,
+    name: 'healthy',
+    host: 'a',
+    onQuestion,
+  });
+  const flag: string = join(folder, 'a/run/writable');
+  t.true(existsSync(flag));
+  await lookAfter();
+  await observer.observe(patience, true);
+  t.false(existsSync(flag));
+});
 
 test("MariaDB: a standby names the temporary tables of the primary's sessions", async (t) => {
   const snapshot = await snapshotOf(t, { dialect: MARIADB, name: 'temporary table', host: 'b' });

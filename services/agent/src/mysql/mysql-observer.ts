@@ -257,6 +257,8 @@ export class MysqlObserver {
     this.#plannedConfirmers = undefined;
     this.#comparison.forget();
     const isMaster = isTended && isPromoted && state === 'master';
+    // Before any wait: a demotion may interrupt this look, and clear the flag.
+    if (isMaster && !first.isReadOnly) instance.flags.set('writableIn', epoch);
     if (isMaster) await this.#standbys.refresh(first);
     const look = isMaster ? await instance.look() : first;
     const position = instance.positionOf(look.logged);
@@ -271,7 +273,6 @@ export class MysqlObserver {
       confirmers: undefined,
     };
     if (!isMaster) return { server, look };
-    if (!first.isReadOnly) instance.flags.set('writableIn', epoch);
     if (look.isReadOnly) {
       const work: Chore = (task) => {
         task.say('sets read_only to 0: koi decides this setting');
