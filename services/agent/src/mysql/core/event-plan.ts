@@ -11,6 +11,9 @@ export interface EventNote {
 
 export interface ScheduledEvent extends Omit<EventNote, 'isEnabled'> {
   readonly definer: string;
+  /** Of the session that has last altered it. */
+  readonly characterSet: string;
+  readonly collation: string;
   /** `replicated`: it was last altered on another server. */
   readonly state: 'enabled' | 'disabled' | 'replicated';
 }
@@ -23,16 +26,17 @@ export interface EventPlan {
   readonly forget: readonly EventNote[];
 }
 
-function isSame(one: EventNote, other: ScheduledEvent): boolean {
-  return one.schema === other.schema && one.name === other.name;
+function keyOf({ schema, name }: EventNote | ScheduledEvent): string {
+  return `${schema}\0${name}`;
 }
 
 export function planEvents(
   events: readonly ScheduledEvent[],
   notes: readonly EventNote[],
 ): EventPlan {
-  const noted = (event: ScheduledEvent) =>
-    notes.find((note) => isSame(note, event) && note.altered === event.altered)?.isEnabled;
+  const states = new Map(notes.map((note) => [keyOf(note) + note.altered, note.isEnabled]));
+  const noted = (event: ScheduledEvent) => states.get(keyOf(event) + event.altered);
+  const present = new Set(events.map(keyOf));
   const replicated = events.filter(({ state }) => state === 'replicated');
   const own = events.filter(({ state }) => state !== 'replicated');
   return {
@@ -46,6 +50,6 @@ export function planEvents(
         altered,
         isEnabled: state === 'enabled',
       })),
-    forget: notes.filter((note) => !events.some((event) => isSame(note, event))),
+    forget: notes.filter((note) => !present.has(keyOf(note))),
   };
 }

@@ -86,6 +86,8 @@ test('only statements that change no data are harmless', (t) => {
 
 test('an event is enabled only if exactly this version of it was', (t) => {
   const event = (name: string, state: ScheduledEvent['state']) => ({
+    characterSet: 'utf8mb4',
+    collation: 'utf8mb4_bin',
     schema: 's',
     name,
     altered: '2',

@@ -16,7 +16,8 @@ const TABLE = `create table if not exists mysql.koi_events (
 ) engine = InnoDB character set utf8mb4 collate utf8mb4_bin`;
 
 const EVENTS = `select event_schema \`schema\`, event_name name, last_altered altered,
-  definer \`definer\`, status \`status\` from information_schema.events`;
+  definer \`definer\`, status \`status\`, character_set_client characterSet, collation_connection \`collation\`
+  from information_schema.events`;
 
 const NAMES = { schema: Text, name: Text, altered: Text };
 
@@ -27,7 +28,7 @@ export async function eventPlanOf(
 ): Promise<EventPlan> {
   const events = await session.rows(
     form(EVENTS),
-    v.object({ ...NAMES, definer: Text, status: Text }),
+    v.object({ ...NAMES, definer: Text, status: Text, characterSet: Text, collation: Text }),
   );
   if (events.length === 0) return planEvents([], []);
   const notes = await session
@@ -43,13 +44,27 @@ export async function eventPlanOf(
   );
 }
 
-/** Without its definer, the event would run with koi's rights from then on. A role has no host. */
-function enabling({ schema, name, definer }: ScheduledEvent): string {
+/** The event gets the definer, the character set and the collation of this statement. A role has no host. */
+function enabling({
+  schema,
+  name,
+  definer,
+  characterSet,
+  collation,
+}: ScheduledEvent): readonly string[] {
   const at = definer.lastIndexOf('@');
   const parts = [definer.slice(0, at), definer.slice(at + 1)].filter(
     (part, index) => index === 0 || part !== '',
   );
-  return `alter definer = ${parts.map(quotedName).join('@')} event ${quotedName(schema)}.${quotedName(name)} enable`;
+  const event = `${quotedName(schema)}.${quotedName(name)}`;
+  // The driver sends UTF-8, in which the server has to read other names than ASCII ones.
+  const fits = characterSet.startsWith('utf8') || /^[ -~]*$/.test(event + definer);
+  return [
+    ...(fits ? [`set character_set_client = ${literal(characterSet)}`] : []),
+    `set collation_connection = ${literal(collation)}`,
+    `alter definer = ${parts.map(quotedName).join('@')} event ${event} enable`,
+    'set names utf8mb4 collate utf8mb4_general_ci',
+  ];
 }
 
 /** None if there is nothing to do. */
@@ -60,7 +75,7 @@ export function eventStatements({ enable, note, forget }: EventPlan): readonly s
   );
   const keys = forget.map(({ schema, name }) => `(${literal(schema)}, ${literal(name)})`);
   return [
-    ...enable.map(enabling),
+    ...enable.flatMap(enabling),
     ...(rows.length === 0 ? [] : [TABLE, `replace into mysql.koi_events values ${rows}`]),
     ...(keys.length === 0
       ? []
