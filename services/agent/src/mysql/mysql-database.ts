@@ -144,7 +144,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
         return await demoteServer(server, step.patience, task);
       case 'flush':
         if ((await instance.look()).isReadOnly) return;
-        await checkDemotion(instance);
+        await checkDemotion(instance, task);
         return await observer.upkeep.noteEvents();
       case 'follow':
         return await withRightOfWay(instance, task, () => follow(server, step.source, task));

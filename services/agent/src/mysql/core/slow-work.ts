@@ -78,6 +78,12 @@ export function obstacleToDemotion(
   );
 }
 
+/** One that waits for the lock of a table may begin at any moment, unlike one that waits for `read_only`. */
+export function mayBeWriting({ info, state }: Readonly<{ info: string; state: string }>): boolean {
+  const isHeld = /^Waiting for (backup|global read) lock$/.test(state);
+  return info !== '' && !isHeld && !/^[\s(]*(select|show|do)\b/i.test(info);
+}
+
 type Statement = Readonly<{ id: bigint; state: string; time: bigint }>;
 
 /**

@@ -101,7 +101,8 @@ export const MYSQL: Dialect = {
   lacksLog: 13114,
   // MySQL removes passwords from the statements that it logs.
   unlogged: ['set sql_log_bin = 0'],
-  peerRights: 'replication slave, replication client, process, backup_admin',
+  // The last one shows the engines of all tables.
+  peerRights: 'replication slave, replication client, process, backup_admin, references',
   accountTable: 'mysql.user',
   // Its shortest lock_wait_timeout is a second.
   impatient: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),

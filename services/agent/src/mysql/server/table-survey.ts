@@ -1,8 +1,8 @@
-// Finds the tables that are not InnoDB. With many tables that takes long, so it runs rarely, and no look waits for it.
+// Finds the tables that are not InnoDB.
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { RepeatedProbe } from '../../io/repeated-probe.ts';
-import { type MysqlSession, Text } from './mysql-session.ts';
+import { literal, type MysqlSession, Text } from './mysql-session.ts';
 
 const surveyEvery: Duration = 600_000;
 
@@ -11,9 +11,35 @@ const retryEvery: Duration = 30_000;
 
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
-const UNSAFE = `select concat(table_schema, '.', table_name) name from information_schema.tables
-  where engine in ('MEMORY', 'MyISAM', 'Aria') and ${OF_USERS} limit 4`;
+/** These engines store rows, and have no transactions. */
+const IS_UNSAFE = "engine in ('MEMORY', 'MyISAM', 'Aria', 'CSV', 'ARCHIVE')";
 
+async function someTables(session: MysqlSession, condition: string, limit?: Duration) {
+  const query = `select concat(table_schema, '.', table_name) name from information_schema.tables
+    where ${condition} and ${OF_USERS} limit 4`;
+  return (await session.rows(query, v.object({ name: Text }), limit)).map(({ name }) => name);
+}
+
+/** Some tables whose rows MySQL's clone plugin would leave out. A locked table does not tell whether it has any. */
+export async function unclonedTablesOf(session: MysqlSession): Promise<readonly string[]> {
+  await session.run('set information_schema_stats_expiry = 0');
+  const hasRows = `if(${IS_UNSAFE} and engine <> 'MEMORY', ifnull(table_rows, 1), 0) > 0`;
+  return await someTables(session, hasRows, surveyEvery);
+}
+
+/** A table without transactions that a statement is using now. */
+export async function unsafeTableInUse(session: MysqlSession): Promise<string | undefined> {
+  const Open = v.object({ Database: Text, Table: Text });
+  for (const one of await session.rows('show open tables where In_use > 0', Open)) {
+    // Only with both names does MariaDB not read all definitions.
+    const isNamed = `table_schema = ${literal(one.Database)} and table_name = ${literal(one.Table)}`;
+    const [name] = await someTables(session, `${isNamed} and ${IS_UNSAFE}`);
+    if (name !== undefined) return name;
+  }
+  return undefined;
+}
+
+/** With many tables the survey takes long. So it runs rarely, and no look waits for it. */
 export class TableSurvey {
   readonly #probe: RepeatedProbe;
   /** Some tables that are not InnoDB. */
@@ -34,7 +60,6 @@ export class TableSurvey {
   }
 
   async #survey(session: MysqlSession): Promise<void> {
-    const rows = await session.rows(UNSAFE, v.object({ name: Text }), surveyEvery);
-    this.unsafe = rows.map(({ name }) => name);
+    this.unsafe = await someTables(session, IS_UNSAFE, surveyEvery);
   }
 }

@@ -26,8 +26,10 @@ import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confir
 import { launchServer } from './launch-server.ts';
 import { awaitLogWriters, isLogDiskFull } from './log-writers.ts';
 import type { MysqlServer } from './mysql-server.ts';
+import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
 import { withRightOfWay } from './right-of-way.ts';
+import { declineDuringUnsafeWrite, endAllButUnsafeWriters, unsafeWrites } from './unsafe-writes.ts';
 
 async function checkLease(task: Task): Promise<void> {
   if (!(await task.hasLease()))
@@ -134,7 +136,7 @@ export async function makeFirst(server: MysqlServer, task: Task): Promise<void> 
 }
 
 /** Before a switchover, while clients still write. Rejects with `Declined` if they would have to wait for long. */
-export async function checkDemotion(instance: MysqlInstance): Promise<void> {
+export async function checkDemotion(instance: MysqlInstance, task: Task): Promise<void> {
   // The demotion may have to kill the server, and the standbys need not have its last commits.
   if (instance.invocation.commits === 'off' && (await isLogDiskFull(instance)))
     throw new Declined("the disk of the primary's binary log is full: make room first");
@@ -142,6 +144,7 @@ export async function checkDemotion(instance: MysqlInstance): Promise<void> {
   const commitsWait = (await connectionsOf(session)).some(isStalled);
   const obstacle = obstacleToDemotion(await writersOf(session), commitsWait);
   if (obstacle !== undefined) throw new Declined(obstacle);
+  await declineDuringUnsafeWrite(instance, task);
 }
 
 /** Clients connect to the next primary, which must have the last transaction. */
@@ -158,8 +161,15 @@ export async function demoteServer(
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
   if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
   await awaitLogWriters(instance, patience, task);
-  await endClients(instance);
+  const refuseWrites = async () => {
+    // Somebody may have got that right since the last status.
+    await revokeReadOnlyAdmin(instance, await readOnlyAdminsOf(instance, instance.steps), task);
+    // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.
+    if (instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined)
+      await endClients(instance);
+    await server.refuseWrites(patience);
+  };
   // A client may have connected again, and taken a lock.
-  await withRightOfWay(instance, task, () => server.refuseWrites(patience));
+  await withRightOfWay(instance, task, refuseWrites, () => endAllButUnsafeWriters(instance));
   await endClients(instance);
 }

@@ -269,7 +269,7 @@ export class MariadbFlavor implements MysqlServer {
   }
 
   async readAccounts(): Promise<void> {
-    this.#readOnlyAdmins = await readOnlyAdminsOf(await this.instance.looks.get());
+    this.#readOnlyAdmins = await readOnlyAdminsOf(this.instance);
   }
 
   dueChores(connections: readonly Connection[]): ReadonlyMap<string, Chore> {

@@ -18,6 +18,7 @@ import {
   variablesOf,
   waitsForStandby,
 } from '../server/server-look.ts';
+import { unclonedTablesOf } from '../server/table-survey.ts';
 import { withoutWriters } from './waiting-commits.ts';
 
 /** The plugin insists on the primary's values. */
@@ -111,6 +112,16 @@ async function clone(
   }
 }
 
+/** A standby with such empty tables would count as complete, even after their conversion on the primary. */
+async function checkEngines(instance: MysqlInstance, host: string): Promise<void> {
+  const tables = await (await instance.openPeer(host)).use(unclonedTablesOf);
+  if (tables.length === 0) return;
+  throw new Error(
+    `MySQL copies only the rows of InnoDB, and would leave ${tables.join(', ')} empty: ` +
+      `type ALTER TABLE with ENGINE = InnoDB on ${host}`,
+  );
+}
+
 export async function cloneFrom(
   instance: MysqlInstance,
   host: string,
@@ -119,6 +130,7 @@ export async function cloneFrom(
 ): Promise<void> {
   const { signal } = task;
   const [helper, program] = [instance.inData('koi.helper'), instance.program('mysqld')];
+  await checkEngines(instance, host);
   const options = await helperOptions(instance, host, helper);
   await removeTree(helper);
   await mkdir(helper, { mode: 0o700 });
@@ -149,6 +161,7 @@ export async function cloneFrom(
     server.kill('SIGKILL');
     await end;
   }
+  await checkEngines(instance, host);
 }
 
 export function isClone({ user, command }: Connection): boolean {

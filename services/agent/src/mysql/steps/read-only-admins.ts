@@ -27,7 +27,12 @@ async function privilegedAccounts(session: MysqlSession): Promise<readonly strin
 }
 
 /** The accounts and roles with that right, as a statement names them. */
-export async function readOnlyAdminsOf(session: MysqlSession): Promise<readonly string[]> {
+export async function readOnlyAdminsOf(
+  instance: MysqlInstance,
+  kept = instance.looks,
+): Promise<readonly string[]> {
+  if (instance.dialect.name !== 'MariaDB') return [];
+  const session = await kept.get();
   const roles = await session.rows(ROLES, v.object({ name: Text, rights: Count, version: Count }));
   const names = roles.filter(writesToStandbys).map(({ name }) => quotedName(name));
   return [...(await privilegedAccounts(session)), ...names];
@@ -43,5 +48,5 @@ export async function revokeReadOnlyAdmin(
     await instance.execute([`revoke read_only admin on *.* from ${name}`]);
   }
   // A connection keeps its rights. Those of a primary end with its demotion.
-  if ((await instance.look()).isReadOnly) await endClients(instance);
+  if (names.length > 0 && (await instance.look()).isReadOnly) await endClients(instance);
 }

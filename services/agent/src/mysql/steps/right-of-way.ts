@@ -41,10 +41,11 @@ export async function withRightOfWay<Value>(
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, task.signal]);
   const watch = async () => {
-    for (;;) {
+    for (let hasSaid = false; ; ) {
       await pause(lookEvery, signal);
       if (!(await isHeldUp(instance)) || signal.aborted) continue;
-      task.say('ends the clients for whose locks koi waits');
+      if (!hasSaid) task.say('ends the clients for whose locks koi waits');
+      hasSaid = true;
       await endOthers();
     }
   };

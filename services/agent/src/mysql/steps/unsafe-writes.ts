@@ -1,0 +1,52 @@
+// A write to a table without transactions cannot be rolled back. If its client is killed, it stays half done, and the
+// standbys stop at it. So a planned demotion lets it end.
+import type { Duration } from '@koi/lib/base/time';
+import { Declined, type Task } from '../../io/database.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import { mayBeWriting } from '../core/slow-work.ts';
+import type { MysqlInstance } from '../server/mysql-instance.ts';
+import { unsafeTableInUse } from '../server/table-survey.ts';
+import { clientsOf, endClients } from './clients.ts';
+
+/** Clients would wait for a longer statement twice: the next primary has to execute it, too. */
+const statementMax: Duration = 500;
+
+/** Undefined if there are none. The server does not tell which of the writers uses the table. */
+export async function unsafeWrites(instance: MysqlInstance) {
+  const session = await instance.looks.get();
+  const writers = (await clientsOf(instance, session)).filter(
+    (one) => one.user !== 'koi' && mayBeWriting(one),
+  );
+  const table = writers.length > 0 ? await unsafeTableInUse(session) : undefined;
+  return table === undefined ? undefined : { table, writers };
+}
+
+export async function declineDuringUnsafeWrite(
+  instance: MysqlInstance,
+  { signal }: Task,
+): Promise<void> {
+  let { table, writers = [] } = (await unsafeWrites(instance)) ?? {};
+  if (table === undefined) return;
+  const haveEnded = async () => {
+    const left = (await unsafeWrites(instance))?.writers ?? [];
+    writers = writers.filter(({ id, info }) =>
+      left.some((one) => one.id === id && one.info === info),
+    );
+    return writers.length === 0;
+  };
+  if (await becomesTrue(haveEnded, { limit: statementMax, signal, every: 20 })) return;
+  throw new Declined(
+    `connection ${writers[0]?.id} may be changing ${table}, which has no rollback: ` +
+      'try again when its statement has ended',
+  );
+}
+
+/** For a server that lets no new write begin. */
+export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
+  const spared = (await unsafeWrites(instance))?.writers.map(({ id }) => id);
+  await endClients(
+    instance,
+    ({ id, user }) => user === 'koi' || spared?.includes(id) === true,
+    instance.looks,
+  );
+}
