@@ -28,6 +28,7 @@ export class AccountRehearsal {
     const { instance } = server;
     const { invocation, isReplica } = instance;
     const { inSync, host, master } = invocation;
+    if (instance.dialect.opensForAccounts) return undefined;
     if (inSync === undefined || master === undefined || isReplica) return undefined;
     const members = [...new Set([...inSync.members, host])];
     const { hosts } = confirmersOfSet(invocation, { ...inSync, members, next: [] });

@@ -25,14 +25,9 @@ import {
   type Replication,
   variablesOf,
 } from './server/server-look.ts';
-import { areAccountsAsSet, setAccounts } from './steps/accounts.ts';
+import { areAccountsAsSet, confirmerUser, noteAccounts, setAccounts } from './steps/accounts.ts';
 import { passwordFaultOf } from './steps/check-host.ts';
-import {
-  confirmerUser,
-  setWaiting,
-  shutOutStrangers,
-  suspectsIn,
-} from './steps/confirming-accounts.ts';
+import { setWaiting, shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
 import {
   completeRelayLog,
   needsReconnection,
@@ -226,7 +221,7 @@ export class MysqlUpkeep {
     this.#details = { ...this.#details, at: now(), of, areAccountsSound: true };
     const readings = [
       // T6: a lock that is known is not waited for.
-      ...(isLocked ? [] : [() => this.#readAccounts()]),
+      ...(isLocked ? [] : [() => this.#readAccounts(primary === undefined)]),
       () => (primary ? this.#readEvents(isLocked) : this.#readTemporaryTables()),
     ];
     let trouble: string | undefined;
@@ -241,7 +236,11 @@ export class MysqlUpkeep {
     this.#trouble = trouble;
   }
 
-  async #readAccounts(): Promise<void> {
+  async #readAccounts(isStandby: boolean): Promise<void> {
+    const { instance } = this.#server;
+    // An earlier process has set them, with the password by which this one has logged in.
+    if (isStandby && instance.dialect.opensForAccounts && instance.accounts.size === 0)
+      await noteAccounts(instance);
     this.#details.areAccountsSound = await areAccountsAsSet(this.#server.instance);
     await this.#forgetReadmitted();
     await this.#server.readAccounts();

@@ -10,7 +10,7 @@ import { type Failures, type Unseen, unseenAmong, withFailure } from './core/uns
 import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/mysql-instance.ts';
 import { type Connection, isConfirmer, isReplica, type Look } from './server/server-look.ts';
-import { confirmerUser } from './steps/confirming-accounts.ts';
+import { confirmerUser } from './steps/accounts.ts';
 
 /** A look waits so long for hosts that have answered before. */
 const waitMax: Duration = 200;

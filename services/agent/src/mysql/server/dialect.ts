@@ -30,6 +30,8 @@ export interface Dialect {
   readonly peerRights: string;
   /** Has the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
+  /** Administrators can write to a standby while koi changes an account there. So koi does that only if it must. */
+  readonly opensForAccounts: boolean;
   /** Makes a SELECT fail within a moment if a table is locked. */
   impatient(query: string): string;
   /** Creates an account, or gives it this password and these rights. */
@@ -74,6 +76,7 @@ export const MARIADB: Dialect = {
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   accountTable: 'mysql.global_priv',
+  opensForAccounts: false,
   impatient: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [
     settingPassword(
@@ -104,6 +107,7 @@ export const MYSQL: Dialect = {
   // The last one shows the engines of all tables.
   peerRights: 'replication slave, replication client, process, backup_admin, references',
   accountTable: 'mysql.user',
+  opensForAccounts: true,
   // Its shortest lock_wait_timeout is a second.
   impatient: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),
   account: (name, password, rights) => {

@@ -3,6 +3,7 @@
 
 import * as v from 'valibot';
 import { EARLIER_PEER_GRANT } from '../../core/earlier/earlier-mysql.ts';
+import { otherMembers } from '../../core/facts/invocation.ts';
 import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
 import { literal, type Statement, Text } from '../server/mysql-session.ts';
@@ -14,14 +15,23 @@ const LOCKS_OUT = "user = '' and host not in ('', 'localhost', '%')";
 
 export const CONFIRMER_ACCOUNTS = "user like 'koi-%' and host = '%'";
 
+/** MySQL allows 32 characters in the name of a user. */
+export const HOST_NAME_MAX = 28;
+
+export function confirmerUser(host: string): string {
+  return `koi-${host}`;
+}
+
 export function accountName({ user, host }: Pick<Account, 'user' | 'host'>): string {
   return `${literal(user)}@${literal(host)}`;
 }
 
-export function localAccountStatements({ dialect, settings }: MysqlInstance): readonly Statement[] {
+function ownAccountStatements({ dialect, settings }: MysqlInstance): readonly Statement[] {
   return [
     ...dialect.account('koi@localhost', settings.password, 'all'),
     'grant grant option on *.* to koi@localhost',
+    ...dialect.account("koi@'%'", settings.password, dialect.peerRights),
+    ...(dialect.name === 'MySQL' ? [EARLIER_PEER_GRANT] : []),
   ];
 }
 
@@ -41,6 +51,19 @@ export function confirmerStatements(
   ];
 }
 
+/** The server executes them before it admits a client. */
+export function accountStatementsAtStart(instance: MysqlInstance): readonly Statement[] {
+  const { dialect, invocation } = instance;
+  const standbys = otherMembers(invocation).filter(
+    ({ name }) => name.length <= HOST_NAME_MAX && !invocation.readReplicas.includes(name),
+  );
+  const forPromotion = [
+    dropStatement({ user: confirmerUser(invocation.host), host: '%' }),
+    ...standbys.flatMap(({ name }) => confirmerStatements(instance, confirmerUser(name))),
+  ];
+  return [...ownAccountStatements(instance), ...(dialect.opensForAccounts ? forPromotion : [])];
+}
+
 /** By name. A state changes with the password in its file, and with anything that somebody does to the account. */
 async function accountStates({ looks, dialect, settings }: MysqlInstance) {
   const query = `select * from ${dialect.accountTable}
@@ -51,13 +74,14 @@ async function accountStates({ looks, dialect, settings }: MysqlInstance) {
   );
 }
 
-/** koi has just set the accounts of these users, or all. */
+/** koi has just set the accounts of these users, or all of its own. */
 export async function noteAccounts(
   instance: MysqlInstance,
   users?: readonly string[],
 ): Promise<void> {
   for (const [name, state] of await accountStates(instance))
-    if (users?.some((user) => name === `${user}@%`) ?? true) instance.accounts.set(name, state);
+    if (users?.some((user) => name === `${user}@%`) ?? name.startsWith('koi'))
+      instance.accounts.set(name, state);
 }
 
 export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean> {
@@ -70,7 +94,6 @@ export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean
 
 export async function setAccounts(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
-  const { dialect, settings } = instance;
   const session = await instance.steps.get();
   await server.withAccounts(async () => {
     for (const account of await accountsOf(session, LOCKS_OUT)) {
@@ -82,10 +105,8 @@ export async function setAccounts(server: MysqlServer, task: Task): Promise<void
     const missing = ['localhost', '%'].filter((host) => !present.includes(host));
     await instance.execute([
       ...missing.map((host) => dropStatement({ user: 'koi', host })),
-      ...localAccountStatements(instance),
-      ...dialect.account("koi@'%'", settings.password, dialect.peerRights),
+      ...ownAccountStatements(instance),
       ...confirmers.flatMap(({ user }) => confirmerStatements(instance, user)),
-      ...(dialect.name === 'MySQL' ? [EARLIER_PEER_GRANT] : []),
     ]);
   });
   await noteAccounts(instance);

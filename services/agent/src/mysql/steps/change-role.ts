@@ -45,7 +45,7 @@ export async function allowWrites(instance: MysqlInstance, task: Task): Promise<
   instance.flags.set('writableIn', instance.invocation.epoch);
 }
 
-/** The accounts are there already, unless the hosts in sync have just changed. Only a spare one endangers data. */
+/** The accounts are there already, unless the hosts in sync have changed. Only a spare one endangers data. */
 async function correctAccounts(
   server: MysqlServer,
   hosts: readonly string[],
@@ -53,12 +53,12 @@ async function correctAccounts(
 ): Promise<void> {
   const { instance } = server;
   if (hosts.length === 0 || (await admitsExactly(instance, hosts))) return;
-  await server.withAccounts(async () => {
-    await dismissOthers(instance, hosts);
-    await admitMissing(instance, hosts).catch((error) =>
-      task.say(`creates the accounts of its standbys later: ${messageOf(error)}`),
-    );
-  });
+  // It stays open: an administrator's commit waits for a standby by now, and would hold up the closing.
+  if (instance.dialect.opensForAccounts) await instance.execute(['set global super_read_only = 0']);
+  await dismissOthers(instance, hosts);
+  await admitMissing(instance, hosts).catch((error) =>
+    task.say(`creates the accounts of its standbys later: ${messageOf(error)}`),
+  );
 }
 
 /** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
@@ -86,6 +86,8 @@ async function becomePrimary(
     await correctAccounts(server, hosts, task);
   });
   await allowWrites(instance, task);
+  // As a standby it has trusted the accounts that it had.
+  if (instance.dialect.opensForAccounts) instance.accounts.clear();
 }
 
 async function executeRest(server: MysqlServer, task: Task) {

@@ -20,6 +20,7 @@ import {
   accountName,
   CONFIRMER_ACCOUNTS,
   confirmerStatements,
+  confirmerUser,
   dropStatement,
   noteAccounts,
 } from './accounts.ts';
@@ -28,10 +29,6 @@ import { endBackups, withRightOfWay } from './right-of-way.ts';
 
 /** A replica that connects or leaves is not counted everywhere at once. */
 const settlesWithin: Duration = 100;
-
-export function confirmerUser(host: string): string {
-  return `koi-${host}`;
-}
 
 /** `users`: the accounts that exist, if they are known. Undefined if the server does not do what they stand for. */
 export function confirmersInForce(

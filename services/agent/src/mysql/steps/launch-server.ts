@@ -13,7 +13,12 @@ import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/mysql-instance.ts';
 import { configurationWords, optionsOf } from '../server/mysql-places.ts';
 import { textOfStatement } from '../server/mysql-session.ts';
-import { localAccountStatements, setAccounts } from './accounts.ts';
+import {
+  accountStatementsAtStart,
+  areAccountsAsSet,
+  noteAccounts,
+  setAccounts,
+} from './accounts.ts';
 import { endAllServers, waitPatiently } from './end-server.ts';
 import type { MysqlServer } from './mysql-server.ts';
 import { wantedVariables } from './variables.ts';
@@ -58,7 +63,7 @@ async function writeInitFile(instance: MysqlInstance): Promise<void> {
     "set sql_mode = ''",
     dialect.unlimited,
     ...dialect.unlogged,
-    ...localAccountStatements(instance).map(textOfStatement),
+    ...accountStatementsAtStart(instance).map(textOfStatement),
   ];
   const own =
     places.initFile === '' ? '' : textOf(resolve(instance.data, places.initFile), 'latin1');
@@ -144,5 +149,7 @@ export async function launchServer(
   child.once('exit', () => instance.agent.wake()).once('error', (error) => task.say(error.message));
   await untilAnswers(instance, task);
   run.remove('init.sql');
-  await setAccounts(server, task);
+  instance.accounts.clear();
+  if (dialect.opensForAccounts) await noteAccounts(instance);
+  if (!(await areAccountsAsSet(instance))) await setAccounts(server, task);
 }

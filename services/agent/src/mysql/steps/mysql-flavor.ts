@@ -20,6 +20,7 @@ import {
   type Look,
   variableOf,
 } from '../server/server-look.ts';
+import { HOST_NAME_MAX } from './accounts.ts';
 import { endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { LoggedWrites } from './logged-writes.ts';
@@ -72,9 +73,9 @@ export class MysqlFlavor implements MysqlServer {
     const [, major, minor, patch] = /Ver (\d+)\.(\d+)\.(\d+)/.exec(version) ?? [];
     if (Number(major) * 10_000 + Number(minor) * 100 + Number(patch) < 80_033)
       throw new Error('MySQL is too old: koi needs 8.0.33 or later');
-    if (invocation.host.length > 28)
+    if (invocation.host.length > HOST_NAME_MAX)
       throw new Error(
-        `the name ${invocation.host} is too long for a user of MySQL: it may have 28 characters`,
+        `the name ${invocation.host} is too long for a user of MySQL: it may have ${HOST_NAME_MAX} characters`,
       );
   }
 
