@@ -13,6 +13,7 @@ import { testLogs } from './log-stories.ts';
 import { PASSWORD } from './mysql-files.ts';
 import { COPIES, MysqlTrial } from './mysql-trial.ts';
 import { testWokenAgent } from './pause-stories.ts';
+import { testMariadbRoutine, testRoutine } from './routine-stories.ts';
 import { MARIADB } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 import { testMariadbTakeovers, testTakeovers } from './takeover-stories.ts';
@@ -22,6 +23,8 @@ const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 testData(MARIADB);
 testLogs(MARIADB);
 testAccounts(MARIADB);
+testRoutine(MARIADB);
+testMariadbRoutine();
 testTakeovers(MARIADB);
 testMariadbTakeovers();
 

@@ -12,6 +12,7 @@ import { testAccounts } from './account-stories.ts';
 import { testData } from './data-stories.ts';
 import { COPIES, MysqlTrial } from './mysql-trial.ts';
 import { testWokenAgent } from './pause-stories.ts';
+import { testMysqlRoutine, testRoutine } from './routine-stories.ts';
 import { MYSQL, MYSQL_PROGRAMS } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
 import { testTakeovers } from './takeover-stories.ts';
@@ -20,6 +21,8 @@ const test = skipIfMissing(anyTest.serial, MYSQL.missing);
 
 testData(MYSQL);
 testAccounts(MYSQL);
+testRoutine(MYSQL);
+testMysqlRoutine();
 testTakeovers(MYSQL);
 
 test('an old primary is copied only if it has commits that nobody has confirmed', async (t) => {

@@ -1,8 +1,10 @@
 // Tables for the spellings of options that MariaDB and MySQL accept.
 import test from 'ava';
 import {
+  defaultOptions,
   filterIn,
   indexNamed,
+  logWarning,
   optionNamed,
   optionsIn,
   outsideOption,
@@ -54,4 +56,18 @@ test('the last option about the binary log tells whether it is off', (t) => {
     '--log-bin-index=a',
   ];
   t.deepEqual(lines.map(options).map(turnsLogOff), [true, false, false]);
+});
+
+test("koi's defaults yield to the configuration, and only its own log expires", (t) => {
+  const sizes = ['--max-binlog-size=128M', '--max-relay-log-size=16M'];
+  t.deepEqual(defaultOptions([], true), sizes);
+  t.deepEqual(defaultOptions([], false), [...sizes, '--binlog-expire-logs-seconds=2592000']);
+  const own = options('--max_binlog_size=1G --max_relay_log_size=0 --expire_logs_days=0');
+  t.deepEqual(defaultOptions(own, false), []);
+});
+
+test('koi warns of what its binary log forbids, unless the owner has decided that', (t) => {
+  t.regex(logWarning([], false) ?? '', /log_bin_trust_function_creators/);
+  t.is(logWarning([], true), undefined);
+  t.is(logWarning(options('--log_bin_trust_function_creators=0'), false), undefined);
 });
