@@ -45,7 +45,7 @@ interface Surroundings extends Servers {
 }
 
 /** The part of a snapshot in which the databases differ. */
-type OwnFacts = Pick<CommonSnapshot, 'data' | 'server' | 'checks'>;
+type OwnFacts = Pick<CommonSnapshot, 'data' | 'server' | 'checks' | 'chores'>;
 
 export class SimDatabase implements ServiceAgent {
   readonly server: SimServer;
@@ -69,7 +69,10 @@ export class SimDatabase implements ServiceAgent {
     } else {
       this.#repair = new PostgresRepair(server, servers, random, askStatus);
       const steps = new PostgresSteps(server, servers, random, this.#repair);
-      const factsOf = () => postgresFactsOf(server, servers, settings.commits);
+      const factsOf = () => ({
+        ...postgresFactsOf(server, servers, settings.commits),
+        chores: choresOf(server),
+      });
       this.agent = this.#agentOf(POSTGRES_DECISIONS, steps, factsOf);
     }
   }
@@ -110,7 +113,6 @@ export class SimDatabase implements ServiceAgent {
             repair: repair.state,
             hasUnprovedCopy: repair.hasUnprovedCopy,
             probes: probes.refresh(invocation),
-            chores: choresOf(server),
             log: 'its log',
           })),
         perform: (step, invocation) => steps.perform(step, invocation),

@@ -14,12 +14,19 @@ import { type DataDirectory, SimServer } from './sim-server.ts';
 const IDLE_SHARE = 0.3;
 const IDLES = 2_000;
 
+const STALLS_AFTER = 2_000;
+
 /** `data.last` includes the relay log. `data.wereWritable` says that somebody has written to the standby. */
 export class MysqlServer extends SimServer {
   /** What holds up the execution. The agent can end a query, but neither a replicated statement nor an error. */
   blocker: { readonly kind: 'query' | 'statement' | 'error' } | undefined;
   /** Somebody has switched the semi-synchronous replication off. */
   isSwitchedOff = false;
+  /** Its standbys have received the waiting commits before they began to confirm. Only the agent ends that wait. */
+  missesConfirmations = false;
+  /** The end of its log at the agent's last look. */
+  lookedAt = 0;
+  #waitsSince = 0;
   /** Until then, clients write nothing. */
   idleUntil = 0;
   /** The agent's flag of that name. */
@@ -41,6 +48,25 @@ export class MysqlServer extends SimServer {
   get execution(): Execution {
     if (this.replayed === this.memory) return 'done';
     return this.blocker?.kind === 'error' ? 'stuck' : 'busy';
+  }
+
+  get hasStalledCommits(): boolean {
+    return this.answered !== this.memory && this.servers.now - this.#waitsSince >= STALLS_AFTER;
+  }
+
+  override confirm(): void {
+    const { answered } = this;
+    if (!this.missesConfirmations) super.confirm();
+    if (this.answered !== answered || answered === this.memory) this.#waitsSince = this.servers.now;
+  }
+
+  /** Confirms all waiting commits, whoever has them. */
+  releaseCommits(): void {
+    this.missesConfirmations = false;
+    this.sync();
+    this.servers.say(this, 'releases the waiting commits');
+    this.answered = this.data.last;
+    this.servers.confirmed(this, this.answered);
   }
 
   override get usable(): number {
@@ -65,7 +91,9 @@ export class MysqlServer extends SimServer {
   }
 
   override work(): void {
-    if (this.state !== 'primary' || this.servers.now >= this.idleUntil) super.work();
+    // By then, each client waits for a commit.
+    const isIdle = this.servers.now < this.idleUntil || this.hasStalledCommits;
+    if (this.state !== 'primary' || !isIdle) super.work();
     else this.sync();
   }
 
@@ -169,6 +197,8 @@ export class MysqlServer extends SimServer {
     this.blocker = undefined;
     this.data.wereWritable = false;
     this.answered = this.memory;
+    this.missesConfirmations = false;
+    this.#waitsSince = servers.now;
     this.#followed = undefined;
     this.#unusedEpoch = servers.tree.historyOf(this.memory) === epoch ? undefined : epoch;
     this.#wasPrimary = true;

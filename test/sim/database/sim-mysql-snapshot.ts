@@ -5,20 +5,34 @@ import type {
   Follower,
   Server,
 } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
+import { mayReleaseCommits } from '../../../services/agent/src/mysql/core/chore-rules.ts';
 import { RECORD_BYTES } from './record-tree.ts';
-import { dataOf, serverOf } from './server-snapshot.ts';
+import { choresOf, dataOf, serverOf } from './server-snapshot.ts';
 import type { MysqlServer } from './sim-mysql-server.ts';
 import type { Servers } from './sim-server.ts';
 
 export function mysqlFactsOf(
   server: MysqlServer,
   servers: Servers,
-): Pick<CommonSnapshot, 'data' | 'server' | 'checks'> {
+): Pick<CommonSnapshot, 'data' | 'server' | 'checks' | 'chores'> {
   const data = {
     ...dataOf(server),
     wereWritable: server.mark.role === 'primary' || server.isChangedByHand,
   };
-  return { data, server: mysqlServerOf(server, servers), checks: [] };
+  const seen = mysqlServerOf(server, servers);
+  server.lookedAt = server.data.last;
+  const releases =
+    seen.kind === 'primary' &&
+    mayReleaseCommits({
+      offset: seen.position.offset,
+      followers: seen.followers,
+      confirming: server.configuration.inForce.confirmers.hosts.filter(
+        (host) => server.followers.get(host)?.confirms,
+      ),
+      hasStalledCommits: server.hasStalledCommits,
+    });
+  const chores = [...choresOf(server), ...(releases ? ['releases-commits'] : [])];
+  return { data, server: seen, checks: [], chores };
 }
 
 function mysqlServerOf(server: MysqlServer, servers: Servers): Server {

@@ -3,6 +3,7 @@
 import type { Invocation } from '../../../services/agent/src/core/facts/invocation.ts';
 import type { Source } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
 import type { Findings } from '../../../services/agent/src/core/synchronous/facts/step.ts';
+import { isReleaseStillSafe } from '../../../services/agent/src/mysql/core/chore-rules.ts';
 import type { GtidForm } from '../../../services/agent/src/mysql/core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../../../services/agent/src/mysql/core/mariadb-gtids.ts';
 import type { MysqlStep } from '../../../services/agent/src/mysql/core/mysql-rules.ts';
@@ -64,6 +65,14 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
       case 'unblock-replay':
         if (server.blocker?.kind === 'query') server.blocker = undefined;
         return yield* this.takeCommon(step, invocation);
+      case 'chore':
+        if (step.name !== 'releases-commits') return yield* this.takeCommon(step, invocation);
+        if (
+          server.state === 'primary' &&
+          isReleaseStillSafe(`${server.lookedAt}`, `${server.memory}`)
+        )
+          server.releaseCommits();
+        return {};
       default:
         return yield* this.takeCommon(step, invocation);
     }

@@ -16,6 +16,7 @@ import { POOLER_MUTANTS } from './pooler-mutants.ts';
 import { PROXY_MUTANTS } from './proxy-mutants.ts';
 import { RARITY_MUTANTS } from './rarity-mutants.ts';
 import { REDIS_MUTANTS } from './redis-mutants.ts';
+import { CHORE_MUTANTS } from './chore-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts';
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PAUSE_MUTANTS,
   ...AGENT_MUTANTS,
   ...REPAIR_MUTANTS,
+  ...CHORE_MUTANTS,
   ...RUNNER_MUTANTS,
   ...RARITY_MUTANTS,
   ...ADOPTION_MUTANTS,

@@ -81,6 +81,10 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
   about('cannot execute its next transaction', (server) => {
     mysqlOf(server).blocker = { kind: 'error' };
   }),
+  about('misses its confirmations', (server) => {
+    mysqlOf(server).missesConfirmations = true;
+  }),
+  about('gets one more commit', (server) => server.write()),
   about('is restarted by hand', (server) => {
     server.kill();
     server.start();

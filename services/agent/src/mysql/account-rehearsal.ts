@@ -24,8 +24,7 @@ export class AccountRehearsal {
 
   /** Undefined if there is nothing to do. */
   async dueWork(): Promise<Chore | undefined> {
-    const server = this.#server;
-    const { instance } = server;
+    const { instance } = this.#server;
     const { invocation, isReplica } = instance;
     const { inSync, host, master } = invocation;
     if (instance.dialect.opensForAccounts) return undefined;
@@ -40,9 +39,7 @@ export class AccountRehearsal {
       return undefined;
     }
     return async () => {
-      await server.withAccounts(async () => {
-        await admitConfirmers(instance, hosts).catch(unlessLocked);
-      });
+      await admitConfirmers(instance, hosts).catch(unlessLocked);
       this.#settled = settled;
     };
   }

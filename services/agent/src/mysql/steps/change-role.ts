@@ -26,7 +26,7 @@ import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confir
 import { launchServer } from './launch-server.ts';
 import { awaitLogWriters, isLogDiskFull } from './log-writers.ts';
 import type { MysqlServer } from './mysql-server.ts';
-import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
+import { revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
 import { withRightOfWay } from './right-of-way.ts';
 import { declineDuringUnsafeWrite, endAllButUnsafeWriters, unsafeWrites } from './unsafe-writes.ts';
@@ -162,10 +162,10 @@ export async function demoteServer(
   if (feeds.length > 0)
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
   if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
-  await awaitLogWriters(instance, patience, task);
   const refuseWrites = async () => {
     // Somebody may have got that right since the last status.
-    await revokeReadOnlyAdmin(instance, await readOnlyAdminsOf(instance, instance.steps), task);
+    await revokeReadOnlyAdmin(instance, task);
+    await awaitLogWriters(instance, patience, task);
     // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.
     if (instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined)
       await endClients(instance);

@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { isNamedReplica } from '../../core/rules/read-replica.ts';
 import type { JobTask } from '../../io/background-job.ts';
-import type { Chore, Task } from '../../io/database.ts';
+import type { Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { logStartOfAdopted, resetsLogAtPromotion } from '../core/binary-log-fate.ts';
@@ -35,7 +35,6 @@ import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import type { Login, MysqlServer, Pace } from './mysql-server.ts';
-import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { distrustRelayLog, relayLogBlocksFetch, stopMax } from './relay-log.ts';
 
 /** It changes nothing, but is logged. */
@@ -48,8 +47,6 @@ const REPLICA_LOG_BYTES = 32 * 2 ** 20;
 
 export class MariadbFlavor implements MysqlServer {
   readonly instance: MysqlInstance;
-  /** The accounts and roles that can write to a standby. */
-  #readOnlyAdmins: readonly string[] = [];
 
   constructor(instance: MysqlInstance) {
     this.instance = instance;
@@ -268,25 +265,8 @@ export class MariadbFlavor implements MysqlServer {
       await (await this.instance.steps.get()).kill(`query id ${first.query}`);
   }
 
-  async readAccounts(): Promise<void> {
-    this.#readOnlyAdmins = await readOnlyAdminsOf(this.instance);
-  }
-
-  dueChores(connections: readonly Connection[]): ReadonlyMap<string, Chore> {
-    const { instance } = this;
-    const chores = new Map<string, Chore>();
-    if (this.#readOnlyAdmins.length > 0) {
-      chores.set('only-koi-writes-to-standbys', async (task) => {
-        await revokeReadOnlyAdmin(instance, this.#readOnlyAdmins, task);
-        this.#readOnlyAdmins = [];
-      });
-    }
+  awaitedCopy(connections: readonly Connection[]) {
     const request = connections.find(isCopyRequest);
-    if (request !== undefined && instance.sending.state === undefined) {
-      chores.set('sends-copies', async () =>
-        instance.sending.begin('sends', (job) => sendCopy(instance, request, job)),
-      );
-    }
-    return chores;
+    return request && ((job: JobTask) => sendCopy(this.instance, request, job));
   }
 }

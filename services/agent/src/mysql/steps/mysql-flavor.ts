@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Duration } from '@koi/lib/base/time';
 import type { JobTask } from '../../io/background-job.ts';
-import type { Chore, Task } from '../../io/database.ts';
+import type { Task } from '../../io/database.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
 import { becomesTrue, now, pause } from '../../io/waiting.ts';
@@ -292,19 +292,13 @@ export class MysqlFlavor implements MysqlServer {
       await new LoggedWrites(this.instance).begin([`${NUDGE}${Date.now()}`]);
   }
 
-  async readAccounts(): Promise<void> {}
-
-  dueChores(connections: readonly Connection[]): ReadonlyMap<string, Chore> {
+  awaitedCopy(connections: readonly Connection[]) {
     const { instance } = this;
-    const { sending, invocation } = instance;
     // Otherwise the primary continues alone in a moment.
-    const isDue =
-      invocation.commits === 'strict' &&
+    const isHeldUp =
+      instance.invocation.commits === 'strict' &&
       connections.some(isClone) &&
       waitsWithoutConfirmer(connections);
-    if (!isDue || sending.state !== undefined) return new Map();
-    return new Map([
-      ['sends-copies', async () => sending.begin('sends', (job) => letClonesPass(instance, job))],
-    ]);
+    return isHeldUp ? (job: JobTask) => letClonesPass(instance, job) : undefined;
   }
 }

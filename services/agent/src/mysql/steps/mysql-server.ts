@@ -1,7 +1,7 @@
 // The steps that MariaDB and MySQL take differently. Each has a file `*-flavor.ts`, and all others work for both.
 import type { Duration } from '@koi/lib/base/time';
 import type { JobTask } from '../../io/background-job.ts';
-import type { Chore, Task } from '../../io/database.ts';
+import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
 import type { MysqlSession } from '../server/mysql-session.ts';
 import type { Connection, Look } from '../server/server-look.ts';
@@ -63,8 +63,6 @@ export interface MysqlServer {
   refuseWrites(limit: Duration): Promise<void>;
   /** Ends the wait of commits that a standby has, but has received before it confirmed any. */
   releaseCommits(connections: readonly Connection[]): Promise<void>;
-  /** Reads what its own chores have to know about the accounts. */
-  readAccounts(): Promise<void>;
-  /** The corrections that only this flavor has, and that are due. */
-  dueChores(connections: readonly Connection[]): ReadonlyMap<string, Chore>;
+  /** Of a primary: the job for which another host's copy is waiting, if any. */
+  awaitedCopy(connections: readonly Connection[]): ((job: JobTask) => Promise<void>) | undefined;
 }

@@ -38,11 +38,8 @@ export async function readOnlyAdminsOf(
   return [...(await privilegedAccounts(session)), ...names];
 }
 
-export async function revokeReadOnlyAdmin(
-  instance: MysqlInstance,
-  names: readonly string[],
-  task: Task,
-): Promise<void> {
+export async function revokeReadOnlyAdmin(instance: MysqlInstance, task: Task): Promise<void> {
+  const names = await readOnlyAdminsOf(instance, instance.steps);
   for (const name of names) {
     task.say(`takes READ_ONLY ADMIN from ${name}: only koi may write to a standby`);
     await instance.execute([`revoke read_only admin on *.* from ${name}`]);

@@ -3,6 +3,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
+import { isReleaseStillSafe } from '../core/chore-rules.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
 import type { MysqlSession } from '../server/mysql-session.ts';
 import {
@@ -27,16 +28,13 @@ interface WaitingServer {
   releaseCommits(connections: readonly Connection[]): Promise<void>;
 }
 
-/**
- * Confirms the waiting commits, since a standby has the log of `received`. The connections were listed after that look,
- * perhaps after a pause of the host. If the log has grown, they may wait with commits that no standby has.
- */
+/** Confirms the waiting commits, since a standby has the log of `received`. */
 export async function releaseReceived(
   server: WaitingServer,
   received: Pick<Look, 'logged'>,
   connections: readonly Connection[],
 ): Promise<void> {
-  if ((await server.instance.look()).logged === received.logged)
+  if (isReleaseStillSafe(received.logged, (await server.instance.look()).logged))
     await server.releaseCommits(connections);
 }
 

@@ -1,0 +1,95 @@
+// The facts for the chores of a primary, and the work of each. `core/chore-rules.ts` decides which are due.
+import type { Follower } from '../core/synchronous/facts/snapshot.ts';
+import type { Chore } from '../io/database.ts';
+import type { AccountReading } from './core/account-reading.ts';
+import type { ChoreName, PrimaryChoreFacts } from './core/chore-rules.ts';
+import type { Unseen } from './core/unseen-standbys.ts';
+import type { Import } from './import-watch.ts';
+import { literal } from './server/mysql-session.ts';
+import { isReplica, isStalled, type Look, type Replication } from './server/server-look.ts';
+import { confirmerUser } from './steps/accounts.ts';
+import { shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
+import type { LoggedWrites } from './steps/logged-writes.ts';
+import type { MysqlServer } from './steps/mysql-server.ts';
+import { releaseReceived } from './steps/waiting-commits.ts';
+
+/** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */
+const RESET_MARGIN = 1_000_000n;
+
+/** What a look at a primary has shown. */
+export interface PrimaryFacts extends Replication {
+  readonly followers: readonly Follower[];
+  readonly running: Import | undefined;
+  /** The accounts of hosts that follow it, but can never get all its transactions. */
+  readonly deadEnds: readonly string[];
+  /** The hosts that cannot get past a place in its present binary log. */
+  readonly stuck: readonly string[];
+  /** The hosts that follow it without the account with which they should confirm commits. */
+  readonly lapsing: readonly string[];
+  readonly unseen: readonly Unseen[];
+  /** The most transactions that any server has been seen to have. */
+  readonly highest: bigint;
+  readonly accounts: AccountReading;
+}
+
+export type ChoreWork = { readonly [Name in ChoreName]?: Chore | undefined };
+
+export function choresOfPrimary(
+  server: MysqlServer,
+  writes: LoggedWrites,
+  look: Look,
+  primary: PrimaryFacts,
+) {
+  const { instance } = server;
+  const { connections, followers, highest, running, deadEnds, stuck } = primary;
+  const { offset, history } = instance.positionOf(look.logged);
+  const sending =
+    instance.sending.state === undefined ? server.awaitedCopy(connections) : undefined;
+  const isConfirming = (host: string) =>
+    connections.some(({ user }) => user === confirmerUser(host));
+  const facts: Omit<PrimaryChoreFacts, 'hasEventWork'> = {
+    offset,
+    followers,
+    confirming: followers.map(({ host }) => host).filter(isConfirming),
+    hasStalledCommits: connections.some(isStalled),
+    hasStranger: Boolean(suspectsIn(primary)?.culprits.length),
+    hasDeadEnds: deadEnds.length > 0,
+    hasStuckStandby: stuck.length > 0,
+    import: running && (running.connections.length > 0 ? 'runs' : 'has ended'),
+    hasAnchor: instance.dialect.gtids.hasAnchor(look.logged),
+    isLogging: writes.isBusy,
+    isCopyAwaited: sending !== undefined,
+  };
+  const work: ChoreWork = {
+    'shuts-out-strangers': (task) => shutOutStrangers(instance, task),
+    'releases-commits': () => releaseReceived(server, look, connections),
+    // The primary refuses those that it cannot serve when they log in again. Their agents then order copies.
+    async 'refuses-standbys-with-gaps'(task) {
+      task.say('disconnects the standbys that lack transactions which no binary log has');
+      const session = await instance.steps.get();
+      for (const one of connections.filter(isReplica))
+        if (deadEnds.includes(one.user)) await session.kill(`${one.id}`);
+    },
+    'leaves-a-damaged-log'(task) {
+      task.say(
+        `begins a new binary log, since it cannot send the present one to ${stuck.join(' and ')}`,
+      );
+      return writes.begin(['flush local binary logs']);
+    },
+    'ends-the-import'() {
+      // The import may have followed a reset.
+      const count = offset < highest ? highest + RESET_MARGIN : 1n;
+      return writes.begin([`set global gtid_purged = ${literal(`+${running?.mark}:1-${count}`)}`]);
+    },
+    'anchors-history'(task) {
+      const isReset = offset < highest || history === 0;
+      if (isReset)
+        task.say('somebody has reset the binary log, so the standbys may need new copies');
+      return writes.begin(
+        server.anchorStatements(look, isReset ? highest + RESET_MARGIN : undefined),
+      );
+    },
+    'sends-copies': sending && (async () => instance.sending.begin('sends', sending)),
+  };
+  return { facts, work };
+}
