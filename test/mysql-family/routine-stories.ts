@@ -1,6 +1,6 @@
 // Ordinary work on a healthy cluster, which koi must not make worse. These tests use the shared cluster.
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
@@ -118,9 +118,9 @@ export function testMysqlRoutine(): void {
 
   test('no copy leaves a MyISAM table empty, and no standby opens for administrators', async (t) => {
     const { trial, a, b, c } = await settledTrial(t, MYSQL);
-    const openings = `select ifnull(sum(count_star), 0) from performance_schema.events_statements_summary_by_digest
-      where digest_text like 'SET GLOBAL _super_read_only%'`;
-    const before = trial.sql(b, openings);
+    const logOf = (host: Host) => join(trial.files.folder, host, 'statements');
+    trial.sql(b, `set global general_log_file = '${logOf(b)}', global general_log = 1`);
+    trial.configure(c, `general_log_file = ${logOf(c)}\ngeneral_log = 1`);
     trial.sql(
       a,
       `create table shop.country (code char(2)) engine = MyISAM; create table shop.unused like shop.country;
@@ -134,8 +134,12 @@ export function testMysqlRoutine(): void {
     trial.sql(a, 'alter table shop.country engine = InnoDB');
     await trial.untilSettled();
     t.is(trial.sql(c, 'select code from shop.country'), 'se');
-    t.deepEqual([trial.sql(b, openings), trial.sql(c, openings)], [before, '0']);
-    trial.sql(c, 'set global super_read_only = 1');
-    t.is(trial.sql(c, openings), '1', 'the server counts such statements');
+    for (const host of [b, c]) {
+      const statements = readFileSync(logOf(host), 'latin1');
+      t.true(statements.includes('show replica status'), "the log has koi's statements");
+      t.false(statements.includes('super_read_only = 0'), host);
+      trial.sql(host, 'set global general_log = 0');
+    }
+    trial.configure(c, 'general_log = 0');
   });
 }

@@ -175,7 +175,7 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         unsafeTables,
         (names) =>
-          `${names} may differ between hosts after a restart or a copy: convert it to InnoDB`,
+          `${names} may differ between hosts after a restart, or prevent a copy: convert it to InnoDB`,
       ),
   },
 ];

@@ -3,6 +3,8 @@ import type { Operation, Rehearsals } from '../../core/facts/rehearsal.ts';
 import type { OutsideTakeover } from '../../core/synchronous/facts/step.ts';
 import type { MysqlStep } from './mysql-rules.ts';
 
+// MySQL rehearses the statements for accounts at its start, instead of by the chore `prepares-accounts`.
+
 const LOSES_COMMITS = 'the relay log may have confirmed commits';
 
 const STOP_RECEIVING: readonly Operation[] = [
