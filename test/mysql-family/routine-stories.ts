@@ -129,7 +129,7 @@ export function testMysqlRoutine(): void {
     process.kill(trial.agentOf(b), 'SIGKILL');
     trial.kill(c);
     writeFileSync(join(trial.files.folder, c, 'data/koi.role'), `${trial.value} broken \n`);
-    await trial.until('c refuses', () => trial.said(c).includes('would leave shop.country empty'));
+    t.regex(await trial.untilCheck(c, 'repair', 'failed'), /would leave shop\.country empty/);
     await trial.until('c has left', () => trial.leader.set?.members.includes(c) === false);
     trial.sql(a, 'alter table shop.country engine = InnoDB');
     await trial.untilSettled();

@@ -6,6 +6,7 @@ import { checkCopyCount, countCopy } from '../../io/copy-count.ts';
 import { isHalfPlaced, newCopyIn, removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import { writeSynced } from '../../io/owned-files.ts';
 import { askPrimary } from './ask-primary.ts';
+import { checkEngines } from './mysql-clone.ts';
 import type { MysqlServer } from './mysql-server.ts';
 import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';
 
@@ -24,6 +25,7 @@ export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<v
     const copy = newCopyIn(data);
     await removeTree(copy);
     checkReplaceable(layout);
+    if (instance.dialect.name === 'MySQL') await checkEngines(instance, name);
     await saveLocalWrites(instance, layout, task);
     task.say(`copies all data of ${name} to ${copy}`);
     task.progress(`copies the data of ${name}`);

@@ -113,7 +113,7 @@ async function clone(
 }
 
 /** A standby with such empty tables would count as complete, even after their conversion on the primary. */
-async function checkEngines(instance: MysqlInstance, host: string): Promise<void> {
+export async function checkEngines(instance: MysqlInstance, host: string): Promise<void> {
   const tables = await (await instance.openPeer(host)).use(unclonedTablesOf);
   if (tables.length === 0) return;
   throw new Error(
@@ -130,7 +130,6 @@ export async function cloneFrom(
 ): Promise<void> {
   const { signal } = task;
   const [helper, program] = [instance.inData('koi.helper'), instance.program('mysqld')];
-  await checkEngines(instance, host);
   const options = await helperOptions(instance, host, helper);
   await removeTree(helper);
   await mkdir(helper, { mode: 0o700 });
