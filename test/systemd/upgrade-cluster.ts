@@ -33,6 +33,9 @@ interface Setup {
   readonly times?: string;
 }
 
+/** An upgrade makes a trial of the schema on each host, and the hosts share two processors. */
+const upgradeMax = 600_000;
+
 export class UpgradeCluster extends PostgresGuests {
   /** The version that the commands name: at first the newest. */
   version = 0;
@@ -79,6 +82,7 @@ export class UpgradeCluster extends PostgresGuests {
         ${before}`,
     );
     for (const home of HOMES) await this.addVersion(home);
+    guests.untilMax = upgradeMax / 2;
     await guests.guest('a').type('koi-admin promote a --wait');
     await guests.addService('50-postgresql', `${DATABASE}${settings}`);
     await guests.addService('pgbouncer', 'agent: pgbouncer\n');
@@ -103,11 +107,11 @@ export class UpgradeCluster extends PostgresGuests {
 
   /** Types that on a host. */
   attempt(mark: Mark, host = 'a', more = ''): Promise<Spoken> {
-    return this.guests.guest(host).attempt(`${this.command(mark)} ${more}`);
+    return this.guests.guest(host).attempt(`${this.command(mark)} ${more}`, upgradeMax);
   }
 
   type(mark: Mark, host = 'a', more = ''): Promise<string> {
-    return this.guests.guest(host).type(`${this.command(mark)} ${more}`);
+    return this.guests.guest(host).type(`${this.command(mark)} ${more}`, upgradeMax);
   }
 
   /** Four clients outside of the hosts that write through the pooler of one. pgbench ends at the first error. */
