@@ -74,11 +74,14 @@ export function testActs(kind: ServerKind): void {
 
   test('A5: a lease that ends in the middle of a promotion keeps the server read-only', async (t) => {
     const [primary, standby] = await trial.untilSettled();
+    // The promotion has to drop this account, for which MySQL admits the writes of administrators.
+    trial.sql(primary, "create user 'koi-spare'");
     t.is(trial.run(primary, 'demote', { KOI_REASON: 'planned' }).code, 0);
     const isBefore = `select @@rpl_semi_sync_${kind.source}_enabled = 0`;
     const { said } = trial.promote(standby, { KOI_LEASE: leaseWhile(t, standby, isBefore) });
     t.regex(said, /its lease has ended/);
     t.is(trial.sql(standby, 'select @@read_only'), '1');
+    if (kind.agent === 'mysql') t.is(trial.sql(standby, 'select @@super_read_only'), '1');
     t.is(trial.sql(standby, isBefore), '0');
     trial.mustPromote(primary);
   });

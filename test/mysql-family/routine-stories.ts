@@ -61,7 +61,7 @@ export function testRoutine(kind: ServerKind): void {
 export function testMariadbRoutine(): void {
   const test = skipIfMissing(anyTest.serial, MARIADB.missing);
 
-  test("a reader's temporary tables cost no copy, also when its standby takes over", async (t) => {
+  test('temporary tables cost no copy, neither on a standby nor in a switchover', async (t) => {
     const { trial, a, b } = await settledTrial(t, MARIADB);
     const servers = serversOf(trial);
     trial.write(a, '1');
@@ -74,6 +74,10 @@ export function testMariadbRoutine(): void {
     trial.begin(t, b, `${report}; do sleep(29)`);
     await trial.untilAnswer(b, SLEEPERS, '1');
     await switchOver(t, trial, a, b);
+    // This session of a primary logs the end of its temporary table only after a rollback.
+    const rows = 'insert into shop.deed select seq from shop.seq_2_to_30000';
+    trial.begin(t, b, `${report}; begin; ${rows}; do sleep(29)`);
+    await trial.untilAnswer(b, SLEEPERS, '1');
     await switchOver(t, trial, b, a);
     t.deepEqual(serversOf(trial), servers);
   });

@@ -1,6 +1,6 @@
 // Tables of what makes a takeover or a switchover slow.
 import test from 'ava';
-import { obstacleToDemotion, slowCommits, workOf } from './slow-work.ts';
+import { mayBeWriting, obstacleToDemotion, slowCommits, workOf } from './slow-work.ts';
 
 for (const [title, changes, durations] of [
   ['executes a long statement', {}, [9_000]],
@@ -57,4 +57,11 @@ test('a demotion waits for the commits that are slow at its start, and for no la
   t.deepEqual(first, [1n]);
   t.deepEqual(slowCommits([commit(1n, 5n), commit(2n, 3n)], first), [1n]);
   t.deepEqual(slowCommits([commit(1n, 0n), commit(2n, 3n)], first), []);
+});
+
+test('a demotion waits for no reader, and for no write that read_only holds back', (t) => {
+  for (const info of ['', '/* report */ (SELECT 1)']) t.false(mayBeWriting({ info, state: '' }));
+  const info = '/* job */ update page set seen = 1';
+  t.false(mayBeWriting({ info, state: 'Waiting for backup lock' }));
+  t.true(mayBeWriting({ info, state: 'Waiting for table level lock' }));
 });

@@ -2,6 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { shortened } from '../../core/rules/differences.ts';
 import type { Work } from '../../core/synchronous/facts/snapshot.ts';
+import { withoutLeadingComments } from './harmless-statements.ts';
 
 /** A cautious guess: a rollback is slower than the changes themselves. */
 const ROWS_PER_MS = 50;
@@ -81,7 +82,7 @@ export function obstacleToDemotion(
 /** One that waits for the lock of a table may begin at any moment, unlike one that waits for `read_only`. */
 export function mayBeWriting({ info, state }: Readonly<{ info: string; state: string }>): boolean {
   const isHeld = /^Waiting for (backup|global read) lock$/.test(state);
-  return info !== '' && !isHeld && !/^[\s(]*(select|show|do)\b/i.test(info);
+  return info !== '' && !isHeld && !/^[\s(]*(select|show|do)\b/i.test(withoutLeadingComments(info));
 }
 
 type Statement = Readonly<{ id: bigint; state: string; time: bigint }>;

@@ -92,16 +92,16 @@ async function* eventsIn(file: string, only: Selection = {}): AsyncGenerator<Log
   }
 }
 
+/** Of a long one only the start. */
 function statementIn({ type, body }: LogEvent): string | undefined {
-  if (type !== QUERY || body.length > 4_000) return undefined;
+  if (type !== QUERY) return undefined;
   // Before it are 13 bytes, the session's variables, and the database with a zero.
-  return body.toString('utf8', 13 + body.readUInt16LE(11) + body.readUInt8(8) + 1);
+  return body.toString('utf8', 13 + body.readUInt16LE(11) + body.readUInt8(8) + 1, 4_000);
 }
 
 function isHarmlessEvent({ type, flags }: LogEvent, statement: string | undefined): boolean {
-  if (type !== QUERY && type !== COMPRESSED_QUERY)
-    return type === COMMIT || ABOUT_A_STATEMENT.includes(type);
-  return (flags & OF_ITS_SESSION) !== 0 || isHarmless(statement ?? '');
+  if (statement === undefined) return type === COMMIT || ABOUT_A_STATEMENT.includes(type);
+  return isHarmless(statement, (flags & OF_ITS_SESSION) !== 0);
 }
 
 function gtidIn({ type, writer, body }: LogEvent): Gtid | undefined {

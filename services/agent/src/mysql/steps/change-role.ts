@@ -23,6 +23,7 @@ import { connectionsOf, isStalled, writersOf } from '../server/server-look.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
 import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confirming-accounts.ts';
+import { killServer } from './end-server.ts';
 import { launchServer } from './launch-server.ts';
 import { awaitLogWriters, isLogDiskFull } from './log-writers.ts';
 import type { MysqlServer } from './mysql-server.ts';
@@ -61,6 +62,17 @@ async function correctAccounts(
   );
 }
 
+/** After `correctAccounts`. A commit that holds this up would be confirmed when the server follows another one. */
+async function closeAgain(instance: MysqlInstance, task: Task): Promise<void> {
+  if (!instance.dialect.opensForAccounts) return;
+  // It does nothing to a server that has become writable, or is closed.
+  const closing = 'set global super_read_only = @@global.read_only';
+  await instance.execute([closing]).catch((error) => {
+    task.say(`kills the server, to which administrators may be writing: ${messageOf(error)}`);
+    return killServer(instance, task);
+  });
+}
+
 /** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
 async function becomePrimary(
   server: MysqlServer,
@@ -69,7 +81,7 @@ async function becomePrimary(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
-  await withRightOfWay(instance, task, async () => {
+  const prepare = async () => {
     // Their locks would hold up what follows.
     await endClients(instance);
     await server.forgetSource(task);
@@ -84,8 +96,14 @@ async function becomePrimary(
     await endClients(instance);
     await setWaiting(instance, hosts.length > 0);
     await correctAccounts(server, hosts, task);
-  });
-  await allowWrites(instance, task);
+  };
+  try {
+    await withRightOfWay(instance, task, prepare);
+    await allowWrites(instance, task);
+  } catch (error) {
+    await closeAgain(instance, task);
+    throw error;
+  }
   // As a standby it has trusted the accounts that it had.
   if (instance.dialect.opensForAccounts) instance.accounts.clear();
 }
@@ -169,7 +187,7 @@ export async function demoteServer(
     // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.
     if (instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined)
       await endClients(instance);
-    await server.refuseWrites(patience);
+    await server.refuseWrites(patience, task);
   };
   // A client may have connected again, and taken a lock.
   await withRightOfWay(instance, task, refuseWrites, () => endAllButUnsafeWriters(instance));

@@ -9,6 +9,7 @@ import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
+import { becomesTrue } from '../../io/waiting.ts';
 import { logStartOfAdopted, resetsLogAtPromotion } from '../core/binary-log-fate.ts';
 import {
   ANCHOR_DOMAIN,
@@ -31,6 +32,7 @@ import type { MysqlInstance } from '../server/mysql-instance.ts';
 import { findProgram } from '../server/mysql-places.ts';
 import { literal, type MysqlSession, Text } from '../server/mysql-session.ts';
 import { type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
+import { clientsOf, endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
@@ -44,6 +46,9 @@ const KEEP_POSITION = 'set global gtid_slave_pos = @@global.gtid_binlog_pos';
 
 /** A delayed replica may have hours of relay logs. koi reads only the first and the last, and those in seconds. */
 const REPLICA_LOG_BYTES = 32 * 2 ** 20;
+
+/** Clients wait meanwhile, and a session that ends later costs at most a copy. */
+const sessionEndMax: Duration = 2_000;
 
 export class MariadbFlavor implements MysqlServer {
   readonly instance: MysqlInstance;
@@ -245,13 +250,20 @@ export class MariadbFlavor implements MysqlServer {
     ];
   }
 
-  async refuseWrites(limit: Duration): Promise<void> {
+  async refuseWrites(limit: Duration, { signal }: Task): Promise<void> {
     const { instance } = this;
     const seconds = Math.ceil(limit / 1_000);
     await instance.execute(
       [`set statement lock_wait_timeout = ${seconds} for set global read_only = 1`],
       limit,
     );
+    // An open session keeps a revoked right, and logs the end of its temporary tables as a primary does.
+    const clients = async () =>
+      (await clientsOf(instance, await instance.steps.get())).map(({ id }) => id);
+    const open = new Set(await clients());
+    await endClients(instance);
+    const areGone = async () => !(await clients()).some((id) => open.has(id));
+    await becomesTrue(areGone, { limit: Math.min(limit, sessionEndMax), signal });
     await instance.execute([
       'set global rpl_semi_sync_master_enabled = 0',
       `set global server_id = ${instance.hostId}, global gtid_strict_mode = 0`,

@@ -60,7 +60,7 @@ export interface MysqlServer {
   /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
   anchorStatements(look: Look, offset: bigint | undefined): readonly string[];
   /** Resolves when the commits that have begun are confirmed, and nobody can begin another. */
-  refuseWrites(limit: Duration): Promise<void>;
+  refuseWrites(limit: Duration, task: Task): Promise<void>;
   /** Ends the wait of commits that a standby has, but has received before it confirmed any. */
   releaseCommits(connections: readonly Connection[]): Promise<void>;
   /** Of a primary: the job for which another host's copy is waiting, if any. */

@@ -41,12 +41,12 @@ export async function declineDuringUnsafeWrite(
   );
 }
 
-/** For a server that lets no new write begin. */
+/** While `read_only` waits, only a session that has locked its tables can begin a write. */
 export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
-  const spared = (await unsafeWrites(instance))?.writers.map(({ id }) => id);
+  const isInUse = (await unsafeTableInUse(await instance.looks.get())) !== undefined;
   await endClients(
     instance,
-    ({ id, user }) => user === 'koi' || spared?.includes(id) === true,
+    (one) => one.user === 'koi' || (isInUse && mayBeWriting(one)),
     instance.looks,
   );
 }
