@@ -111,7 +111,8 @@ test('a standby that needs removed WAL is copied again', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   trial.kill(c);
   await trial.untilInStep(a, b);
-  trial.sql(a, "alter system set wal_keep_size = '0'");
+  const limits = ['wal_keep_size', 'max_slot_wal_keep_size'];
+  for (const name of limits) trial.sql(a, `alter system set ${name} = 0`);
   trial.sql(a, 'select pg_reload_conf()');
   for (const _ of [1, 2, 3]) {
     trial.sql(a, 'select pg_switch_wal()');
@@ -119,7 +120,7 @@ test('a standby that needs removed WAL is copied again', async (t) => {
     trial.write(a, 'x');
     trial.sql(a, 'checkpoint');
   }
-  trial.sql(a, 'alter system reset wal_keep_size');
+  for (const name of limits) trial.sql(a, `alter system reset ${name}`);
   trial.sql(a, 'select pg_reload_conf()');
   const before = trial.said(c).length;
   await trial.untilFollows(c);

@@ -73,7 +73,8 @@ test('a query on a standby does not delay its promotion', async (t) => {
 
 test('slots of the old primary do not keep its WAL, and those of a standby stay', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
-  const slots = "select string_agg(slot_name, ' ') from pg_replication_slots";
+  const slots =
+    "select string_agg(slot_name, ' ') from pg_replication_slots where slot_name !~ '^koi__wal_'";
   for (const [host, name] of [
     [a, 'backup'],
     [b, 'reserve'],

@@ -49,7 +49,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   await untilInSync(cluster, takeover);
   await typeBlock(cluster, takeover, 'slots');
   await cluster.untilTrue('the old slots are gone', async () => {
-    const count = 'select count(*) from pg_replication_slots';
+    const count = "select count(*) from pg_replication_slots where slot_name !~ '^koi__wal_'";
     return (await sql(cluster, 'a', count)) === '0' || undefined;
   });
   const { reads, writes, confirmed } = await endClients(cluster);

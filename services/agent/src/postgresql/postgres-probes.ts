@@ -1,8 +1,9 @@
 // What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
 // It also looks for tables that a takeover would empty, and compares a standby with its primary.
+// And it moves the slots that keep WAL for the other hosts.
 
 import type { Duration } from '@koi/lib/base/time';
-import type { Check, Probes } from '../core/facts/check.ts';
+import { type Check, checkOf, type Probes } from '../core/facts/check.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { mayAccess, writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
@@ -17,11 +18,14 @@ import {
   type Look,
   PEER,
   type Peer,
+  RECEIVERS,
+  type Receivers,
   type ServerFacts,
   textsFrom,
 } from './server/server-questions.ts';
 import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { databasesWithUnlogged } from './server/unlogged-files.ts';
+import { keepWal } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 /** With very many tables the search takes long. The pause after it is then so many times as long. */
@@ -44,6 +48,8 @@ const urgentEvery: Duration = 1_000;
 /** While this host differs from the master, or lacks its profile: the remedy may be a change there. */
 const differingEvery: Duration = 4_000;
 
+const slotsEvery: Duration = 5_000;
+
 /** Backups and pg_rewind leave out files whose names begin like this. */
 const PROBE_FILE = 'pgsql_tmp.koi';
 
@@ -57,6 +63,8 @@ export class PostgresProbes {
   readonly #probes: TakeoverProbes<Peer>;
   readonly #search: RepeatedProbe<readonly string[]>;
   #searchTime: Duration = 0;
+  readonly #slots: RepeatedProbe<readonly string[]>;
+  #receivers: Receivers = [];
   /** Those of the last `refresh`, which begins the attempts. */
   #facts: ServerFacts = { look: undefined, details: undefined };
   readonly #comparison: PostgresComparison;
@@ -73,6 +81,10 @@ export class PostgresProbes {
       wake,
     );
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
+    this.#slots = new RepeatedProbe(async () => {
+      const { look } = this.#facts;
+      return look === undefined ? [] : await keepWal(instance, look, this.#receivers);
+    });
     this.#comparison = new PostgresComparison(instance);
   }
 
@@ -80,9 +92,14 @@ export class PostgresProbes {
     return this.#probes.results;
   }
 
-  /** How this server differs from the primary. */
+  /** How this server differs from the primary, and the warnings about its slots. */
   get checks(): readonly Check[] {
-    return this.#comparison.checks;
+    const { value, result } = this.#slots;
+    const text = result?.failure
+      ? `koi cannot keep WAL for the other hosts: ${result.failure.why}`
+      : value?.join('. ');
+    const warnings = text ? [checkOf('replication-slots', 'warning', text, now())] : [];
+    return [...this.#comparison.checks, ...warnings];
   }
 
   /** The settings that no restart of this standby would change. */
@@ -112,6 +129,11 @@ export class PostgresProbes {
     if (look?.isStandby === false)
       void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
+    if (!invocation.isSealing)
+      void this.#slots.refresh(
+        slotsEvery,
+        `${look?.file} ${look?.senders.length} ${invocation.inSync?.members}`,
+      );
     const master = peers.find((host) => host === invocation.master?.name);
     this.#comparison.refresh(look, this.peer(master)?.isStandby === false);
     return this.#probes.refresh(peers, look && this.#schedulesAfter(look, urgent));
@@ -172,7 +194,9 @@ export class PostgresProbes {
       .withPeer(host, 5_000, async (session) => {
         const answer = await session.ask(PEER);
         const isPrimary = host === this.#instance.invocation.master?.name && !answer.isStandby;
-        if (isPrimary && answer.hasRights) await this.#comparison.hear(host, session);
+        if (!isPrimary || !answer.hasRights) return answer;
+        this.#receivers = await session.ask(RECEIVERS);
+        await this.#comparison.hear(host, session);
         return answer;
       })
       .catch((error) => {

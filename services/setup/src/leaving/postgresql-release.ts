@@ -193,6 +193,12 @@ function removeMarks({ data }: Places): void {
   if (/^(good|first)\b/.test(AROUND.read(`${data}.koi`) ?? '')) AROUND.remove(`${data}.koi`);
 }
 
+/** Nobody would advance them, so they would fill the disk. The server is down, and has no other record of them. */
+function removeWalSlots({ data }: Places): void {
+  const script = '[ ! -d "$0" ] || { rm -rf "$0"/koi__wal_* && sync "$0"; }';
+  demand(['sh', '-c', script, join(data, 'pg_replslot')], { user });
+}
+
 function dismissStandbys(leaver: Leaver, places: Places): readonly string[] {
   const client = psql(leaver, places);
   demand(client, { ...SESSION, input: lockingStatements(leaver.hosts) });
@@ -217,6 +223,7 @@ async function release(leaver: Leaver, findings: Findings): Promise<readonly str
   const [unit] = findings.units;
   if (unit === undefined) park(leaver, places);
   else configure(leaver, places, findings.settings);
+  removeWalSlots(places);
   removeMarks(places);
   if (unit === undefined) return [];
   // Debian's postgresql.service starts each server that has this word.

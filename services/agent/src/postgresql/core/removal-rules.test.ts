@@ -112,6 +112,7 @@ testTable<SlotFacts, SlotMove>(
   [
     [{ ...SPARE, slot: { ...SLOT, isActive: true } }, 'keep-a-slot-in-use', 'keep'],
     [{ ...SPARE, slot: { ...SLOT, isSynced: true } }, 'keep-a-slot-in-use', 'keep'],
+    [{ ...SPARE, slot: { ...SLOT, name: 'koi__wal_b' } }, 'keep-a-slot-in-use', 'keep'],
     [{ standing: ['reports'] }, 'drop-a-slot-of-the-old-primary', 'drop-old'],
     [{ standing: ['koi_db_1'] }, 'keep-the-slot', 'keep'],
     [{ formerFollowers: ['DB-1'] }, 'drop-the-slot-of-a-former-follower', 'drop-unused'],

@@ -1,6 +1,7 @@
 // Remove or keep: which replication slots koi drops. A slot is the only record of how far its client has read.
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 import { slotOf } from './server-settings.ts';
+import { isWalSlot } from './wal-slots.ts';
 
 export interface Slot {
   readonly name: string;
@@ -30,8 +31,10 @@ function isOfHost({ name, isPhysical }: Slot, hosts: readonly string[]): boolean
 export const SLOT_RULES: readonly NamedRule<SlotFacts, SlotMove>[] = [
   {
     name: 'keep-a-slot-in-use',
-    about: 'A slot stays while a client uses it, or PostgreSQL copies it from the primary.',
-    move: ({ slot }) => (slot.isActive || slot.isSynced ? 'keep' : undefined),
+    about:
+      'A slot stays while a client uses it, PostgreSQL copies it from the primary, or it keeps WAL for a host.',
+    move: ({ slot }) =>
+      slot.isActive || slot.isSynced || isWalSlot(slot.name) ? 'keep' : undefined,
   },
   {
     name: 'drop-a-slot-of-the-old-primary',

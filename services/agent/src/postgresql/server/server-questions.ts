@@ -255,6 +255,33 @@ export const PEER: Question<Peer> = {
     from pg_is_in_recovery() as standby`,
 };
 
+const Receivers = list(v.pick(Sender, ['name', 'flushed']));
+
+export type Receivers = v.InferOutput<typeof Receivers>;
+
+/** How far the hosts have got that follow or copy a primary. */
+export const RECEIVERS: Question<Receivers> = {
+  answer: Receivers,
+  text: `select json_agg(json_build_object('name', application_name, 'flushed', (flush_lsn - '0/0')::text)
+    order by backend_start) from pg_stat_replication where usename = 'koi'`,
+};
+
+const Slots = v.object({
+  most: v.number(),
+  slots: list(
+    v.object({ name: v.string(), start: v.nullable(Offset), isIdlePhysical: v.boolean() }),
+  ),
+});
+
+export const SLOTS: Question<v.InferOutput<typeof Slots>> = {
+  name: 'slots',
+  answer: Slots,
+  text: `select json_build_object('most', current_setting('max_replication_slots')::int,
+      'slots', json_agg(json_build_object('name', slot_name, 'isIdlePhysical', slot_type = 'physical' and not active,
+        'start', case when wal_status <> 'lost' then (restart_lsn - '0/0')::text end)))
+    from pg_replication_slots`,
+};
+
 const Log = v.nullable(
   v.object({
     version: v.number(),

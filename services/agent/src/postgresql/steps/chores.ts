@@ -190,8 +190,9 @@ const CHORES: readonly ChoreRule[] = [
   { name: 'drops-replica-slots', due: dropping('drop-replica') },
   {
     name: 'claims-its-slot',
-    due: (instance, { look, reachesMaster }) => {
-      const isDue = reachesMaster && look?.receiver === null && ownSlot(instance) !== undefined;
+    due: (instance, { look, reachesMaster, isConsistent }) => {
+      const mayLackIt = look === undefined ? isConsistent : look.receiver === null;
+      const isDue = reachesMaster && mayLackIt && ownSlot(instance) !== undefined;
       const source = isDue ? sourceOf(instance) : undefined;
       return source?.epoch !== undefined && ((task) => claimSlot(instance, source.host, task));
     },

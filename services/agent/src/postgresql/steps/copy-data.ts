@@ -29,6 +29,7 @@ import { decideOldData, type OldDataMove } from '../core/old-data-rules.ts';
 import { isWalName } from '../core/own-names.ts';
 import { SETTINGS } from '../core/postgres-syntax.ts';
 import { isTablespaceName, pathsText, WORK_NAMES } from '../core/spare-files.ts';
+import { walSlotOf } from '../core/wal-slots.ts';
 import { AUTO_FILE } from '../server/auto-settings.ts';
 import {
   checkCopyTarget,
@@ -141,7 +142,9 @@ async function copyPrimary(
   const copy = newCopyIn(data);
   task.say(`copies all data of ${master.name} to ${copy}`);
   const places = ['-D', copy, ...(wal === undefined ? [] : [`--waldir=${wal}`])];
-  const words = [...places, '-X', 'stream', '-c', 'fast', '-d', conninfoOf(settings, [master])];
+  // By this name the servers keep the WAL that follows the copy. With the host's own name it would confirm commits.
+  const source = `${conninfoOf(settings, [master])} application_name=${walSlotOf(instance.invocation.host)}`;
+  const words = [...places, '-X', 'stream', '-c', 'fast', '-d', source];
   const activity = `copies the data of ${master.name}`;
   const { succeeded, errors } = await runWithProgress(
     instance,

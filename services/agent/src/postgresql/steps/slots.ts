@@ -8,6 +8,7 @@ import { namesIn, removeDurably, replaceDurably, textOf } from '../../io/owned-f
 import { tellRule } from '../../io/rule-log.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { quoted } from '../core/server-settings.ts';
+import { isWalSlot } from '../core/wal-slots.ts';
 import type { Instance } from '../server/instance.ts';
 
 /** A primary lists in this file the slots that it had as a standby. */
@@ -46,7 +47,7 @@ export async function claimSlot(instance: Instance, host: string, task: Task): P
  */
 export async function listStandingSlots(instance: Instance): Promise<void> {
   const file = instance.inData(STANDING_SLOTS);
-  const slots = namesIn(instance.inData('pg_replslot'));
+  const slots = namesIn(instance.inData('pg_replslot')).filter((name) => !isWalSlot(name));
   if (slots.length > 0 && !existsSync(file)) await replaceDurably(file, slots.join('\n'));
 }
 

@@ -1,0 +1,61 @@
+// Tests for which hosts a server keeps WAL, and when it gives that up.
+import test from 'ava';
+import { planWalSlots, type WalFacts } from './wal-slots.ts';
+
+const GB = 1n << 30n;
+const HOST = { name: 'DB-1', isInSync: true, flushed: 9n * GB };
+const AWAY = { name: 'DB-1', isInSync: false, flushed: undefined };
+const SLOT = { name: 'koi__wal_db_1', start: 9n * GB, isIdlePhysical: true };
+const SECOND = { ...SLOT, name: 'koi_db_1' };
+const USUAL = { hosts: [HOST], slots: [SLOT], end: 10n * GB, freeBytes: 5n * GB, spareSlots: 1 };
+
+const NOTHING = /^$/;
+
+const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
+  ['a host that follows gets a slot', { slots: [] }, /^create koi__wal_db_1$/],
+  [
+    'a host in sync gets one before it is seen',
+    { slots: [], hosts: [{ ...AWAY, isInSync: true }] },
+    /^create/,
+  ],
+  ['a host that is away gets none', { slots: [], hosts: [AWAY] }, NOTHING],
+  ['a slot follows its host', { slots: [{ ...SLOT, start: GB }] }, /^advance \S+ 9663676416$/],
+  [
+    'a slot does not pass the replay',
+    { slots: [{ ...SLOT, start: GB }], end: 2n * GB },
+    /^advance \S+ 2147483648$/,
+  ],
+  ['a slot never goes back', { hosts: [{ ...HOST, flushed: 8n * GB }] }, NOTHING],
+  ['a slot waits for its host', { hosts: [AWAY] }, NOTHING],
+  ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3 GB .* koi-admin forget DB-1$/],
+  ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more room/],
+  ['a slot without room is not made again', { slots: [], end: 15n * GB }, NOTHING],
+  ['a lost slot goes', { slots: [{ ...SLOT, start: null }] }, /^drop .* invalidated/],
+  ['koi gives a slot back to the owner', { spareSlots: -1 }, /^drop .* max_replication_slots/],
+  ['koi does not take the last slots', { slots: [], spareSlots: 0 }, /^no slot is free/],
+  [
+    'a forgotten host loses both slots',
+    { hosts: [], slots: [SLOT, SECOND] },
+    /^drop koi_db_1 .*\ndrop koi__wal_db_1 /,
+  ],
+  [
+    'an absent host holds back no VACUUM',
+    { hosts: [AWAY], slots: [SLOT, SECOND] },
+    /^drop koi_db_1 .*VACUUM$/,
+  ],
+  ['a host in sync keeps its second slot', { slots: [SLOT, SECOND] }, NOTHING],
+  [
+    'a returning host keeps its new second slot',
+    { hosts: [AWAY], slots: [SLOT, { ...SECOND, start: null }] },
+    NOTHING,
+  ],
+  ["a user's slot with a similar name stays", { hosts: [], slots: [SECOND] }, NOTHING],
+];
+
+for (const [title, facts, expected] of ROWS) {
+  test(title, (t) => {
+    const { changes, warnings } = planWalSlots({ ...USUAL, ...facts });
+    const lines = changes.map((change) => Object.values(change).join(' '));
+    t.regex([...lines, ...warnings].join('\n'), expected);
+  });
+}

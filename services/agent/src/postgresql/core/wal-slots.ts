@@ -1,0 +1,87 @@
+// Each server keeps WAL for each other host, since it may be the next primary. It does so with a slot that the agent
+// advances. No standby connects to that slot: so it holds back no VACUUM, and no takeover depends on it.
+import { slotOf } from './server-settings.ts';
+
+/** No name of `slotOf` starts like this. */
+const PREFIX = 'koi__wal_';
+
+/** PostgreSQL cuts longer names. */
+const NAME_MAX = 63;
+
+/** The server removes only whole segments, which usually have this size. */
+const STEP = 16n << 20n;
+
+/** By default the server keeps as much anyway. */
+const UNREMARKABLE = 1n << 30n;
+
+export function walSlotOf(host: string): string {
+  return slotOf(host).replace('koi_', PREFIX).slice(0, NAME_MAX);
+}
+
+export function isWalSlot(name: string): boolean {
+  return name.startsWith(PREFIX);
+}
+
+export interface WalFacts {
+  /** The hosts for which this server keeps WAL. `flushed` is undefined while one does not follow the primary. */
+  readonly hosts: readonly {
+    readonly name: string;
+    readonly isInSync: boolean;
+    readonly flushed: bigint | undefined;
+  }[];
+  /** `start` is null if the slot is lost, or has never been used. */
+  readonly slots: readonly {
+    readonly name: string;
+    readonly start: bigint | null;
+    readonly isIdlePhysical: boolean;
+  }[];
+  /** No slot advances further: on a standby it is the position of the replay. */
+  readonly end: bigint;
+  readonly freeBytes: bigint;
+  /** How many further slots koi may take. Negative if it has to give some back. */
+  readonly spareSlots: number;
+}
+
+export type SlotChange =
+  | { readonly kind: 'create'; readonly slot: string }
+  | { readonly kind: 'advance'; readonly slot: string; readonly to: bigint }
+  | { readonly kind: 'drop'; readonly slot: string; readonly why: string };
+
+export function planWalSlots({ hosts, slots, end, freeBytes, spareSlots }: WalFacts) {
+  const changes: SlotChange[] = [];
+  const warnings: string[] = [];
+  let spare = spareSlots;
+  const drop = (slot: string, why: string) => {
+    changes.push({ kind: 'drop', slot, why });
+    spare += 1;
+  };
+  const idle = slots.filter(({ isIdlePhysical }) => isIdlePhysical);
+  for (const { name: slot, start } of idle.filter(({ name }) => isWalSlot(name))) {
+    const host = hosts.find(({ name }) => walSlotOf(name) === slot);
+    // With sync_replication_slots the host has a second slot, which it creates again when it returns.
+    const second = idle.find(({ name }) => name === slot.replace(PREFIX, 'koi_'));
+    if (second?.start && !host?.isInSync) drop(second.name, 'it would hold back VACUUM');
+
+    const flushed = host?.flushed ?? start ?? end;
+    const to = flushed < end ? flushed : end;
+    if (host === undefined) drop(slot, 'this server keeps no WAL for that host any more');
+    else if (start === null) drop(slot, 'PostgreSQL has invalidated it');
+    else if (end - to > freeBytes) drop(slot, 'its WAL takes more room than the disk has left');
+    else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');
+    else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
+    else if (host.flushed === undefined && end - start > UNREMARKABLE) {
+      const kept = `the slot ${slot} keeps over ${(end - start) >> 30n} GB of WAL for ${host.name}`;
+      warnings.push(`${kept}. If that host is gone for good: koi-admin forget ${host.name}`);
+    }
+  }
+  for (const { name, isInSync, flushed } of hosts) {
+    const slot = walSlotOf(name);
+    // A host that is away needs older WAL than a new slot would keep.
+    const isOfUse = flushed === undefined ? isInSync : end - flushed <= freeBytes;
+    if (!isOfUse || freeBytes < STEP || slots.some((one) => one.name === slot)) continue;
+    if (spare > 0) changes.push({ kind: 'create', slot });
+    else warnings.push(`no slot is free to keep WAL for ${name}: raise max_replication_slots`);
+    spare -= 1;
+  }
+  return { changes, warnings };
+}

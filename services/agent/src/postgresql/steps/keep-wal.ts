@@ -1,0 +1,61 @@
+// Moves the slots as wal-slots.ts plans. It is no chore: a takeover must not wait for it, and in maintenance a slot
+// that stood still would keep all WAL.
+import type { Duration } from '@koi/lib/base/time';
+import { inSyncOf } from '../../core/earlier/stored-value.ts';
+import { isReadReplica } from '../../core/rules/read-replica.ts';
+import { freeBytesIn } from '../../io/data-directory.ts';
+import { lsnOf } from '../core/wal-names.ts';
+import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
+import type { Instance } from '../server/instance.ts';
+import { type Look, type Receivers, SLOTS } from '../server/server-questions.ts';
+import { ownSlot } from './slots.ts';
+
+/** They stay free for backups, copies and subscribers. */
+const SLOTS_OF_OTHERS = 2;
+
+const changeMax: Duration = 30_000;
+
+const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
+  create: 'select pg_create_physical_replication_slot($1, true)',
+  advance: 'select pg_replication_slot_advance($1, $2)',
+  drop: 'select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = $1 and not active',
+};
+
+/** `heard`: the master's receivers at the last login. Resolves with the warnings. */
+export async function keepWal(
+  instance: Instance,
+  look: Look,
+  heard: Receivers,
+): Promise<readonly string[]> {
+  const { invocation, run, agent } = instance;
+  // koi-runner has not heard of the hosts, or there has been no primary yet.
+  if (invocation.members.length === 0 || invocation.value === '') return [];
+  const { slots, most } = await instance.local.ask(SLOTS);
+  const end = (look.isStandby ? look.replayed : look.flushed) ?? 0n;
+  const receivers = look.isStandby
+    ? [...heard, { name: invocation.master?.name, flushed: end }]
+    : look.senders.filter(({ role }) => role === 'koi');
+  // Whoever starts the server without koi would not advance the slots.
+  const keeps = look.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
+  const others = invocation.members.filter(({ name }) => keeps && name !== invocation.host);
+  const hosts = others.map(({ name }) => {
+    const own = receivers.filter((one) => one.name === name || one.name === walSlotOf(name));
+    const flushed = own.flatMap((one) => one.flushed ?? []).at(-1);
+    return { name, flushed, isInSync: inSyncOf(invocation).members.includes(name) };
+  });
+  // With sync_replication_slots, each standby needs a further slot here after a promotion.
+  const promised = look.isStandby && ownSlot(instance) !== undefined ? hosts.length : 0;
+  const spareSlots = most - slots.length - promised - SLOTS_OF_OTHERS;
+  const freeBytes = BigInt(freeBytesIn(instance.inData('pg_wal')));
+  const { changes, warnings } = planWalSlots({ hosts, slots, end, freeBytes, spareSlots });
+  if (changes.length === 0) return warnings;
+  // These statements wait for the disk, and the looks must not wait behind them.
+  await instance.withServer(changeMax, async (session) => {
+    for (const change of changes) {
+      const { kind, slot } = change;
+      await session.run(STATEMENTS[kind], kind === 'advance' ? [slot, lsnOf(change.to)] : [slot]);
+      if (kind === 'drop') agent.log(`drops its replication slot ${slot}: ${change.why}`);
+    }
+  });
+  return warnings;
+}
