@@ -152,6 +152,7 @@ async function verdictOf(instance: Instance): Promise<string> {
   }
   if (state === 'broken' || control === undefined)
     return copied(instance, `the data in ${data} are incomplete`);
+  if (state === 'outdated') return copied(instance, `${source} has removed WAL that ${data} needs`);
   const parted = await partingPoint(instance, source, control);
   if (parted === undefined)
     return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;

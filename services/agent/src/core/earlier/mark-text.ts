@@ -2,7 +2,7 @@
 // second line has their role, such as "primary 7".
 import type { Mark, MarkState } from '../facts/mark.ts';
 
-const STATES = ['first', 'good', 'diverged', 'rewound', 'broken'] as const;
+const STATES = ['first', 'good', 'diverged', 'rewound', 'outdated', 'broken'] as const;
 const ROLES = ['standby', 'primary', 'by-hand'] as const;
 
 /** All releases store diverged data as "astray". */

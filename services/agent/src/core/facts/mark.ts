@@ -7,9 +7,10 @@
  * - good: they are koi's, without a known problem.
  * - diverged: they have changes that the primary does not have.
  * - rewound: these changes are removed, but the server does not follow the primary yet.
+ * - outdated: they are intact, but the primary has removed the log that follows them. Earlier releases read `broken`.
  * - broken: only a new copy helps.
  */
-export type MarkState = 'none' | 'first' | 'good' | 'diverged' | 'rewound' | 'broken';
+export type MarkState = 'none' | 'first' | 'good' | 'diverged' | 'rewound' | 'outdated' | 'broken';
 
 export interface Mark {
   readonly state: MarkState;

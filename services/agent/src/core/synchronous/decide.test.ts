@@ -293,7 +293,7 @@ const STANDBY: readonly Row[] = [
     'is copied if its log is gone',
     standby({ isReceiving: false }),
     ON_B,
-    step({ mark: { state: 'broken' } }),
+    step({ mark: { state: 'outdated' } }),
     { before: [0], now: 4_000, outcomes: [{ finding: 'removed' }] },
   ],
   [
@@ -485,6 +485,20 @@ const STARTING: readonly Row[] = [
   [
     'repairs them when one does',
     stopped({ mark: { state: 'diverged' } }),
+    START,
+    step({ kind: 'begin-repair' }),
+    { outcomes: [{}, { finding: 'follows' }] },
+  ],
+  [
+    'keeps diverged data while no primary accepts writes, also if they are only outdated',
+    stopped({ mark: { state: 'outdated' } }),
+    START,
+    step({ kind: 'start-server' }),
+    { outcomes: [{}, { finding: 'silent' }] },
+  ],
+  [
+    'repairs them when one does, also if they are only outdated',
+    stopped({ mark: { state: 'outdated' } }),
     START,
     step({ kind: 'begin-repair' }),
     { outcomes: [{}, { finding: 'follows' }] },

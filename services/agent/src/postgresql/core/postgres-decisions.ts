@@ -63,6 +63,7 @@ const POSTGRESQL: Dbms = {
   inSyncMax: Number.POSITIVE_INFINITY,
   numbersByEpoch: false,
   stepsAwaitReplay: false,
+  keepsOutdated: true,
   historyName: 'timeline',
   logName: 'WAL',
   keepingSetting: 'wal_keep_size',

@@ -39,7 +39,8 @@ export type RepairMove =
 export const REPAIR_RULES: readonly NamedRule<RepairFacts, RepairMove>[] = [
   {
     name: 'copy-unusable-data',
-    about: 'Only diverged data are rewound. Missing, foreign and broken data need a copy.',
+    about:
+      'Only diverged data are rewound. Missing, foreign, outdated and broken data need a copy.',
     move: ({ state }) => (state === 'diverged' ? undefined : { kind: 'copy' }),
   },
   {

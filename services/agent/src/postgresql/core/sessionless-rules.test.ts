@@ -97,7 +97,7 @@ const ROWS: readonly Row[] = [
     'is copied if the master has removed its log',
     following({ stillFor: 3_000 }),
     ON_B,
-    step({ mark: { state: 'broken' } }),
+    step({ mark: { state: 'outdated' } }),
     { outcomes: [{ finding: 'removed' }] },
   ],
   [

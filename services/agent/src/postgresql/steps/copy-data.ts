@@ -34,6 +34,7 @@ import { AUTO_FILE } from '../server/auto-settings.ts';
 import {
   checkCopyTarget,
   findDisplaced,
+  linkedSpacesOf,
   linkedWalOf,
   surveyData,
   tellForeign,
@@ -229,6 +230,10 @@ export async function copyData(
   await makeDirectory(data, task);
   await removeUnfinishedCopy(data);
   const spaces = await checkCopy(instance, master.name, task);
+  // Somebody has emptied their tablespaces for this copy, so the old data are incomplete.
+  const sharesSpaces = spaces.some((space) => linkedSpacesOf(data).includes(realPathOf(space)));
+  if (sharesSpaces && readMark(data, false).state !== 'none')
+    await writeMark(data, { state: 'broken' }, task);
   const wal = findWalDisk(data);
   if (settings.restore === '' || !(await copyBackup(instance, wal?.next, spaces, log, task))) {
     await copyPrimary(instance, instance.invocation.master ?? master, wal?.next, task);

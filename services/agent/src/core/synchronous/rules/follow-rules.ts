@@ -77,7 +77,8 @@ export const STOP_CONDEMNED: CommonRule = {
     const marked = lastOutcome(situation, 'mark');
     if (marked === undefined || marked.failure !== undefined) return undefined;
     const { state, role } = marked.step.mark;
-    const isCondemned = state === 'broken' || (state === 'diverged' && role === undefined);
+    const isCondemned =
+      state === 'broken' || state === 'outdated' || (state === 'diverged' && role === undefined);
     return isCondemned ? once(situation, stopStep(situation)) : undefined;
   },
 };

@@ -119,9 +119,11 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
 
 /** The last resort of a standby whose master no longer has the log that it needs next. */
 export function copyForRemovedLog(situation: Situation, master: Master): CommonMove | undefined {
-  const { logName, keepingSetting } = situation.dbms;
+  const { logName, keepingSetting, keepsOutdated } = situation.dbms;
   const why = `needs ${logName} that ${master.name} has removed: raise ${keepingSetting}`;
-  return condemn(situation, 'broken', why);
+  if (!keepsOutdated || isChangedByHand(situation)) return condemn(situation, 'broken', why);
+  // If the master is lost during the copy, these may be the only data.
+  return once(situation, { kind: 'mark', mark: { state: 'outdated', role: 'standby' } }, why);
 }
 
 /** For how long the standby has neither followed nor replayed anything. */

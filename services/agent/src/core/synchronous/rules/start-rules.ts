@@ -135,9 +135,10 @@ export const START_RULES: readonly CommonRule[] = [
   {
     // Without a primary, the next one may still need these data.
     name: 'rewind-what-has-diverged',
-    about: 'Diverged data are repaired if the master accepts writes.',
+    about: 'Diverged and outdated data are repaired if the master accepts writes.',
     move: (situation) => {
-      if (situation.data.mark.state !== 'diverged') return undefined;
+      const { state } = situation.data.mark;
+      if (state !== 'diverged' && state !== 'outdated') return undefined;
       return masterAcceptsWrites(situation) ? repair(situation) : askMaster(situation);
     },
   },
