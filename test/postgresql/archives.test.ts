@@ -22,7 +22,7 @@ restore_command = 'cp ${archive}/%f %p'
   return { trial, archive, away };
 }
 
-test('after a failover the new primary archives what the dead one has not', async (t) => {
+test('after a failover the new primary archives what the dead one has not, and names a cut file', async (t) => {
   const { trial, archive, away } = await archivingTrial(t);
   trial.files.write(away, '');
   const segments = ['1', '2', '3'].map((row) => {
@@ -34,8 +34,15 @@ test('after a failover the new primary archives what the dead one has not', asyn
   trial.kill('a');
   trial.mustPromote('b');
   trial.run('b', 'status');
+  const cut = join(archive, segments[0] ?? '');
+  trial.files.write(cut, 'the first bytes');
   rmSync(away);
-  await trial.untilSaid('b', /has archived the last WAL of the old primary/);
+  const isNamed = () =>
+    trial.health('b').checks.some(({ text }) => text.includes(`${segments[0]} incomplete`));
+  await trial.until('b names the cut file', isNamed, ['b']);
+  rmSync(cut);
+  await trial.until('b archives it again', () => existsSync(cut), ['b']);
+  await trial.untilCheck('b', 'archives', 'passed');
   t.deepEqual(
     segments.filter((name) => !existsSync(join(archive, name))),
     [],

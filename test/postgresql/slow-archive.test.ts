@@ -60,7 +60,8 @@ test('a backlog that outlasts a start and a stop leaves only whole files', async
   const { trial, archive, release, cutFiles } = await primaryWithBacklog(t, 25);
   trial.run('a', 'demote', PLANNED);
   release();
-  t.notRegex(trial.run('a', 'start', { KOI_TIME: '12000' }).said, /koi kills it/);
+  t.notRegex(trial.run('a', 'start', { KOI_TIME: '120000' }).said, /koi kills it/);
+  t.true(readdirSync(archive).length < 25, 'the start has not waited for the backlog');
   const stop = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.deepEqual(cutFiles(), [], 'the host may be switched off now');
   const [, lacking = ''] = /the archive lacks (\w{24}) until this host runs/.exec(stop.said) ?? [];

@@ -345,6 +345,7 @@ export class PostgresObserver {
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readRolePassword(instance).fault,
+      refusedFile: instance.archiving.state && instance.refusedFile,
       unlogged: this.#probes.unlogged,
       failoverSlots: this.#failoverSlots({ look, details }),
     };

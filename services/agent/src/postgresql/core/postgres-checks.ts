@@ -35,6 +35,13 @@ export interface CheckedFacts {
   readonly failoverSlots: FailoverSlots | undefined;
   /** The databases with unlogged tables or sequences. Only a primary looks for them. */
   readonly unlogged: Unlogged | undefined;
+  /** The file of an old primary that koi tries to archive in vain. */
+  readonly refusedFile?: string | undefined;
+}
+
+/** Most commands never replace a file in the archive. */
+export function cutFileRemedy(name: string): string {
+  return `If a crash has left ${name} incomplete in the archive, remove it there`;
 }
 
 function mistakeIn(configuration: Configuration): string | undefined {
@@ -150,12 +157,14 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   {
     name: 'archives',
     isWarning: true,
-    applies: ({ isStandby, configuration }) =>
-      !isStandby && serverValue(configuration, 'archive_mode') !== 'off',
-    failure: ({ configuration: { unarchived }, log }) => {
-      return unarchived === null
-        ? undefined
-        : `the server cannot archive ${unarchived}: ${log} says why`;
+    applies: ({ isStandby, configuration, refusedFile }) =>
+      refusedFile !== undefined ||
+      (!isStandby && serverValue(configuration, 'archive_mode') !== 'off'),
+    failure: ({ configuration: { unarchived }, refusedFile, log }) => {
+      if (refusedFile !== undefined)
+        return `koi cannot archive ${refusedFile} of the old primary. ${cutFileRemedy(refusedFile)}`;
+      if (unarchived === null) return undefined;
+      return `the server cannot archive ${unarchived}: ${log} says why. ${cutFileRemedy(unarchived)}`;
     },
   },
 ];

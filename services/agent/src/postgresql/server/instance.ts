@@ -47,6 +47,8 @@ export class Instance {
   readonly confirmers: ConfirmersProof;
   /** The last archive_command that koi has started, and the file if it stores that. It may outlive its job. */
   lastArchiving: Promise<string | undefined> = Promise.resolve(undefined);
+  /** The file for which that command has failed. */
+  refusedFile: string | undefined;
   orders: Orders;
   places: Places;
 

@@ -2,13 +2,14 @@
 // itself, and only while it is one. A restore could not pass the gap.
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
-import { messageOf } from '@koi/lib/base/caught-error';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, NoAnswer, now, pause, unlessAborted, within } from '../../io/waiting.ts';
 import { type Configuration, fileValue, runningValue } from '../core/configuration-facts.ts';
+import { cutFileRemedy } from '../core/postgres-checks.ts';
 import { settingLines } from '../core/server-settings.ts';
 import { commandFor, historyName, SEGMENT_NAME, segmentsBefore } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
@@ -17,7 +18,10 @@ import { askSetting } from '../server/server-places.ts';
 import { forkOf } from '../server/wal-end.ts';
 import { valueAfterReload, walMax } from './configure.ts';
 
-const commandMax: Duration = 60_000;
+/** A kill may cut a file short, so it is only for a command that hangs. A host under repair is no standby meanwhile. */
+const commandMax: Duration = 600_000;
+const commandMaxInRepair: Duration = 60_000;
+
 const retryAfter: Duration = 5_000;
 
 /** A shutdown of the host begins no file after this time. */
@@ -57,9 +61,12 @@ async function archiveFile(
   await unlessAborted(instance.lastArchiving, signal);
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
-  const running = runProgram('sh', words, { directory: instance.data, limit: commandMax });
+  const limit = instance.repair.state === undefined ? commandMax : commandMaxInRepair;
+  const running = runProgram('sh', words, { directory: instance.data, limit });
   instance.lastArchiving = running.then(({ succeeded }) => (succeeded ? name : undefined));
-  return (await unlessAborted(running, signal)).succeeded;
+  const { succeeded } = await unlessAborted(running, signal);
+  instance.refusedFile = succeeded ? undefined : name;
+  return succeeded;
 }
 
 /** Archives what an old primary has left. Resolves with the file for which that fails, if any. */
@@ -75,12 +82,21 @@ export async function archiveRest(
     );
   if (!command) return undefined;
   for (const name of unarchivedFiles(instance)) {
+    // After a switchover back, the server's own archiver continues.
+    if (instance.postmaster && !existsSync(instance.inData('standby.signal'))) break;
     if (existsSync(instance.inData('pg_wal', name))) {
       if (!(await archiveFile(instance, command, name, task))) return name;
       task.say(`has archived ${name} of the old primary`);
+    } else {
+      task.say(
+        `${name} was removed before this host has archived it: unless another host has done so, ${GAP}`,
+      );
     }
     const status = instance.inData('pg_wal/archive_status', name);
-    await rename(`${status}.ready`, `${status}.done`);
+    await rename(`${status}.ready`, `${status}.done`).catch((error) => {
+      // That archiver was faster.
+      if (!hasCode(error, 'ENOENT')) throw error;
+    });
   }
   return undefined;
 }
@@ -94,15 +110,11 @@ export async function archiveAtStop(
   const deadline = now() + timeLeft;
   const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft / 2, stopWaitMax))));
   const signal = AbortSignal.any([task.signal, limit]);
-  const isDone = await archiveRest(instance, { signal, say: (text) => task.say(text) }).then(
-    (failed) => failed === undefined,
-    (error) => {
-      task.signal.throwIfAborted();
-      // The server is down, so the stop has succeeded.
-      if (error !== limit.reason) task.say(messageOf(error));
-      return false;
-    },
-  );
+  await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch((error) => {
+    task.signal.throwIfAborted();
+    // The server is down, so the stop has succeeded.
+    if (error !== limit.reason) task.say(messageOf(error));
+  });
   // The host may be switched off next.
   const stored = await within(
     Math.max(0, deadline - now()),
@@ -111,7 +123,7 @@ export async function archiveAtStop(
     if (!(error instanceof NoAnswer)) throw error;
     task.say('archive_command has not ended: its file in the archive may stay incomplete');
   });
-  const left = isDone ? undefined : unarchivedFiles(instance).find((name) => name !== stored);
+  const left = unarchivedFiles(instance).find((name) => name !== stored);
   if (left !== undefined)
     task.say(
       `the archive lacks ${left} until this host runs again. If it never does, take a new base backup`,
@@ -133,7 +145,9 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
     const failed = await archiveRest(instance, task);
     if (failed === undefined) return;
     if (failed !== told)
-      task.say(`archive_command fails for ${failed} of the old primary: koi repeats it every 5 s`);
+      task.say(
+        `archive_command fails for ${failed} of the old primary: koi repeats it every 5 s. ${cutFileRemedy(failed)}`,
+      );
     told = failed;
     await pause(retryAfter, task.signal);
   }
@@ -161,6 +175,7 @@ function inheritedSegments(
 export async function archiveInherited(instance: Instance, wal: OwnWal, task: Task): Promise<void> {
   const names = inheritedSegments(instance, wal);
   const command = names.length === 0 ? undefined : await archiveCommand(instance);
+  const missing: string[] = [];
   if (command !== undefined) {
     // The server archives its history file first. Until it has, the archive may be out of reach.
     // A standby never will, and has its own WAL to archive next.
@@ -172,7 +187,6 @@ export async function archiveInherited(instance: Instance, wal: OwnWal, task: Ta
       signal: task.signal,
       every: 500,
     });
-    const missing: string[] = [];
     for (const name of names) {
       const canTry = command !== '' && existsSync(instance.inData('pg_wal', name));
       if (!canTry || !(await archiveFile(instance, command, name, task))) missing.push(name);
@@ -186,6 +200,23 @@ export async function archiveInherited(instance: Instance, wal: OwnWal, task: Ta
     );
   }
   instance.run.setFlags({ inherited: undefined });
+  if (command) await repeatInherited(instance, command, missing, task);
+}
+
+/** The dead primary may have left a part of such a file in the archive. The check `archives` names it meanwhile. */
+async function repeatInherited(
+  instance: Instance,
+  command: string,
+  names: readonly string[],
+  task: Task,
+): Promise<void> {
+  for (const name of names) {
+    const isPossible = () =>
+      existsSync(instance.inData('pg_wal', name)) && !existsSync(instance.inData('standby.signal'));
+    if (name === names[0] && isPossible()) task.say(cutFileRemedy(name));
+    while (isPossible() && !(await archiveFile(instance, command, name, task)))
+      await pause(retryAfter, task.signal);
+  }
 }
 
 /** Without a session, the server's files tell them. */

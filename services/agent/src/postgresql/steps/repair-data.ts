@@ -8,6 +8,7 @@ import { isHalfPlaced, requireMounted } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { tellRule } from '../../io/rule-log.ts';
 import { now, pause } from '../../io/waiting.ts';
+import { cutFileRemedy } from '../core/postgres-checks.ts';
 import { decideRepair, type RepairFacts } from '../core/repair-rules.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
@@ -94,7 +95,9 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
     // A rewind and a copy remove the WAL that an old primary has not archived yet.
     const failed = await archiveRest(instance, task);
     if (failed !== undefined)
-      task.say(`archive_command fails for ${failed}, which has to be removed: ${GAP}`);
+      task.say(
+        `archive_command fails for ${failed}, which has to be removed: ${GAP}. ${cutFileRemedy(failed)}`,
+      );
   }
   const facts = { state, ...(await findTimelineFacts(instance, log)) };
   await rewindOrCopy(instance, { master, log }, facts, task);

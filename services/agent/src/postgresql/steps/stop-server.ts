@@ -17,6 +17,9 @@ import { valueAfterReload } from './configure.ts';
 /** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
 const foreignClientsMax: Duration = 1_000;
 
+/** After this time koi archives the rest itself. */
+const backlogMax: Duration = 10_000;
+
 const repairStopMax: Duration = 60_000;
 
 function isOfReadReplica(
@@ -104,13 +107,17 @@ async function shutDown(
     task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
     signalQuietly(id, 'SIGTERM');
   }
-  if (await isDownAfter(patience / 2)) return true;
+  // Commits on the new primary may wait until this server has started as its standby.
+  const isAwaited = instance.invocation.action === 'start';
+  if (await isDownAfter(isAwaited ? 0 : Math.min(patience / 2, backlogMax))) return true;
 
   // A kill would cut a file short in the archive. After SIGTERM the archiver completes its file, and begins no other.
   const archiver = partOf(postmaster.id, 'archiver');
-  // Nobody would archive the rest for an archive_library.
-  if (archiver !== undefined && !(await valueAfterReload(instance, 'archive_library')))
-    signalQuietly(archiver.id, 'SIGTERM');
+  if (archiver !== undefined) {
+    if (await valueAfterReload(instance, 'archive_library'))
+      task.say('waits for the archiver, since koi cannot archive the rest for an archive_library');
+    else signalQuietly(archiver.id, 'SIGTERM');
+  }
   return await isDownAfter(patience);
 }
 

@@ -3,17 +3,19 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { readMark } from '../../io/mark-file.ts';
 import { namesIn } from '../../io/owned-files.ts';
-import { killAllIn } from '../../io/server-processes.ts';
+import { killAllIn, signalQuietly } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
 import { writeHold } from '../server/hold-file.ts';
 import { PROCESS_NAMES, postmasterOf } from '../server/postmaster.ts';
+import { partOf } from '../server/server-parts.ts';
 import { whether } from '../server/server-questions.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
 /** Clients wait meanwhile. */
 const archiveMax: Duration = 3_000;
+const lastFileMax: Duration = 10_000;
 const replayMax: Duration = 5_000;
 
 /** The server stops next anyway, and a query could hold up its replay. */
@@ -48,6 +50,11 @@ export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> 
     throw new Error(`the primary has not shut down in order: koi-runner's log says why`);
   const isGone = () => postmasterOf(old.data) === undefined;
   await becomesTrue(isGone, { limit: archiveMax, signal: ALONE.signal });
+  // A kill would cut a file short in the archive. After SIGTERM the archiver begins no other.
+  const server = postmasterOf(old.data);
+  const archiver = server && partOf(server.id, 'archiver');
+  if (archiver !== undefined) signalQuietly(archiver.id, 'SIGTERM');
+  await becomesTrue(isGone, { limit: lastFileMax, signal: ALONE.signal });
   await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
   const left = namesIn(`${old.data}/pg_wal/archive_status`).filter((one) => one.endsWith('.ready'));
   const gap =
