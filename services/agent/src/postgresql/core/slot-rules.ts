@@ -59,3 +59,24 @@ export const SLOT_RULES: readonly NamedRule<SlotFacts, SlotMove>[] = [
 export function decideSlot(facts: SlotFacts) {
   return firstRule(SLOT_RULES, facts);
 }
+
+interface PrimarySlot
+  extends Readonly<Record<'isIdlePhysical' | 'isLogical' | 'mayFollow' | 'holdsRows', boolean>> {
+  readonly name: string;
+}
+
+/** `areCopied`: the standbys copy the logical slots that may follow the primary. */
+export function slotWarnings(slots: readonly PrimarySlot[], areCopied: boolean): readonly string[] {
+  const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !(mayFollow && areCopied));
+  const holder = slots.find(({ isIdlePhysical, holdsRows }) => isIdlePhysical && holdsRows);
+  const names = lost.map(({ name }) => name).join(', ');
+  const loss =
+    `each change of the primary, also by koi-admin restart, loses the logical slot ${names} ` +
+    'with its unread changes. Let its client read them first, or use the failover slots of PostgreSQL 17';
+  return [
+    ...(lost.length > 0 ? [loss] : []),
+    ...(holder
+      ? [`the unused slot ${holder.name} holds back VACUUM: drop it if its client is gone`]
+      : []),
+  ];
+}

@@ -269,7 +269,14 @@ export const RECEIVERS: Question<Receivers> = {
 const Slots = v.object({
   most: v.number(),
   slots: list(
-    v.object({ name: v.string(), start: v.nullable(Offset), isIdlePhysical: v.boolean() }),
+    v.object({
+      name: v.string(),
+      start: v.nullable(Offset),
+      isIdlePhysical: v.boolean(),
+      isLogical: v.boolean(),
+      mayFollow: v.boolean(),
+      holdsRows: v.boolean(),
+    }),
   ),
 });
 
@@ -278,8 +285,10 @@ export const SLOTS: Question<v.InferOutput<typeof Slots>> = {
   answer: Slots,
   text: `select json_build_object('most', current_setting('max_replication_slots')::int,
       'slots', json_agg(json_build_object('name', slot_name, 'isIdlePhysical', slot_type = 'physical' and not active,
+        'isLogical', slot_type = 'logical' and not temporary, 'holdsRows', xmin is not null,
+        'mayFollow', to_jsonb(slot) ->> 'failover' is not distinct from 'true',
         'start', case when wal_status <> 'lost' then (restart_lsn - '0/0')::text end)))
-    from pg_replication_slots`,
+    from pg_replication_slots as slot`,
 };
 
 const Log = v.nullable(

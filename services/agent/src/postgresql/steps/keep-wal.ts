@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { inSyncOf } from '../../core/earlier/stored-value.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
+import { slotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
 import type { Instance } from '../server/instance.ts';
@@ -48,6 +49,7 @@ export async function keepWal(
   const spareSlots = most - slots.length - promised - SLOTS_OF_OTHERS;
   const freeBytes = BigInt(freeBytesIn(instance.inData('pg_wal')));
   const { changes, warnings } = planWalSlots({ hosts, slots, end, freeBytes, spareSlots });
+  if (!look.isStandby) warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
   if (changes.length === 0) return warnings;
   // These statements wait for the disk, and the looks must not wait behind them.
   await instance.withServer(changeMax, async (session) => {
