@@ -33,6 +33,12 @@ test('a copy fills a mount point; after two failed ones, an administrator must o
   spawnSync('install', ['-d', '-o', 'postgres', space]);
   trial.sql(a, `create tablespace other location '${space}'`);
   await untilSays(trial, b, /has a tablespace in .*\/space, /);
+  const small = ['mount', '-t', 'tmpfs', '-o', `size=1m,uid=${user}`, 'tmpfs', space];
+  spawnSync('nsenter', [...enter.slice(1), ...small]);
+  const file = join(space, readdirSync(space)[0] ?? '', 'filler');
+  trial.files.write(file, 'x'.repeat(3_000_000));
+  await untilSays(trial, b, /no room in \S+\/space for a copy of ., which has 2 MB/);
+  rmSync(file);
   trial.sql(a, 'drop tablespace other');
 
   const unreadable = join(trial.files.folder, a, 'data/unreadable');

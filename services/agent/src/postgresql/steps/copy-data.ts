@@ -1,6 +1,6 @@
 // Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
 
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
@@ -48,7 +48,10 @@ import { stopForRepair } from './stop-server.ts';
 import { runWithProgress } from './tool-progress.ts';
 import { removeUnfinishedCopy, WAL_OF_A_COPY } from './unfinished-copy.ts';
 
-const MEGABYTES = numberFrom('select sum(pg_database_size(oid))::bigint >> 20 from pg_database');
+/** Of the tablespaces in these directories. Those inside the data directory count as being in $2. */
+const MEGABYTES = numberFrom(`select coalesce(sum(pg_tablespace_size(oid)), 0)::bigint >> 20
+  from pg_tablespace, pg_tablespace_location(oid) as place
+  where $1::jsonb ? case when place ~ '^/' then place else $2 end`);
 
 /** Refuses a copy that must fail, before anything is copied. Resolves with the directories of the tablespaces. */
 async function checkCopy(
@@ -70,15 +73,21 @@ async function checkCopy(
       `${master} has a tablespace in ${space}, which is not an empty directory of postgres here. ${remedy}`,
     );
   }
-  // A server with very many files does not add them up in time. Then the copy itself shows whether it fits.
-  const adding = instance.withPeer(master, 60_000, (session) => session.ask(MEGABYTES));
-  const size = await unlessAborted(adding, signal).catch((error) =>
-    error instanceof NoAnswer ? 0 : Promise.reject(error),
-  );
-  if (size * 1024 * 1024 >= freeBytesIn(data)) {
+  for (const places of Map.groupBy([data, ...spaces], (place) => statSync(place).dev).values()) {
+    const [disk = data] = places;
+    // A server with very many files does not add them up in time. Then the copy itself shows whether it fits.
+    const adding = instance.withPeer(master, 60_000, (session) =>
+      session.ask(MEGABYTES, [JSON.stringify(places), data]),
+    );
+    const size = await unlessAborted(adding, signal).catch((error) =>
+      error instanceof NoAnswer ? 0 : Promise.reject(error),
+    );
+    if (size * 1024 * 1024 < freeBytesIn(disk)) continue;
     const remedy =
       'koi removes the old data only after the copy: make room, or remove them yourself';
-    throw new Error(`no room in ${data} for a copy of ${master}, which has ${size} MB.\n${remedy}`);
+    throw new Error(
+      `no room in ${disk} for a copy of ${master}, which has ${size} MB there.\n${remedy}`,
+    );
   }
   const cause = run.flags.copyError ?? `the server did not follow, and ${instance.log} says why`;
   checkCopyCount(run, { host: invocation.host, master, cause });
