@@ -32,8 +32,13 @@ test('changes that only the old primary has are removed', async (t) => {
   const forecast = trial.run(a, 'dry-run');
   t.is(forecast.code, 0);
   t.regex(forecast.said, new RegExp(`^rewound: .* has changes since .* that ${b} does not have`));
+  const isCurrent = `select timeline_id = ${trial.value.split(' ')[1]} from pg_control_checkpoint()`;
+  await trial.untilAnswers(b, isCurrent, 't');
   const before = trial.said(a).length;
+  const undo = trial.configure(b, 'postgresql.conf', 'log_statement = all');
   await trial.untilFollows(a);
+  undo();
+  t.notRegex(readFileSync(trial.logFileOf(b), 'utf8'), /statement: checkpoint/);
   await trial.untilInStep(a, b, c);
   for (const host of [a, b]) t.is(await trial.replayedRows(host), '1');
   const said = trial.said(a).slice(before);

@@ -14,7 +14,7 @@ import { readControl } from '../server/control-data.ts';
 import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import type { PrimaryLog } from '../server/server-questions.ts';
+import { type PrimaryLog, whether } from '../server/server-questions.ts';
 import { unarchivedFiles } from './archive.ts';
 import { askMaster, masterEndOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
@@ -22,6 +22,13 @@ import { STANDING_SLOTS } from './slots.ts';
 import { runWithProgress } from './tool-progress.ts';
 
 const checkpointMax: Duration = 600_000;
+
+/**
+ * pg_rewind reads its source's timeline from the last checkpoint. And the rewound server has to replay up to the
+ * source's next position: if that lies behind the header of an empty page, an idle source never sends it.
+ */
+const NEEDS_CHECKPOINT = whether(`(select timeline_id from pg_control_checkpoint()) <> $1
+  or (pg_current_wal_insert_lsn() - '0/0') % current_setting('wal_block_size')::int in (24, 40)`);
 
 /** The facts with which pg_rewind would find the wrong point at which the histories have parted. */
 export async function findTimelineFacts(
@@ -54,9 +61,9 @@ export async function tryRewind(
   task: JobTask,
 ): Promise<RewindTrial> {
   task.progress(`waits for a checkpoint of ${master.name}`);
-  const checkpoint = instance.withPeer(master.name, checkpointMax, (session) =>
-    session.run('checkpoint'),
-  );
+  const checkpoint = instance.withPeer(master.name, checkpointMax, async (session) => {
+    if (await session.ask(NEEDS_CHECKPOINT, [`${log.timeline}`])) await session.run('checkpoint');
+  });
   await unlessAborted(checkpoint, task.signal).catch((error) => {
     throw new Error(`${master.name} does not make a checkpoint: ${messageOf(error)}`);
   });
