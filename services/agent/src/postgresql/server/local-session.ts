@@ -12,6 +12,8 @@ const UNLOGGED = {
   log_min_duration_statement: '-1',
   log_min_duration_sample: '-1',
   log_transaction_sample_rate: '0',
+  'pgaudit.log': 'none',
+  'auto_explain.log_min_duration': '-1',
   'pg_stat_statements.track_utility': 'off',
 };
 
