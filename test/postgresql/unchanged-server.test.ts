@@ -1,5 +1,5 @@
 // Tests that a server behaves under koi as it does without.
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { test } from './namespaced-test.ts';
 import { PostgresTrial } from './postgres-trial.ts';
@@ -23,4 +23,12 @@ test("an extension that logs all statements leaves out koi's questions", async (
   const log = readFileSync(trial.logFileOf('a'), 'utf8');
   t.regex(log, /of a user/);
   t.notRegex(log, /json_build_object/);
+});
+
+test("sessions do not inherit the main process's score for the OOM killer", async (t) => {
+  const trial = await primaryWith(t, '');
+  const server = Number.parseInt(trial.sql('a', "select pg_read_file('postmaster.pid')"), 10);
+  // A container may forbid a score below 0.
+  writeFileSync(`/proc/${server}/oom_score_adj`, '7');
+  t.is(trial.sql('a', "select pg_read_file('/proc/self/oom_score_adj')::int"), '0');
 });
