@@ -73,7 +73,6 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'keep-a-slot-in-use',
       'drop-a-slot-of-the-old-primary',
       'drop-the-slot-of-a-former-follower',
-      'drop-the-slot-of-a-read-replica',
       'keep-the-slot',
     ],
     test: 'postgresql/core/removal-rules.test.ts',

@@ -103,12 +103,12 @@ testTable<BackupFacts, BackupMove>(
 );
 
 const SLOT = { name: 'koi_db_1', isActive: false, isPhysical: true, isSynced: false };
-const SPARE = { standing: [], formerFollowers: ['DB-1'], readReplicas: ['DB-1'] };
+const SPARE = { standing: [], formerFollowers: ['DB-1'] };
 
 testTable<SlotFacts, SlotMove>(
   "koi drops only unused slots: an old primary's, and its own for other hosts",
   SLOT_RULES,
-  { slot: SLOT, standing: undefined, formerFollowers: [], readReplicas: [] },
+  { slot: SLOT, standing: undefined, formerFollowers: [] },
   [
     [{ ...SPARE, slot: { ...SLOT, isActive: true } }, 'keep-a-slot-in-use', 'keep'],
     [{ ...SPARE, slot: { ...SLOT, isSynced: true } }, 'keep-a-slot-in-use', 'keep'],
@@ -116,8 +116,7 @@ testTable<SlotFacts, SlotMove>(
     [{ standing: ['reports'] }, 'drop-a-slot-of-the-old-primary', 'drop-old'],
     [{ standing: ['koi_db_1'] }, 'keep-the-slot', 'keep'],
     [{ formerFollowers: ['DB-1'] }, 'drop-the-slot-of-a-former-follower', 'drop-unused'],
-    [{ readReplicas: ['DB-1'] }, 'drop-the-slot-of-a-read-replica', 'drop-replica'],
-    [{ formerFollowers: ['b'], readReplicas: ['c'] }, 'keep-the-slot', 'keep'],
+    [{ formerFollowers: ['b'] }, 'keep-the-slot', 'keep'],
     [
       { ...SPARE, standing: undefined, slot: { ...SLOT, isPhysical: false } },
       'keep-the-slot',

@@ -17,11 +17,9 @@ export interface SlotFacts {
   readonly standing: readonly string[] | undefined;
   /** On a standby that follows the master and has a slot there: the hosts that may have followed it. */
   readonly formerFollowers: readonly string[];
-  /** On the master: the read replicas. */
-  readonly readReplicas: readonly string[];
 }
 
-export type SlotMove = 'keep' | 'drop-old' | 'drop-unused' | 'drop-replica';
+export type SlotMove = 'keep' | 'drop-old' | 'drop-unused';
 
 /** A user's slot may start with koi_, too. */
 function isOfHost({ name, isPhysical }: Slot, hosts: readonly string[]): boolean {
@@ -47,11 +45,6 @@ export const SLOT_RULES: readonly NamedRule<SlotFacts, SlotMove>[] = [
     about: 'A standby drops the slot of a host that no longer follows it.',
     move: ({ slot, formerFollowers }) =>
       isOfHost(slot, formerFollowers) ? 'drop-unused' : undefined,
-  },
-  {
-    name: 'drop-the-slot-of-a-read-replica',
-    about: 'The primary drops the slot that a host has left when it became a read replica.',
-    move: ({ slot, readReplicas }) => (isOfHost(slot, readReplicas) ? 'drop-replica' : undefined),
   },
   { name: 'keep-the-slot', about: 'Every other slot stays.', move: () => 'keep' },
 ];

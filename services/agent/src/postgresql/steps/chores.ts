@@ -1,14 +1,15 @@
-// PostgreSQL's small corrections. Each compares what should be with what the last look has shown (A3).
-
+// Reads the facts for chore-rules.ts, and has the work of each chore.
 import { existsSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
-import { clusterIdentityIn } from '../../core/earlier/stored-value.ts';
-import type { Master } from '../../core/facts/invocation.ts';
-import { isReadReplica } from '../../core/rules/read-replica.ts';
-import type { Chore } from '../../io/database.ts';
+import type { Chore, Task } from '../../io/database.ts';
 import { createDurably, writtenAt } from '../../io/owned-files.ts';
+import {
+  CHORE_RULES,
+  type ChoreFacts,
+  type ChoreName,
+  type ChoreOrders,
+} from '../core/chore-rules.ts';
 import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
-import { decideSlot, type SlotMove } from '../core/slot-rules.ts';
 import type { Instance } from '../server/instance.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import type { ServerFacts } from '../server/server-questions.ts';
@@ -29,240 +30,121 @@ import {
   dropSlot,
   ownSlot,
   readStandingSlots,
-  type SpareSlot,
   STANDING_SLOTS,
 } from './slots.ts';
 
-/** A new copy that is not consistent after this time may need WAL that the primary has removed. */
-const startMax: Duration = 30_000;
-
 const reloadMax: Duration = 1_000;
 
-export interface ChoreFacts extends ServerFacts {
-  /** This host has lately logged in to the master. */
-  readonly reachesMaster: boolean;
-  /** The server gives koi no session, but is a standby with consistent data. */
+interface Seen extends ServerFacts, Pick<ChoreFacts, 'reachesMaster'> {
   readonly isConsistent: boolean;
 }
 
-interface ChoreRule {
-  /** If the work fails, a check of this name does. */
-  readonly name: string;
-  /** The work that is due, if any. */
-  readonly due: (
-    instance: Instance,
-    facts: ChoreFacts,
-  ) => Chore | false | undefined | Promise<Chore | undefined>;
-}
-
-function isMaster({ invocation }: Instance, { look }: ServerFacts): boolean {
-  return look?.isStandby === false && invocation.isPromoted && invocation.value !== '';
-}
-
-/** The master, if this standby receives its WAL. */
-function followedMaster(instance: Instance, { look }: ServerFacts): Master | undefined {
-  const { master } = instance.invocation;
-  return look?.receiver?.isStreaming && sourceOf(instance)?.epoch === master?.epoch
-    ? master
-    : undefined;
-}
-
-/** Until the new primary accepts writes, an old one may be promoted again. */
-function standingSlots(instance: Instance, facts: ServerFacts): readonly string[] | undefined {
-  const master = followedMaster(instance, facts);
-  const isReplaced = master && clusterIdentityIn(instance.invocation.value)?.epoch === master.epoch;
-  return isReplaced ? readStandingSlots(instance) : undefined;
-}
-
-function spareSlots(
-  instance: Instance,
-  facts: ServerFacts,
-  wanted: SlotMove,
-): readonly SpareSlot[] {
-  const { invocation } = instance;
-  const isReplica = (host: string) => isReadReplica({ ...invocation, host, isPromoted: false });
-  return (facts.details?.slots ?? []).flatMap((slot) => {
-    const usesSlot =
-      followedMaster(instance, facts) !== undefined && ownSlot(instance) !== undefined;
-    const { rule, move } = decideSlot({
-      slot,
-      standing: standingSlots(instance, facts),
-      formerFollowers: usesSlot ? invocation.members.map(({ name }) => name) : [],
-      readReplicas: isMaster(instance, facts) ? invocation.readReplicas.filter(isReplica) : [],
-    });
-    return move === wanted ? [{ name: slot.name, rule }] : [];
-  });
-}
-
-function dropping(move: SlotMove): ChoreRule['due'] {
-  return (instance, facts) => {
-    const [slot] = spareSlots(instance, facts, move);
-    return slot && ((task) => dropSlot(instance, slot, task));
+function unarchivedOf(instance: Instance, { look, details }: Seen): ChoreFacts['unarchived'] {
+  if (look === undefined || details === undefined) return undefined;
+  const isOn = runningValue(details.configuration, 'archive_mode') === 'on';
+  const hasCommand = isOn && runningValue(details.configuration, 'archive_command') !== '';
+  return {
+    own: look.isStandby && hasCommand && unarchivedFiles(instance).length > 0,
+    inherited: isOn && instance.run.flags.inherited !== undefined,
   };
 }
 
-/** Whether a standby has WAL from its time as the primary, which koi can archive. */
-function hasRest(instance: Instance, { look, details }: ChoreFacts): boolean {
-  if (!look?.isStandby || details === undefined) return false;
-  return (
-    runningValue(details.configuration, 'archive_mode') === 'on' &&
-    runningValue(details.configuration, 'archive_command') !== '' &&
-    unarchivedFiles(instance).length > 0
-  );
+/** A chore whose facts cannot be read fails with the reason, in `failed`. */
+async function readFacts(
+  instance: Instance,
+  seen: Seen,
+  failed: Map<string, Chore>,
+): Promise<ChoreFacts> {
+  const { invocation, run } = instance;
+  const { look, details, reachesMaster } = seen;
+  const readFor = async <Fact>(name: ChoreName, read: () => Fact) => {
+    try {
+      return await read();
+    } catch (error) {
+      return void failed.set(name, () => Promise.reject(error));
+    }
+  };
+  const answered = look && details && { look, details, reachesMaster };
+  const role = look && (look.isStandby ? 'standby' : 'primary');
+  return {
+    invocation,
+    server: role ?? (seen.isConsistent ? 'consistent' : 'silent'),
+    upFor: Date.now() - writtenAt(run.pathOf('up')),
+    source: sourceOf(instance),
+    receiver: look?.receiver ?? undefined,
+    reachesMaster,
+    lacksRules: Boolean(await readFor('admits-peers', () => dueRewrite(instance))),
+    lacksSettings: Boolean(
+      answered && (await readFor('own-settings', () => dueCorrection(instance, answered))),
+    ),
+    isStandInSpare: Boolean(
+      look && (await readFor('ends-the-stand-in', () => isStandInSpare(instance))),
+    ),
+    roleCorrection: await readFor('role-koi', () =>
+      details && role === 'primary' ? roleCorrection(instance, details) : undefined,
+    ),
+    orphans: details?.role ? sendersOfOtherRoles(instance, look, 'dropped') : [],
+    hasStandbySignal: existsSync(instance.inData('standby.signal')),
+    slots: details?.slots ?? [],
+    standing: await readFor('lists-slots', () => readStandingSlots(instance)),
+    usesSlot: ownSlot(instance) !== undefined,
+    formerSlot: run.flags.formerSlot,
+    usesArchive: run.has(USES_ARCHIVE),
+    unarchived: await readFor('archives-the-rest', () => unarchivedOf(instance, seen)),
+    isArchiving: instance.archiving.state !== undefined,
+    keepsUnarchived: run.read('archive.conf') !== '',
+  };
 }
 
-const CHORES: readonly ChoreRule[] = [
-  {
-    name: 'admits-peers',
-    due: async (instance, { look }) =>
-      (await dueRewrite(instance)) &&
-      ((task) => admitPeers(instance, task, look?.isStandby === false)),
-  },
-  {
-    name: 'own-settings',
-    due: (instance, { look, details, reachesMaster }) => {
-      if (look === undefined || details === undefined) return undefined;
-      const facts = { look, details, reachesMaster };
-      return (
-        dueCorrection(instance, facts) && ((task) => correctConfiguration(instance, facts, task))
-      );
-    },
-  },
-  {
-    // Commits should not depend on the agent for longer than necessary (A6).
-    name: 'ends-the-stand-in',
-    due: async (instance, { look }) => {
-      if (look === undefined || !(await isStandInSpare(instance))) return undefined;
-      const step = { confirmers: { needed: 0, hosts: [] }, patience: reloadMax };
-      return (task) => setConfirmers(instance, look, step, task);
-    },
-  },
-  {
-    name: 'role-koi',
-    due: (instance, facts) => {
-      const { look, details } = facts;
-      if (details === undefined || !isMaster(instance, facts)) return undefined;
-      const correction = roleCorrection(instance, details);
-      if (correction === undefined) return undefined;
-      return async (task) => {
-        await makeRole(instance);
-        task.say(correction);
-        if (details.role === null)
-          await disconnect(instance, sendersOfOtherRoles(instance, look, 'any'));
-      };
-    },
-  },
-  {
-    // A restored dump may drop and create the role between two looks.
-    name: 'reconnects-standbys',
-    due: (instance, facts) => {
-      if (!isMaster(instance, facts) || !facts.details?.role) return undefined;
-      const senders = sendersOfOtherRoles(instance, facts.look, 'dropped');
-      return senders.length > 0 && (() => disconnect(instance, senders));
-    },
-  },
-  {
-    // Without this file, the server would be a second primary after its next start by anybody but koi.
-    name: 'stays-a-standby',
-    due: (instance, { look }) => {
-      const file = instance.inData('standby.signal');
-      const isDue = look?.isStandby && !instance.invocation.isPromoted && !existsSync(file);
-      return isDue && (() => createDurably(file));
-    },
-  },
-  {
-    // This primary had no slots as a standby, or is the first one.
-    name: 'lists-slots',
-    due: (instance, facts) => {
-      const file = instance.inData(STANDING_SLOTS);
-      return isMaster(instance, facts) && !existsSync(file) && (() => createDurably(file));
-    },
-  },
-  {
-    name: 'drops-old-slots',
-    due: (instance, facts) => {
-      if (standingSlots(instance, facts) === undefined) return undefined;
-      const slots = spareSlots(instance, facts, 'drop-old');
-      return (task) => dropOldSlots(instance, slots, task);
-    },
-  },
-  { name: 'drops-unused-slots', due: dropping('drop-unused') },
-  { name: 'drops-replica-slots', due: dropping('drop-replica') },
-  {
-    name: 'claims-its-slot',
-    due: (instance, { look, reachesMaster, isConsistent }) => {
-      const mayLackIt = look === undefined ? isConsistent : look.receiver === null;
-      const isDue = reachesMaster && mayLackIt && ownSlot(instance) !== undefined;
-      const source = isDue ? sourceOf(instance) : undefined;
-      return source?.epoch !== undefined && ((task) => claimSlot(instance, source.host, task));
-    },
-  },
-  {
-    name: 'drops-former-slot',
-    due: (instance, facts) => {
-      const master = followedMaster(instance, facts);
-      const slot = master && instance.run.flags.formerSlot;
-      if (master === undefined || slot === undefined) return undefined;
-      return (task) => dropFormerSlot(instance, master.name, slot, task);
-    },
-  },
-  {
-    name: 'uses-the-archive',
-    due: (instance, { look, isConsistent }) => {
-      const { run, invocation } = instance;
-      if (look !== undefined || invocation.isPromoted || run.has(USES_ARCHIVE)) return false;
-      // Consistent data need more WAL only while they follow the master. Before that they have to seal, and a server
-      // that asks the archive cannot.
-      const { master, isSealing } = invocation;
-      const follows =
-        master !== undefined && !isSealing && sourceOf(instance)?.epoch === master.epoch;
-      const isStuck = Date.now() - writtenAt(run.pathOf('up')) > startMax;
-      return isStuck && (follows || !isConsistent) && (async () => run.write(USES_ARCHIVE));
-    },
-  },
-  {
-    name: 'archives-the-rest',
-    due: (instance, facts) => {
-      const { archiving, run } = instance;
-      const { look, details } = facts;
-      if (look === undefined || details === undefined || archiving.state !== undefined)
-        return undefined;
-      if (runningValue(details.configuration, 'archive_mode') !== 'on') return undefined;
-      const begin = (work: Chore) => async () => archiving.begin('archives WAL', work);
-      if (isMaster(instance, facts)) {
-        const wal = {
-          timeline: look.timeline,
-          segmentBytes: segmentBytesOf(details.configuration),
-        };
-        const isDue = run.flags.inherited !== undefined;
-        return isDue && begin((task) => archiveInherited(instance, wal, task));
-      }
-      return hasRest(instance, facts) && begin((task) => archiveAsStandby(instance, task));
-    },
-  },
-  {
-    name: 'releases-archived-wal',
-    due: (instance, facts) => {
-      if (facts.look === undefined || facts.details === undefined) return undefined;
-      const isDue = instance.run.read('archive.conf') !== '' && !hasRest(instance, facts);
-      return isDue && (async () => keepUnarchivedWal(instance, false));
-    },
-  },
-];
+type Rules = { [Name in ChoreName]: (facts: ChoreFacts) => ChoreOrders[Name] | false | undefined };
+type Work = { [Name in ChoreName]: (task: Task, order: ChoreOrders[Name]) => Promise<void> };
 
-/** By name. A chore that cannot even be judged fails with the reason. */
+function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Work {
+  const nobody = { confirmers: { needed: 0, hosts: [] }, patience: reloadMax };
+  const wal = {
+    timeline: look?.timeline ?? 0,
+    segmentBytes: segmentBytesOf(details?.configuration),
+  };
+  return {
+    'admits-peers': (task) => admitPeers(instance, task, look?.isStandby === false),
+    'own-settings': async (task) =>
+      look && details && correctConfiguration(instance, { look, details, reachesMaster }, task),
+    'ends-the-stand-in': (task) => setConfirmers(instance, look, nobody, task),
+    'role-koi': async (task, correction) => {
+      await makeRole(instance);
+      task.say(correction);
+      if (details?.role === null)
+        await disconnect(instance, sendersOfOtherRoles(instance, look, 'any'));
+    },
+    'reconnects-standbys': (_, senders) => disconnect(instance, senders),
+    'stays-a-standby': () => createDurably(instance.inData('standby.signal')),
+    'lists-slots': () => createDurably(instance.inData(STANDING_SLOTS)),
+    'drops-old-slots': (task, slots) => dropOldSlots(instance, slots, task),
+    'drops-unused-slots': (task, slot) => dropSlot(instance, slot, task),
+    'claims-its-slot': (task, host) => claimSlot(instance, host, task),
+    'drops-former-slot': (task, { host, slot }) => dropFormerSlot(instance, host, slot, task),
+    'uses-the-archive': async () => instance.run.write(USES_ARCHIVE),
+    'archives-the-rest': async (_, which) =>
+      instance.archiving.begin('archives WAL', (job) =>
+        which === 'own' ? archiveAsStandby(instance, job) : archiveInherited(instance, wal, job),
+      ),
+    'releases-archived-wal': async () => keepUnarchivedWal(instance, false),
+  };
+}
+
+/** By name. */
 export async function dueChores(
   instance: Instance,
-  facts: ChoreFacts,
+  seen: Seen,
 ): Promise<ReadonlyMap<string, Chore>> {
   const due = new Map<string, Chore>();
-  for (const chore of CHORES) {
-    try {
-      const work = await chore.due(instance, facts);
-      if (work) due.set(chore.name, work);
-    } catch (error) {
-      due.set(chore.name, () => Promise.reject(error));
-    }
-  }
+  const facts = await readFacts(instance, seen, due);
+  const rules: Rules = CHORE_RULES;
+  const work = workOf(instance, seen);
+  const judge = <Name extends ChoreName>(name: Name) => {
+    const order = rules[name](facts);
+    if (order && !due.has(name)) due.set(name, (task) => work[name](task, order));
+  };
+  for (const name of Object.keys(rules) as ChoreName[]) judge(name);
   return due;
 }

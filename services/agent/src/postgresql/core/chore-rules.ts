@@ -1,0 +1,113 @@
+// PostgreSQL's small corrections. Each compares what should be with what the last look has shown (A3).
+import type { Duration } from '@koi/lib/base/time';
+import { clusterIdentityIn } from '../../core/earlier/stored-value.ts';
+import type { Invocation, Master } from '../../core/facts/invocation.ts';
+import type { Source } from '../../core/synchronous/facts/snapshot.ts';
+import { decideSlot, type Slot, type SlotMove } from './slot-rules.ts';
+
+/** A new copy that is not consistent after this time may need WAL that the primary has removed. */
+const startMax: Duration = 30_000;
+
+export interface ChoreFacts {
+  readonly invocation: Invocation;
+  /** `consistent`: it gives koi no session, but is a standby with consistent data. */
+  readonly server: 'primary' | 'standby' | 'consistent' | 'silent';
+  readonly upFor: Duration;
+  readonly source: Source | undefined;
+  readonly receiver: { readonly isStreaming: boolean } | undefined;
+  /** This host has lately logged in to the master. */
+  readonly reachesMaster: boolean;
+  readonly lacksRules: boolean;
+  readonly lacksSettings: boolean;
+  readonly isStandInSpare: boolean;
+  readonly roleCorrection: string | undefined;
+  /** The standbys' connections whose role was dropped, although there is a role koi again. */
+  readonly orphans: readonly number[];
+  readonly hasStandbySignal: boolean;
+  readonly slots: readonly Slot[];
+  /** The slots that the server had as a standby, if it has been the primary since. */
+  readonly standing: readonly string[] | undefined;
+  readonly usesSlot: boolean;
+  readonly formerSlot: string | undefined;
+  readonly usesArchive: boolean;
+  /** The WAL that is left for koi to archive; undefined if the server has not told its settings. */
+  readonly unarchived: { readonly own: boolean; readonly inherited: boolean } | undefined;
+  readonly isArchiving: boolean;
+  readonly keepsUnarchived: boolean;
+}
+
+function isMaster({ server, invocation }: ChoreFacts): boolean {
+  return server === 'primary' && invocation.isPromoted && invocation.value !== '';
+}
+
+/** The master, if this standby receives its WAL. */
+function followedMaster({
+  invocation: { master },
+  receiver,
+  source,
+}: ChoreFacts): Master | undefined {
+  return receiver?.isStreaming && source?.epoch === master?.epoch ? master : undefined;
+}
+
+/** Until the new primary accepts writes, an old one may be promoted again. */
+function standingSlots(facts: ChoreFacts): readonly string[] | undefined {
+  const master = followedMaster(facts);
+  const isReplaced = master && clusterIdentityIn(facts.invocation.value)?.epoch === master.epoch;
+  return isReplaced ? facts.standing : undefined;
+}
+
+function spareSlots(facts: ChoreFacts, wanted: SlotMove) {
+  const hosts = facts.usesSlot && followedMaster(facts) ? facts.invocation.members : [];
+  const formerFollowers = hosts.map(({ name }) => name);
+  return facts.slots.flatMap((slot) => {
+    const { rule, move } = decideSlot({ slot, standing: standingSlots(facts), formerFollowers });
+    return move === wanted ? [{ name: slot.name, rule }] : [];
+  });
+}
+
+/** A chore is due if its rule returns something, which its work then gets. If that fails, a check of its name does. */
+export const CHORE_RULES = {
+  'admits-peers': ({ lacksRules }) => lacksRules,
+  'own-settings': ({ lacksSettings }) => lacksSettings,
+  // Commits should not depend on the agent for longer than necessary (A6).
+  'ends-the-stand-in': ({ isStandInSpare }) => isStandInSpare,
+  'role-koi': (facts) => isMaster(facts) && facts.roleCorrection,
+  // A restored dump may drop and create the role between two looks.
+  'reconnects-standbys': (facts) => isMaster(facts) && facts.orphans.length > 0 && facts.orphans,
+  // Without this file, the server would be a second primary after its next start by anybody but koi.
+  'stays-a-standby': ({ server, invocation, hasStandbySignal }) =>
+    server === 'standby' && !invocation.isPromoted && !hasStandbySignal,
+  // This primary had no slots as a standby, or is the first one.
+  'lists-slots': (facts) => isMaster(facts) && facts.standing === undefined,
+  'drops-old-slots': (facts) => standingSlots(facts) && spareSlots(facts, 'drop-old'),
+  'drops-unused-slots': (facts) => spareSlots(facts, 'drop-unused')[0],
+  'claims-its-slot': ({ server, receiver, reachesMaster, usesSlot, source }) => {
+    const mayLackIt = usesSlot && server !== 'silent' && receiver === undefined;
+    return mayLackIt && reachesMaster && source?.epoch !== undefined && source.host;
+  },
+  'drops-former-slot': (facts) => {
+    const [master, slot] = [followedMaster(facts), facts.formerSlot];
+    return master && slot !== undefined && { host: master.name, slot };
+  },
+  'uses-the-archive': ({ server, invocation, source, usesArchive, upFor }) => {
+    const { master, isSealing, isPromoted } = invocation;
+    if (isPromoted || usesArchive || upFor <= startMax) return false;
+    // Consistent data need more WAL only while they follow the master. Before that they have to seal, and a server
+    // that asks the archive cannot.
+    const follows = master !== undefined && !isSealing && source?.epoch === master.epoch;
+    return server === 'silent' || (server === 'consistent' && follows);
+  },
+  'archives-the-rest': (facts) => {
+    const which = isMaster(facts) ? 'inherited' : 'own';
+    return !facts.isArchiving && facts.unarchived?.[which] && which;
+  },
+  'releases-archived-wal': ({ keepsUnarchived, unarchived }) =>
+    keepsUnarchived && unarchived?.own === false,
+} satisfies Record<string, (facts: ChoreFacts) => unknown>;
+
+export type ChoreName = keyof typeof CHORE_RULES;
+
+/** What the work of each chore gets. */
+export type ChoreOrders = {
+  [Name in ChoreName]: Exclude<ReturnType<(typeof CHORE_RULES)[Name]>, false | undefined>;
+};
