@@ -34,14 +34,15 @@ test('after a failover the new primary archives what the dead one has not, and n
   trial.kill('a');
   trial.mustPromote('b');
   trial.run('b', 'status');
-  const cut = join(archive, segments[0] ?? '');
-  trial.files.write(cut, 'the first bytes');
+  const [refused = '', cut = ''] = segments.map((name) => join(archive, name));
+  for (const file of [refused, cut]) trial.files.write(file, 'the first bytes');
   rmSync(away);
   const isNamed = () =>
-    trial.health('b').checks.some(({ text }) => text.includes(`${segments[0]} incomplete`));
+    trial.health('b').checks.some(({ text }) => text.includes(`${segments[1]} incomplete`));
   await trial.until('b names the cut file', isNamed, ['b']);
   rmSync(cut);
   await trial.until('b archives it again', () => existsSync(cut), ['b']);
+  rmSync(refused);
   await trial.untilCheck('b', 'archives', 'passed');
   t.deepEqual(
     segments.filter((name) => !existsSync(join(archive, name))),

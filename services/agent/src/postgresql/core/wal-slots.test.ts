@@ -43,6 +43,7 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
     { hosts: [AWAY], slots: [SLOT, SECOND] },
     /^drop koi_db_1 .*VACUUM$/,
   ],
+  ['nor does one without a slot for WAL', { hosts: [AWAY], slots: [SECOND] }, /^drop koi_db_1 /],
   ['a host in sync keeps its second slot', { slots: [SLOT, SECOND] }, NOTHING],
   [
     'a returning host keeps its new second slot',

@@ -56,12 +56,16 @@ export function planWalSlots({ hosts, slots, end, freeBytes, spareSlots }: WalFa
     spare += 1;
   };
   const idle = slots.filter(({ isIdlePhysical }) => isIdlePhysical);
+  // With sync_replication_slots a host has a second slot, which it creates again when it returns.
+  for (const { name: second, start } of idle) {
+    const host = hosts.find(({ name }) => slotOf(name) === second);
+    // Of a forgotten host, only its other slot shows that this one is koi's.
+    const isOwn =
+      host ?? idle.find(({ name }) => isWalSlot(name) && name.replace(PREFIX, 'koi_') === second);
+    if (start && isOwn && !host?.isInSync) drop(second, 'it would hold back VACUUM');
+  }
   for (const { name: slot, start } of idle.filter(({ name }) => isWalSlot(name))) {
     const host = hosts.find(({ name }) => walSlotOf(name) === slot);
-    // With sync_replication_slots the host has a second slot, which it creates again when it returns.
-    const second = idle.find(({ name }) => name === slot.replace(PREFIX, 'koi_'));
-    if (second?.start && !host?.isInSync) drop(second.name, 'it would hold back VACUUM');
-
     const flushed = host?.flushed ?? start ?? end;
     const to = flushed < end ? flushed : end;
     if (host === undefined) drop(slot, 'this server keeps no WAL for that host any more');

@@ -210,12 +210,17 @@ async function repeatInherited(
   names: readonly string[],
   task: Task,
 ): Promise<void> {
-  for (const name of names) {
-    const isPossible = () =>
-      existsSync(instance.inData('pg_wal', name)) && !existsSync(instance.inData('standby.signal'));
-    if (name === names[0] && isPossible()) task.say(cutFileRemedy(name));
-    while (isPossible() && !(await archiveFile(instance, command, name, task)))
-      await pause(retryAfter, task.signal);
+  const isPossible = (name: string) =>
+    existsSync(instance.inData('pg_wal', name)) && !existsSync(instance.inData('standby.signal'));
+  const left = new Set(names.filter(isPossible));
+  if (left.size > 0) task.say(cutFileRemedy([...left].join(' or ')));
+  while (left.size > 0) {
+    // A command may also refuse the whole files before the cut one.
+    instance.refusedFile = [...left].at(-1);
+    await pause(retryAfter, task.signal);
+    for (const name of left)
+      if (!isPossible(name) || (await archiveFile(instance, command, name, task)))
+        left.delete(name);
   }
 }
 

@@ -49,7 +49,7 @@ export interface Follower {
   readonly isPaused: boolean;
   /** Its connection is still open, but its host answers no packet. */
   readonly isCutOff?: boolean;
-  /** Only if offsets count transactions: how many bytes of the log it has received, and how many it lacks. */
+  /** Only if offsets count transactions: how many bytes of a log file it has received, and how many it lacks. */
   readonly bytes?: {
     readonly received: bigint;
     readonly unflushed: bigint;
