@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly unknownKeys?: readonly string[];
   /** The time limit of every wait. Default: that of `until`. */
   readonly patience?: Duration;
+  /** The pause between two looks of a wait. Each look costs the leader a call. Default: 50 ms. */
+  readonly lookEvery?: Duration;
   /** Whether the hosts have runners. Default: yes. */
   readonly runners?: boolean;
   /** Whether the daemons use certificates. Default: yes, as on all real hosts. */

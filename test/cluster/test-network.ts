@@ -188,6 +188,13 @@ export class TestNetwork implements HostNetwork {
     for (const device of [far, port]) ip('link', 'set', device, 'up', 'master', site);
   }
 
+  /** Limits what a host sends, to a rate such as `10mbit`. Returns a function that lifts the limit. */
+  throttle(member: string, rate: string): () => void {
+    const queue = (words: string) => this.run(member, 'tc', 'qdisc', ...words.split(' '));
+    queue(`add dev eth0 root tbf rate ${rate} burst 64kb latency 100ms`);
+    return () => void queue('del dev eth0 root');
+  }
+
   /** Removes all rules that drop packets. */
   passAll(): void {
     this.run(switchName, nft, 'flush', 'chain', 'bridge', 'koi', 'forward');

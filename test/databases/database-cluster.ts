@@ -35,6 +35,8 @@ export interface DatabaseOptions<Own extends Servers = Servers> extends ClusterO
   /** Whether the hosts also have the service whose log shows two masters. Default: yes. */
   readonly store?: boolean;
   readonly hasOwnMounts?: boolean;
+  /** A directory of each host's server that also has one path on all hosts, next to their directories. */
+  readonly ownDisk?: string | undefined;
   /** One that the caller closes. Default: a new one. */
   readonly network?: TestNetwork;
   /** Completes the files of a host's server before any daemon starts. */
@@ -70,12 +72,11 @@ export class DatabaseCluster<Own extends Servers = Servers> {
     this.network = options.network ?? (await TestNetwork.open([...hosts, CLIENT_HOST]));
     this.servers = this.database.install(runners, this.network);
     for (const host of runners) options.furnish?.(host, this.servers);
-    const mounts = options.hasOwnMounts ? ['unshare', '--mount', '--'] : [];
     this.koi = await TestCluster.start({
       ...options,
       network: {
         addressOf: (host) => this.network.addressOf(host),
-        enter: (host) => [...this.network.enter(host), ...mounts],
+        enter: (host) => [...this.network.enter(host), ...this.#mountsOf(host)],
       },
       web: false,
       runners: false,
@@ -198,6 +199,13 @@ export class DatabaseCluster<Own extends Servers = Servers> {
     return at;
   }
 
+  /** Stops the daemons in systemd's order, and turns the host off. */
+  async shutDown(host: string): Promise<void> {
+    await this.koi.host(host).stop('runner');
+    await this.koi.host(host).stop('elector');
+    this.cutPower(host);
+  }
+
   /** Ends a power cut. */
   boot(host: string, runner = this.#hasRunner(host)): void {
     this.network.boot(host);
@@ -218,6 +226,16 @@ export class DatabaseCluster<Own extends Servers = Servers> {
 
   #hasRunner(host: string): boolean {
     return !this.#options.witnesses?.includes(host);
+  }
+
+  /** The command that gives a host's daemon its mounts. */
+  #mountsOf(host: string): readonly string[] {
+    const { hasOwnMounts, ownDisk } = this.#options;
+    const unshare = ['unshare', '--mount', '--'];
+    if (ownDisk === undefined || !this.#hasRunner(host)) return hasOwnMounts ? unshare : [];
+    const { folder } = this.servers.files;
+    const script = 'mkdir -p "$1" && mount --bind "$0" "$1" && shift && exec "$@"';
+    return [...unshare, 'sh', '-c', script, join(folder, host, ownDisk), join(folder, ownDisk)];
   }
 
   #isWrittenTo(master: string, since: Instant): boolean {

@@ -22,6 +22,11 @@ export interface Client {
   /** The errors after which the connection is of no use, although the program continues. */
   readonly fatal?: RegExp;
   readonly reconnectAfter?: Duration;
+  /** The pause between two statements, if the usual pace takes too much CPU time. */
+  readonly pause?: Duration;
+  /** Gets each error, also a standby's refusal. */
+  onError?(line: string): void;
+  onEnd?(): void;
   insert(row: string): string;
 }
 
@@ -94,11 +99,14 @@ export class Writer {
         const host = client.hosts?.get(address) ?? client.name;
         const at = performance.now();
         this.confirmed.push({ ...sent, client: client.name, host, connection, streak, at });
-        setTimeout(write, writeEvery);
-      } else if (client.fatal?.test(line)) child.kill('SIGKILL');
-      else if (/^(ERROR|READONLY)/.test(line)) {
+        setTimeout(write, client.pause ?? writeEvery);
+      } else if (client.fatal?.test(line)) {
+        client.onError?.(line);
+        child.kill('SIGKILL');
+      } else if (/^(ERROR|READONLY)/.test(line)) {
+        client.onError?.(line);
         streak = ++this.#streaks;
-        setTimeout(write, askEvery);
+        setTimeout(write, client.pause ?? askEvery);
       }
     };
     for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', read);
@@ -106,6 +114,7 @@ export class Writer {
     child.stdin.on('error', () => {});
     child.once('exit', () => {
       this.#running.delete(child);
+      if (!this.#hasEnded) client.onEnd?.();
       setTimeout(() => this.#connect(client), client.reconnectAfter ?? reconnectAfter);
     });
     write();

@@ -1,38 +1,23 @@
 // `npm run takeovers`: plays combinations of conditions and failures, and prints the results. See --help.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '@koi/lib/base/caught-error';
 import { describeDuration } from '@koi/lib/base/time';
 import { ROOT } from '../agents/trial-service.ts';
-import { SEED } from '../seed.ts';
 import { missingToTry } from './databases/tried-databases.ts';
 import { describeCombination } from './plan/combination.ts';
 import { type Request, readRequest, USAGE } from './plan/takeover-command-line.ts';
 import { countsByFailure, describeResult, tableOf } from './plan/takeover-summary.ts';
+import { readOrRefuse, refuse } from './read-or-refuse.ts';
 import { playAll } from './worker-pool.ts';
 
 const RESULTS = join(ROOT, 'dist/takeovers');
-
-function refuse(sentence: string): never {
-  console.error(`${sentence}. See npm run takeovers -- --help`);
-  process.exit(2);
-}
-
-function requestOf(args: readonly string[]): Request | 'help' {
-  try {
-    return readRequest(args, SEED);
-  } catch (error) {
-    // After its first sentence, Node's message has advice for programmers.
-    return refuse(messageOf(error).split('. ')[0] ?? '');
-  }
-}
 
 async function play(request: Request): Promise<void> {
   const { combinations } = request;
   const [first] = combinations;
   if (first === undefined) return;
   const missing = missingToTry(first.database);
-  if (missing !== undefined) refuse(`this needs ${missing}`);
+  if (missing !== undefined) refuse('takeovers', `this needs ${missing}`);
   const start = performance.now();
   let done = 0;
   const results = await playAll(request, (result) => {
@@ -54,7 +39,7 @@ async function play(request: Request): Promise<void> {
   process.exitCode = failed.length > 0 ? 1 : 0;
 }
 
-const request = requestOf(process.argv.slice(2));
+const request = readOrRefuse('takeovers', readRequest);
 if (request === 'help') console.log(USAGE);
 else if (request.action === 'play') await play(request);
 else

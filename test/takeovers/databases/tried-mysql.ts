@@ -86,8 +86,8 @@ function conditionsOf({
   };
 }
 
-async function connect(folder: string): Promise<Session> {
-  const login = { socketPath: join(folder, 'socket'), user: 'root', database: 'shop' };
+async function connect(folder: string, user = 'root'): Promise<Session> {
+  const login = { socketPath: join(folder, 'socket'), user, database: 'shop' };
   const connection = await createConnection({
     ...login,
     multipleStatements: true,

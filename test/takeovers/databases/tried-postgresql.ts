@@ -140,8 +140,9 @@ const CONDITIONS: Readonly<Record<keyof typeof POSTGRESQL_CONDITIONS, Begin>> = 
   ...FULL_DISKS,
 };
 
-async function connect(folder: string): Promise<Session> {
-  const client = new Client({ host: join(folder, 'sockets'), user: 'root', database: 'postgres' });
+async function connect(folder: string, user?: string): Promise<Session> {
+  const login = { user: user ?? 'root', database: user === undefined ? 'postgres' : 'shop' };
+  const client = new Client({ host: join(folder, 'sockets'), ...login });
   await client.on('error', expectLoss).connect();
   return {
     ask: async (text) => `${(await client.query({ text, rowMode: 'array' })).rows[0]?.[0] ?? ''}`,

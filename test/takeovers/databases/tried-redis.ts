@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { PLAIN_PASSWORD, redis } from '../../databases/redis.ts';
 import type { REDIS_CONDITIONS } from '../plan/condition-list.ts';
 import type { Begin } from '../site/condition-scene.ts';
-import { expectLoss, type Session } from '../site/server-access.ts';
+import type { Session } from '../site/server-access.ts';
 import { changed, FULL_DISKS, held, type TriedDatabase } from './tried-database.ts';
 
 /** The application has an account of its own. */
@@ -38,10 +38,13 @@ const CONDITIONS: Readonly<Record<keyof typeof REDIS_CONDITIONS, Begin>> = {
   ...FULL_DISKS,
 };
 
-async function connect(folder: string): Promise<Session> {
-  const login = { path: join(folder, 'socket'), password: PLAIN_PASSWORD };
+async function connect(folder: string, username = 'default'): Promise<Session> {
+  const login = { path: join(folder, 'socket'), username, password: PLAIN_PASSWORD };
   const client = new Redis({ ...login, lazyConnect: true, retryStrategy: () => null });
-  await client.on('error', expectLoss).connect();
+  // Only the event has the server's reason for a refusal.
+  await new Promise((resolve, reject) =>
+    client.on('error', reject).connect().then(resolve, reject),
+  );
   return {
     async ask(statement) {
       const [command = '', ...words] = statement.split(' ');

@@ -64,7 +64,7 @@ export function readRequest(args: readonly string[], usualSeed: number): Request
   };
 }
 
-function whole(name: string, text: string, least = 1): number {
+export function whole(name: string, text: string, least = 1): number {
   if (/^\d{1,9}$/.test(text) && Number(text) >= least) return Number(text);
   throw new Error(`--${name} takes a whole number from ${least} on, not "${text}"`);
 }

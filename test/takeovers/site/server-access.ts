@@ -2,7 +2,7 @@
 import type { Database } from '../../databases/database.ts';
 import type { Driver } from './judging-client.ts';
 
-/** An administrator's connection over a server's socket. */
+/** A connection over a server's socket. */
 export interface Session {
   /** Returns the first value of the answer, or an empty text. */
   ask(statement: string): Promise<string>;
@@ -19,7 +19,8 @@ export interface ServerAccess {
   furnish(folder: string): readonly string[];
   /** Creates the tables and accounts for the conditions, on the first primary. */
   prepare?(folder: string): Promise<void>;
-  connect(folder: string): Promise<Session>;
+  /** With a user, the session is in the application's database. Default: an administrator. */
+  connect(folder: string, user?: string): Promise<Session>;
   /** Removes the remains of conditions from the primary's data. */
   tidy?(session: Session): Promise<void>;
 }

@@ -1,0 +1,19 @@
+// Tests how the seed and the command line choose the work of a week.
+import test from 'ava';
+import { readWeekRequest } from './week-command-line.ts';
+import { drawNames, PIECE_NAMES } from './week-draw.ts';
+
+test('a week follows from its seed, and begins with each kind of work', (t) => {
+  const week = drawNames(1, 60);
+  t.is(week.length, 60);
+  t.deepEqual(drawNames(1, 20), week.slice(0, 20));
+  t.notDeepEqual(drawNames(2, 60), week);
+  t.deepEqual(week.slice(0, PIECE_NAMES.length).toSorted(), PIECE_NAMES.toSorted());
+});
+
+test("the week's command line takes named pieces, and refuses mistakes", (t) => {
+  const read = (words: string) => readWeekRequest(`--database redis ${words}`.split(' '), 1);
+  t.like(read('--only dump,import'), { pieces: [{ name: 'dump' }, { name: 'import' }] });
+  t.throws(() => read('--only holiday'), { message: /no piece "holiday"/ });
+  t.throws(() => read('--count 0'), { message: /--count takes/ });
+});

@@ -1,0 +1,53 @@
+// Draws the pieces of work of an ordinary week. A shorter week with the same seed is the start of a longer one.
+import { Random } from '../../sim/simulation/random.ts';
+
+/** Work that needs no koi, and can therefore be repeated in maintenance. */
+const JOBS = [
+  'import',
+  'migration',
+  'batch',
+  'accounts',
+  'housekeeping',
+  'report',
+  'dump',
+  'full-pool',
+  'reload',
+] as const;
+
+const OPERATIONS = [
+  'reboot',
+  'import-during-reboot',
+  'switchover',
+  'switchover-after-import',
+  'upgrade',
+] as const;
+
+export const PIECE_NAMES = [...JOBS, ...OPERATIONS] as const;
+export type PieceName = (typeof PIECE_NAMES)[number];
+
+export interface Piece {
+  /** From 1 on. */
+  readonly number: number;
+  readonly name: PieceName;
+  /** Which standby it uses, in the order of their names. */
+  readonly standby: number;
+}
+
+export function hasControl({ name }: Piece): boolean {
+  return JOBS.some((job) => job === name);
+}
+
+/** Draws as from a deck of cards, so that a short week has each kind of work too. */
+export function drawNames(seed: number, count: number): readonly PieceName[] {
+  const random = new Random(seed, 'week');
+  const deck: PieceName[] = [];
+  return Array.from({ length: count }).flatMap(() => {
+    if (deck.length === 0) deck.push(...PIECE_NAMES);
+    return deck.splice(random.whole(0, deck.length - 1), 1);
+  });
+}
+
+export function piecesOf(seed: number, names: readonly PieceName[]): readonly Piece[] {
+  const random = new Random(seed, 'standbys');
+  return names.map((name, index) => ({ number: index + 1, name, standby: random.whole(0, 1) }));
+}

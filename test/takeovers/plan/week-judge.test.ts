@@ -1,0 +1,96 @@
+// Shows that the judge of the week finds each kind of harm, and excuses no more than the README lists.
+import test from 'ava';
+import { hasControl, PIECE_NAMES, piecesOf } from './week-draw.ts';
+import {
+  changesBetween,
+  compareDumps,
+  INCIDENT_KINDS,
+  type Incident,
+  judgeWork,
+  type Snapshot,
+  type Work,
+} from './week-judge.ts';
+
+const WORK: Work = { database: 'mariadb', name: 'import', primary: 'a', standby: 'b' };
+
+const ALL = INCIDENT_KINDS.flatMap((kind): Incident[] =>
+  kind === 'alarm'
+    ? [{ kind, text: 'a check fails' }]
+    : ['a', 'b', 'c'].map((host) => ({ kind, host, text: 'error' })),
+);
+
+const named = (incidents: readonly Incident[]) =>
+  incidents.map(({ kind, host = '' }) => `${kind} ${host}`.trim()).join(', ');
+const explainedBy = (work: Partial<Work>) => named(judgeWork({ ...WORK, ...work }, ALL).explained);
+
+function snapshot(master: string, epoch: bigint, process = 1, copyMark = 1): Snapshot {
+  return { master, epoch, servers: [{ host: 'c', process, copyMark }] };
+}
+
+test('a job of the week explains nothing', (t) => {
+  for (const { name } of piecesOf(1, PIECE_NAMES).filter(hasControl))
+    t.deepEqual(judgeWork({ ...WORK, name }, ALL).harm, ALL);
+});
+
+test('a reboot explains what happens to its host, but a copy only after an import into Redis', (t) => {
+  const own = 'failed-statement b, ended-session b, restart b';
+  t.is(explainedBy({ name: 'import-during-reboot' }), `${own}, alarm`);
+  t.is(explainedBy({ name: 'reboot', database: 'redis' }), `${own}, alarm`);
+  t.is(
+    explainedBy({ name: 'import-during-reboot', database: 'redis' }),
+    `${own}, full-copy b, alarm`,
+  );
+});
+
+test('a switchover explains nothing on the third host, and a restart only with PostgreSQL', (t) => {
+  const clients = 'failed-statement a, failed-statement b, ended-session a, ended-session b';
+  t.is(explainedBy({ name: 'switchover' }), `${clients}, master-change b, alarm`);
+  t.is(
+    explainedBy({ name: 'switchover', database: 'postgresql' }),
+    `${clients}, restart a, master-change b, alarm`,
+  );
+});
+
+test('a switchover explains only one election', (t) => {
+  const harmAt = (epoch: bigint) =>
+    judgeWork(
+      { ...WORK, name: 'switchover' },
+      changesBetween(snapshot('a', 1n), snapshot('b', epoch)),
+    ).harm;
+  t.is(named(harmAt(2n)), '');
+  t.is(named(harmAt(3n)), 'master-change');
+});
+
+test('an upgrade explains only the alarms about an absent daemon', (t) => {
+  const vote: Incident = { kind: 'alarm', text: '1 of 3 electors would be left and 2 are needed' };
+  t.deepEqual(judgeWork({ ...WORK, name: 'upgrade' }, [vote, ...ALL]).harm, ALL);
+});
+
+test('snapshots show a restart, a copy, and a new election of the same master', (t) => {
+  const before = snapshot('a', 1n);
+  t.deepEqual(changesBetween(before, before), []);
+  t.is(
+    named(changesBetween(before, snapshot('a', 2n, 2, 2))),
+    'restart c, full-copy c, master-change a',
+  );
+});
+
+test('the control excuses only the same error of a client on the same host', (t) => {
+  const error: Incident = { kind: 'failed-statement', host: 'a', text: 'deadlock with 17' };
+  const harmWith = (other: Partial<Incident>) =>
+    judgeWork(WORK, [error], [{ ...error, ...other }]).harm;
+  t.deepEqual(harmWith({ text: 'deadlock with 230' }), []);
+  t.deepEqual(harmWith({ text: 'access denied' }), [error]);
+  t.deepEqual(harmWith({ host: 'b' }), [error]);
+  const excused = new Set(judgeWork(WORK, ALL, ALL).native.map(({ kind }) => kind));
+  t.deepEqual([...excused], ['failed-statement', 'ended-session', 'failed-work']);
+});
+
+test('a dump with a changed, missing or further line differs, and empty dumps prove nothing', (t) => {
+  const textFor = (dump: string) => compareDumps('b', dump, 'one\ntwo')[0]?.text ?? '';
+  t.is(textFor('one\ntwo'), '');
+  t.regex(textFor('one\nzwo'), /line 2 .*"zwo".*"two"/);
+  t.regex(textFor('one'), /line 2 .*"missing"/);
+  t.regex(textFor('one\ntwo\nthree'), /line 3 .*"three"/);
+  t.is(compareDumps('b', '', '').length, 1);
+});
