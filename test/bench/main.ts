@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util';
 import { missingForGuests } from '../systemd/guest-base.ts';
 import { missingForUpgrades } from '../systemd/upgrade-cluster.ts';
+import { agedFigures } from './aged-database.ts';
 import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';
 import { busyCalmFigure } from './busy-calm.ts';
@@ -78,6 +79,7 @@ const figures: readonly Figure[] = [
   ...clientFigures,
   ...mysqlFamilyFigures,
   ...mysqlAccidentFigures,
+  ...agedFigures,
   ...(missingForGuests() === undefined ? [handoverSystemdFigure] : []),
   ...(missingForUpgrades() === undefined ? [majorUpgradeFigure] : []),
 ];

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { WAIT_MAX } from '@koi/lib/base/until.fixture';
 import type { ClusterOptions } from '../../cluster/cluster-options.ts';
+import type { Client } from '../../databases/writer.ts';
 import type { ServerAccess } from '../site/server-access.ts';
 import { ServerSite } from '../site/server-site.ts';
 
@@ -86,6 +87,11 @@ export class AgedSite extends ServerSite {
   /** Runs statements in one session of the application. */
   work(host: string, ...statements: readonly string[]): Promise<string> {
     return this.askAs(CLERK, host, ...statements);
+  }
+
+  /** One client for each server, so that a host's rows and errors are those of one session. */
+  hostClients(): readonly Client[] {
+    return this.servers.clients(this.members).filter(({ name }) => this.members.includes(name));
   }
 
   untilReady(): Promise<Cluster> {

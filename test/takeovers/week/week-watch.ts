@@ -27,11 +27,10 @@ export class WeekWatch {
   }
 
   async start(): Promise<void> {
-    const { servers, members, writer } = this.#site;
     await this.collect();
-    for (const client of servers.clients(members).filter(({ name }) => members.includes(name))) {
+    for (const client of this.#site.hostClients()) {
       const host = client.name;
-      writer.add({
+      this.#site.writer.add({
         ...client,
         pause: writeEvery,
         reconnectAfter: 5 * writeEvery,
