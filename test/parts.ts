@@ -135,10 +135,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     "the master's address by BGP, by DNS, and through stand-ins for hosters",
     lane('waiting', 'test/{bgp,dns,hosters}/*'),
   ),
+  part('booted', 'installation and faults on booted hosts', lane('booting', 'test/booted/*')),
   part(
-    'booted',
-    'installation, faults and major upgrades on booted hosts',
-    lane('booting', 'test/booted/*', 'test/systemd/{major-upgrade,upgrade-faults}'),
+    'major-upgrades',
+    'major upgrades of PostgreSQL on booted hosts',
+    lane('booting', 'test/systemd/{major-upgrade,upgrade-faults}'),
   ),
   part(
     'systemd',
@@ -158,10 +159,12 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   part(
     'guides',
     "the guides' commands on booted hosts with Debian 13",
-    lane(
-      'bootingDebian13',
-      'test/systemd/{backup-pages,changing-hosts,mariadb-page,replicas-page,service-pages,three-commands}',
-    ),
+    lane('bootingDebian13', 'test/systemd/{mariadb-page,service-pages,three-commands}'),
+  ),
+  part(
+    'operation',
+    'backups, read replicas and changing hosts on booted hosts with Debian 13',
+    lane('bootingDebian13', 'test/systemd/{backup-pages,changing-hosts,replicas-page}'),
   ),
 ];
 

@@ -33,10 +33,12 @@ jobs:
           - clients
           - addresses
           - booted
+          - major-upgrades
           - systemd
           - existing-servers
           - packages
           - guides
+          - operation
     uses: ./.github/workflows/tests.yml
     with:
       argument: ${{ matrix.part }}
