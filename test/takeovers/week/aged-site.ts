@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { WAIT_MAX } from '@koi/lib/base/until.fixture';
-import type { ClusterOptions } from '../../cluster/cluster-options.ts';
+import type { DatabaseOptions } from '../../databases/database-cluster.ts';
 import type { Client } from '../../databases/writer.ts';
 import type { ServerAccess } from '../site/server-access.ts';
 import { ServerSite } from '../site/server-site.ts';
@@ -19,7 +19,7 @@ export const ACCOUNT_COUNT = 300;
 /** The week has small logs and long leases. The bench has the default sizes and times. */
 type Purpose = 'week' | 'bench';
 
-const FOR_BUSY_MACHINES: ClusterOptions = {
+const FOR_BUSY_MACHINES: DatabaseOptions = {
   times: { preset: 'patient' },
   tls: false,
   lookEvery: 300,

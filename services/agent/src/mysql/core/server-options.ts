@@ -57,7 +57,7 @@ export function turnsLogOff(options: readonly ServerOption[]): boolean {
 
 const EXPIRIES = ['binlog-expire-logs-seconds', 'expire-logs-days'];
 
-/** The options that koi adds unless the configuration has them. `hasLog`: the server writes a binary log without koi. */
+/** The options that koi adds unless the configuration has them. `hasLog`: it has a binary log without koi. */
 export function defaultOptions(
   options: readonly ServerOption[],
   hasLog: boolean,
