@@ -238,7 +238,10 @@ here('without koi, and after a reboot, the application still writes', async (t) 
   t.timeout(900_000);
   const leaving = new MarkedPage('operation/leaving.md', PAIR);
   const master = await desk.untilReady();
+  const slotsOn = (host: string) => desk.host(host).type(`ls ${DATA}/pg_replslot`);
+  t.regex(await slotsOn(master), /^koi__wal_/);
   await desk.typeLines([...leaving.lines('hand-back'), ...leaving.lines('uninstall')]);
+  for (const host of PAIR) t.is(await slotsOn(host), '', 'a slot would fill the disk');
   await assertNoLoss(t);
   for (const host of PAIR) await desk.guests.shutDown(desk.host(host).name);
   // No commit may wait for the standby, which is still off.
