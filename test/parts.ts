@@ -66,11 +66,16 @@ export const GATE: readonly Part[] = [
     lane(
       'waiting',
       'test/databases/{postgresql,mariadb,redis}',
-      'test/e2e/{lease-end,runner-death,virtual-ip}',
-      'test/hosts/faults',
+      'test/e2e/{runner-death,virtual-ip}',
     ),
-    // Another test's sync would save what these expect to be lost.
-    lane('alone', 'test/power-cuts/{copies,loop-disk,records-and-marks}'),
+    lane(
+      'alone',
+      // These need the default lease and grace to hold.
+      'test/e2e/lease-end',
+      'test/hosts/faults',
+      // Another test's sync would save what these expect to be lost.
+      'test/power-cuts/{copies,loop-disk,records-and-marks}',
+    ),
   ),
 ];
 

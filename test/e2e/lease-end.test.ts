@@ -57,6 +57,8 @@ for (const [what, action, body] of cases) {
       line.action === own &&
       line.at >= since;
     await cluster.untilLog(`${action} is busy`, () => existsSync(mark));
+    // By its time, the busy script may seem to begin after the cut: the log's times are finer than the test's.
+    const { length: known } = cluster.log();
     const cutAt = cluster.cut(host);
     await cluster.untilLog('the store is demoted', (lines) =>
       lines.some((line) => isOwn(line, 'store', 'demote', 'end')),
@@ -68,7 +70,7 @@ for (const [what, action, body] of cases) {
         .log()
         .some((line) => isOwn(line, 'busy', action, 'end') && line.at < end && line.at > cutAt),
     );
-    t.deepEqual(scriptsRunIn(cluster.log(), host, cutAt).slice(0, 2), [
+    t.deepEqual(scriptsRunIn(cluster.log().slice(known), host, since).slice(0, 2), [
       'busy demote',
       'store demote',
     ]);
