@@ -5,16 +5,16 @@ import { basename, join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { ACTIONS, EXIT_CODES } from '@koi/lib/base/service-action';
 import anyTest from 'ava';
-import { LAST_RELEASE, missingRelease, unpackRelease } from '../systemd/released-programs.ts';
+import { missingRelease, SCRIPT_RELEASE, unpackRelease } from '../systemd/released-programs.ts';
 import { ROOT, TrialService } from './trial-service.ts';
 
-const test = skipIfMissing(anyTest, missingRoot(), missingRelease(LAST_RELEASE));
+const test = skipIfMissing(anyTest, missingRoot(), missingRelease(SCRIPT_RELEASE));
 
 for (const agent of ['postgresql', 'mariadb', 'mysql', 'redis']) {
   test(`the old status of ${agent} works with all other files of the new package`, (t) => {
     const service = new TrialService({ agent });
     t.teardown(() => service.remove());
-    unpackRelease(LAST_RELEASE, service.folder);
+    unpackRelease(SCRIPT_RELEASE, service.folder);
     const changes = { KOI_AGENT: join(service.folder, 'agents', agent), KOI_STATE: 'stopped' };
     cpSync(join(ROOT, 'agents'), join(service.folder, 'agents'), {
       recursive: true,

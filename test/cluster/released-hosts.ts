@@ -15,7 +15,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { ROOT } from '../../packaging/bundles.ts';
-import { buildRelease, LAST_RELEASE } from '../systemd/released-programs.ts';
+import { buildRelease } from '../systemd/released-programs.ts';
 import type { TestCluster } from './test-cluster.ts';
 
 /** dpkg restarts the daemons only after it has unpacked all packages. Long enough for a status to run meanwhile. */
@@ -26,7 +26,7 @@ const IS_BACK = { elector: /listening on/, runner: /electors are heard/ };
 export class ReleasedHosts {
   #place = '';
 
-  async install(hosts: readonly string[], commit = LAST_RELEASE): Promise<void> {
+  async install(hosts: readonly string[], commit: string): Promise<void> {
     this.#place = mkdtempSync(join(tmpdir(), 'koi-installed-'));
     chmodSync(this.#place, 0o755);
     const release = join(this.#place, 'release');

@@ -1,6 +1,6 @@
-// Tests the upgrade of a cluster with MariaDB.
-
+// Upgrades a MariaDB cluster whose agents are scripts.
+import { SCRIPT_RELEASE } from '../systemd/released-programs.ts';
 import { testUpgrade } from './release-stories.ts';
 import { MARIADB } from './server-kind.ts';
 
-testUpgrade(MARIADB);
+testUpgrade(MARIADB, SCRIPT_RELEASE);

@@ -1,6 +1,6 @@
-// Tests the upgrade of a cluster with MySQL.
-
+// Upgrades a MySQL cluster whose agents are scripts.
+import { SCRIPT_RELEASE } from '../systemd/released-programs.ts';
 import { testUpgrade } from './release-stories.ts';
 import { MYSQL } from './server-kind.ts';
 
-testUpgrade(MYSQL);
+testUpgrade(MYSQL, SCRIPT_RELEASE);

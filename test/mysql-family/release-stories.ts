@@ -1,4 +1,4 @@
-// Tests the upgrade from the last release, whose agents are scripts, while clients write all the time.
+// Tests the upgrade from a release, while clients write all the time.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingNamespaces } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
@@ -9,7 +9,7 @@ import { DatabaseCluster, HOSTS } from '../databases/database-cluster.ts';
 import { surviveKilledServer } from '../databases/failover-stories.ts';
 import { mysqlFamily } from '../databases/mysql-family.ts';
 import { testsUnderWriter } from '../databases/shared-cluster.ts';
-import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { missingRelease } from '../systemd/released-programs.ts';
 import type { ServerKind } from './server-kind.ts';
 
 /** Long enough for several statuses of the new agent. */
@@ -55,13 +55,13 @@ async function replaceDisk(host: string): Promise<void> {
   await cluster.untilSettled();
 }
 
-export function testUpgrade(kind: ServerKind): void {
+export function testUpgrade(kind: ServerKind, release: string): void {
   cluster = new DatabaseCluster(mysqlFamily(kind), {
     store: false,
     programsOf: released.programsOf,
   });
-  anyTest.serial.before('install', () => released.install(HOSTS));
-  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(LAST_RELEASE));
+  anyTest.serial.before('install', () => released.install(HOSTS, release));
+  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(release));
   anyTest.after.always('uninstall', () => released.remove());
 
   test('a standby and the primary are upgraded, and no server restarts', async (t) => {

@@ -1,5 +1,5 @@
-// Upgrades a cluster of the last release, whose agent was a set of scripts.
-import { LAST_RELEASE } from '../systemd/released-programs.ts';
+// Upgrades a cluster whose agent was a set of scripts.
+import { SCRIPT_RELEASE } from '../systemd/released-programs.ts';
 import { testUpgradeFrom } from './upgrade-stories.ts';
 
-testUpgradeFrom(LAST_RELEASE);
+testUpgradeFrom(SCRIPT_RELEASE);

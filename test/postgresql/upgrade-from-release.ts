@@ -11,13 +11,13 @@ import { DatabaseCluster, HOSTS } from '../databases/database-cluster.ts';
 import { POSTGRESQL } from '../databases/postgresql.ts';
 import { testsUnderWriter } from '../databases/shared-cluster.ts';
 import { assertWithin } from '../deadline.ts';
-import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { missingRelease } from '../systemd/released-programs.ts';
 
 const released = new ReleasedHosts();
 export const cluster = new DatabaseCluster(POSTGRESQL, { programsOf: released.programsOf });
 
 /** Starts the cluster on a release. Returns the function that declares tests. */
-export function testsFrom(release = LAST_RELEASE) {
+export function testsFrom(release: string) {
   anyTest.serial.before('install', () => released.install(HOSTS, release));
   const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(release));
   anyTest.after.always('uninstall', () => released.remove());

@@ -1,24 +1,24 @@
-// Tests the upgrade from the shell scripts of the last release, host by host and with both kinds side by side.
+// Tests the upgrade from the shell scripts of an early release, host by host and with both kinds side by side.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import { SURVIVE_FULL_DISK } from '../../services/agent/src/redis/core/decided-settings.ts';
-import { LAST_RELEASE, missingRelease, unpackRelease } from '../systemd/released-programs.ts';
+import { missingRelease, SCRIPT_RELEASE, unpackRelease } from '../systemd/released-programs.ts';
 import { hosts, network } from './networked-test.ts';
 import { ask, infoOf, missing } from './redis-files.ts';
 import { AGENT, RedisTrial } from './redis-trial.ts';
 
-const test = skipIfMissing(anyTest.serial, missing, missingRelease(LAST_RELEASE));
+const test = skipIfMissing(anyTest.serial, missing, missingRelease(SCRIPT_RELEASE));
 
 const servers = (): readonly string[] => hosts.map((host) => infoOf(network, host, 'run_id'));
 
-/** Both hosts run the last release, and are in sync. */
+/** Both hosts run that release, and are in sync. */
 async function releasedTrial(t: ExecutionContext): Promise<RedisTrial> {
   const place = mkdtempSync(join(tmpdir(), 'koi-release-'));
   t.teardown(() => rmSync(place, { recursive: true }));
-  unpackRelease(LAST_RELEASE, place);
+  unpackRelease(SCRIPT_RELEASE, place);
   const trial = new RedisTrial(t);
   for (const host of hosts) trial.agents[host] = join(place, 'agents/redis');
   await trial.beginBoth();
