@@ -134,7 +134,8 @@ export class MysqlUpkeep {
       hasReadOnlyAdmins: this.#details.hasReadOnlyAdmins,
       ...ofRole.facts,
     });
-    this.chores = new Map(due.flatMap((name) => (work[name] ? [[name, work[name]]] : [])));
+    const missing = () => Promise.reject(new Error('koi has no work for this correction'));
+    this.chores = new Map(due.map((name) => [name, work[name] ?? missing]));
     const { channel } = look;
     const accountFault = primary && lastingFault(primary.accounts, now());
     const facts = {

@@ -7,7 +7,7 @@ import { highest } from '../core/gtid-form.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
 import { binaryLogsOf } from './data-facts.ts';
 import type { MysqlInstance } from './mysql-instance.ts';
-import type { Look } from './server-look.ts';
+import type { LogPlace, Look } from './server-look.ts';
 
 /** koi.role is written a moment after the look that it notes. */
 const noteMax: Duration = 60_000;
@@ -28,17 +28,12 @@ export async function hasLocalWrites(
   }
 }
 
-interface Place {
-  readonly file: string;
-  readonly offset: number;
-}
-
 export class LocalWrites {
   readonly #instance: MysqlInstance;
   /** The end of the log after the last look. The next look covers everything before it. */
-  #end: Place | undefined;
+  #end: LogPlace | undefined;
   /** Nothing before this place has changed data. */
-  #clean: Place | undefined;
+  #clean: LogPlace | undefined;
   #verdict: { readonly last: bigint; readonly areHarmless: boolean } | undefined;
 
   constructor(instance: MysqlInstance) {
@@ -60,7 +55,7 @@ export class LocalWrites {
       this.#verdict = { last, areHarmless: await this.#areHarmless(files, known, last) };
     if (this.#verdict?.areHarmless !== false) this.#clean = this.#end;
     const file = files.at(-1) ?? '';
-    this.#end = { file, offset: statSync(file, { throwIfNoEntry: false })?.size ?? 0 };
+    this.#end = { file, offset: BigInt(statSync(file, { throwIfNoEntry: false })?.size ?? 0) };
     return this.#verdict;
   }
 
@@ -79,7 +74,7 @@ export class LocalWrites {
       .slice(Math.max(0, all.indexOf(file)))
       .filter((one) => one === all.at(-1) || writtenAt(one) >= notedAt - noteMax);
     // The server may have been in the middle of an event there.
-    for (const from of files[0] === file ? [offset, undefined] : [undefined]) {
+    for (const from of files[0] === file ? [Number(offset), undefined] : [undefined]) {
       let hasSeenLast = false;
       try {
         const writer = instance.hostId;

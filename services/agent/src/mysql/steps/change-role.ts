@@ -30,7 +30,11 @@ import type { MysqlServer } from './mysql-server.ts';
 import { revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
 import { withRightOfWay } from './right-of-way.ts';
-import { declineDuringUnsafeWrite, endAllButUnsafeWriters, unsafeWrites } from './unsafe-writes.ts';
+import {
+  areWritesRevocable,
+  declineDuringUnsafeWrite,
+  endAllButUnsafeWriters,
+} from './unsafe-writes.ts';
 
 async function checkLease(task: Task): Promise<void> {
   if (!(await task.hasLease()))
@@ -185,8 +189,7 @@ export async function demoteServer(
     await revokeReadOnlyAdmin(instance, task);
     await awaitLogWriters(instance, patience, task);
     // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.
-    if (instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined)
-      await endClients(instance);
+    if (await areWritesRevocable(instance, task)) await endClients(instance);
     await server.refuseWrites(patience, task);
   };
   // A client may have connected again, and taken a lock.

@@ -250,7 +250,7 @@ export class MariadbFlavor implements MysqlServer {
     ];
   }
 
-  async refuseWrites(limit: Duration, { signal }: Task): Promise<void> {
+  async refuseWrites(limit: Duration, task: Task): Promise<void> {
     const { instance } = this;
     const seconds = Math.ceil(limit / 1_000);
     await instance.execute(
@@ -263,7 +263,9 @@ export class MariadbFlavor implements MysqlServer {
     const open = new Set(await clients());
     await endClients(instance);
     const areGone = async () => !(await clients()).some((id) => open.has(id));
-    await becomesTrue(areGone, { limit: Math.min(limit, sessionEndMax), signal });
+    const wait = { limit: Math.min(limit, sessionEndMax), signal: task.signal };
+    if (!(await becomesTrue(areGone, wait)))
+      task.say('continues while sessions still roll back: what they log can cost this host a copy');
     await instance.execute([
       'set global rpl_semi_sync_master_enabled = 0',
       `set global server_id = ${instance.hostId}, global gtid_strict_mode = 0`,

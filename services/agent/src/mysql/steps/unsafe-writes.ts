@@ -1,24 +1,34 @@
 // A write to a table without transactions cannot be rolled back. If its client is killed, it stays half done, and the
 // standbys stop at it. So a planned demotion lets it end.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { Declined, type Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { mayBeWriting } from '../core/slow-work.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { unsafeTableInUse } from '../server/table-survey.ts';
 import { clientsOf, endClients } from './clients.ts';
 
 /** Clients would wait for a longer statement twice: the next primary has to execute it, too. */
 const statementMax: Duration = 500;
 
 /** Undefined if there are none. The server does not tell which of the writers uses the table. */
-export async function unsafeWrites(instance: MysqlInstance) {
+async function unsafeWrites(instance: MysqlInstance) {
   const session = await instance.looks.get();
   const writers = (await clientsOf(instance, session)).filter(
     (one) => one.user !== 'koi' && mayBeWriting(one),
   );
-  const table = writers.length > 0 ? await unsafeTableInUse(session) : undefined;
+  const table = writers.length > 0 ? await instance.tables.unsafeInUse(session) : undefined;
   return table === undefined ? undefined : { table, writers };
+}
+
+/** An error must not fail a demotion, since koi would then kill the server. */
+export async function areWritesRevocable(instance: MysqlInstance, task: Task): Promise<boolean> {
+  try {
+    return instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined;
+  } catch (error) {
+    task.say(`lets running writes end, since their tables are unknown: ${messageOf(error)}`);
+    return false;
+  }
 }
 
 export async function declineDuringUnsafeWrite(
@@ -43,7 +53,7 @@ export async function declineDuringUnsafeWrite(
 
 /** While `read_only` waits, only a session that has locked its tables can begin a write. */
 export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
-  const isInUse = (await unsafeTableInUse(await instance.looks.get())) !== undefined;
+  const isInUse = (await instance.tables.unsafeInUse(await instance.looks.get())) !== undefined;
   await endClients(
     instance,
     (one) => one.user === 'koi' || (isInUse && mayBeWriting(one)),
