@@ -54,7 +54,7 @@ export function testRoutine(kind: ServerKind): void {
     await trial.until('it runs', () => trial.sql(b, 'show events in shop').includes('ENABLED'));
     t.is(trial.sql(b, 'show create event shop.daily'), definition);
     t.deepEqual(serversOf(trial), servers);
-    t.is(trial.sql(b, 'select @@max_binlog_size >> 20, @@max_relay_log_size >> 20'), '128\t16');
+    t.is(trial.sql(b, 'select @@max_binlog_size >> 20, @@max_relay_log_size >> 20'), '64\t16');
   });
 }
 

@@ -59,7 +59,7 @@ test('the last option about the binary log tells whether it is off', (t) => {
 });
 
 test("koi's defaults yield to the configuration, and only its own log expires", (t) => {
-  const sizes = ['--max-binlog-size=128M', '--max-relay-log-size=16M'];
+  const sizes = ['--max-binlog-size=64M', '--max-relay-log-size=16M'];
   t.deepEqual(defaultOptions([], true), sizes);
   t.deepEqual(defaultOptions([], false), [...sizes, '--binlog-expire-logs-seconds=2592000']);
   const own = options('--max_binlog_size=1G --max_relay_log_size=0 --expire_logs_days=0');

@@ -66,7 +66,7 @@ export function defaultOptions(
     names.some((name) => optionNamed(options, name)) ? [] : [`--${names[0]}=${value}`];
   return [
     // A primary reads a log from its beginning for each standby that connects, while commits wait.
-    ...unless(['max-binlog-size'], '128M'),
+    ...unless(['max-binlog-size'], '64M'),
     // koi reads the relay log at each start.
     ...unless(['max-relay-log-size'], '16M'),
     // MariaDB would keep the log for ever. MySQL has these 30 days by default.
