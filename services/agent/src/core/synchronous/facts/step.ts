@@ -73,19 +73,3 @@ export interface Findings {
   /** The other host's own words for `refused` and `silent`. Otherwise why this server receives nothing, if known. */
   readonly detail?: string;
 }
-
-/** No client waits for these steps after a failure. Every other one, and so every new one, needs its rehearsal. */
-export type OutsideTakeover =
-  | 'inspect-host'
-  | 'check-takeover'
-  | 'take-over'
-  | 'create-data'
-  | 'start-server'
-  | 'stop-server'
-  | 'flush'
-  | 'forget-copies'
-  | 'ask-master'
-  | 'begin-repair'
-  | 'end-jobs'
-  | 'make-first'
-  | 'tell-errors';
