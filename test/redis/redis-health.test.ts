@@ -79,6 +79,7 @@ test('a master that has no free connection has not failed, but one that hangs ha
   ask(network, 'a', 'config', 'set', 'maxclients', '1');
   t.is(ask(network, 'a', 'ping'), '', 'there is no connection left');
   t.is(trial.run('a', 'status').code, 90);
+  t.regex(await trial.untilCheck('a', 'accepts-clients', 'warning'), /Raise maxclients$/);
   t.is(trial.run('a', 'demote').code, 0);
   trial.cut('a');
   trial.value = '';

@@ -41,6 +41,7 @@ export function answerOf(server: RedisServer, now: number): Answer {
     // A replica that does not know its place shows 1.
     offset: BigInt(source === undefined || stream.canContinue ? stream.offset : 1),
     unapplied: BigInt(isLinked && link ? link.received.offset - stream.offset : 0),
+    hasBlockedClients: server.isPaused,
     replicationId: stream.id,
     formerReplicationId: stream.former?.id ?? '',
     formerEnd: BigInt(stream.former === undefined ? 0 : stream.former.offset + 1),

@@ -16,6 +16,9 @@ const waitMin: Duration = 1_000;
 /** An answer that will not change by itself, unlike silence. */
 export class Refusal extends Error {}
 
+/** The server works, but its clients use all connections. */
+export class ServerFull extends Refusal {}
+
 export class RepeatedProbe<Value = void> {
   readonly #attempt: () => Promise<Value>;
   readonly #onChange: () => void;
@@ -84,6 +87,7 @@ export class RepeatedProbe<Value = void> {
         why: messageOf(error),
         since: before?.kind === kind ? before.since : triedAt,
         hasWaited: now() - triedAt >= waitMin,
+        ...(error instanceof ServerFull && { isFull: true }),
       };
       this.value = undefined;
     }

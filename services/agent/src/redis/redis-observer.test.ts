@@ -26,6 +26,7 @@ async function status(t: ExecutionContext, scene: string, invocation: Invocation
 test('a replica that follows is a standby, and passes the checks of a takeover', async (t) => {
   const { server, ending, reports, texts } = await status(t, 'a replica follows');
   t.like(server, { isLinked: true, hasKeys: true, unapplied: 0n, writesAof: false });
+  t.like(server, { hasBlockedClients: false });
   // The observed host has no redis.conf, so its next start would load other files.
   t.deepEqual([ending, Object.keys(texts)], ['standby', ['finds-its-files']]);
   const names = reports.checks?.map(({ name }) => name) ?? [];
@@ -50,6 +51,7 @@ test('a right that a takeover needs is missed before the takeover', async (t) =>
 test('a paused replica shows the writes that it has not applied', async (t) => {
   const { server, reports } = await status(t, 'a replica is paused');
   t.true(server.kind === 'answering' && server.unapplied > 5_000n);
+  t.like(server, { hasBlockedClients: true });
   t.true((reports.takeover?.backlog ?? 0) > 0);
 });
 

@@ -1,7 +1,7 @@
 // Tries again and again what a takeover needs of Redis (A4).
 import type { Duration } from '@koi/lib/base/time';
 import { peersOf } from '../core/rules/check-table.ts';
-import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { Refusal, RepeatedProbe, ServerFull } from '../io/repeated-probe.ts';
 import { awaitFirstResults, type FirstResultMax, TakeoverProbes } from '../io/takeover-probes.ts';
 import type { Answer, Answering, RedisSnapshot } from './core/redis-snapshot.ts';
 import { RedisComparison } from './redis-comparison.ts';
@@ -102,7 +102,7 @@ export class RedisProbes {
       const { silence, why } = unansweredBy(error);
       if (silence === 'denied') throw new Refusal(`${why.replace(/\.$/, '')}. ${remedy}`);
       if (silence === 'error') throw new Refusal(why);
-      throw silence === 'full' ? new Refusal(`${why}. Raise maxclients`) : error;
+      throw silence === 'full' ? new ServerFull(`${why}. Raise maxclients`) : error;
     }
   }
 

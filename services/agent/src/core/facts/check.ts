@@ -11,6 +11,8 @@ export interface Probe {
     readonly since: Instant;
     /** The attempt has waited for an answer, and has not failed at once. */
     readonly hasWaited?: boolean;
+    /** Clients use all connections of that server. */
+    readonly isFull?: true;
   };
 }
 

@@ -77,6 +77,14 @@ export function clientResult({ client }: Pick<Probes, 'client'>, now: Instant): 
   return resultOf(client, now, (why) => `a new connection fails: ${why}`);
 }
 
+/** No takeover needs a new connection to the master. */
+export function isFullMaster(situation: {
+  readonly invocation: Invocation;
+  readonly probes: Pick<Probes, 'client'>;
+}): boolean {
+  return situation.invocation.isPromoted && situation.probes.client?.failure?.isFull === true;
+}
+
 /** The hosts that this one may have to follow, or to fetch commits from. */
 export function peersOf(invocation: Invocation): readonly string[] {
   const { members, next } = inSyncOf(invocation);
@@ -93,6 +101,7 @@ export function loginResult(situation: {
   const results = peersOf(invocation).flatMap((host) => {
     const probe = probes.logins.get(host);
     if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
+    if (probe?.failure?.isFull && host === invocation.master?.name) return [];
     return [resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`)];
   });
   const oldest = results.toSorted((one, other) => one.triedAt - other.triedAt)[0];

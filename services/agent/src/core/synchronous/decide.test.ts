@@ -557,6 +557,17 @@ test('a refused login fails at once, and silence only when it lasts', (t) => {
   t.deepEqual(failedChecks(withLogin('silent'), { now: 10_000 }), ['logs-in-to-peers']);
 });
 
+test("a full master fails no standby's check, but another full standby does", (t) => {
+  const failure = { kind: 'refused', why: '', since: 0, isFull: true } as const;
+  const withFull = (host: string): PostgresSnapshot => {
+    const { probes } = standby();
+    const logins = new Map([...probes.logins, [host, { triedAt: 0, failure }]]);
+    return { ...standby(), probes: { ...probes, logins } };
+  };
+  t.deepEqual(failedChecks(withFull('a')), []);
+  t.deepEqual(failedChecks(withFull('c')), ['logs-in-to-peers']);
+});
+
 test('a chore that fails is a failed check of its name', (t) => {
   t.deepEqual(
     failedChecks({ ...standby(), chores: ['role-koi'] }, { outcomes: [{ failure: 'no' }] }),

@@ -340,9 +340,8 @@ function replayResult(snapshot: PostgresSnapshot, invocation: Invocation, course
   return checks?.find(({ name }) => name === 'replays')?.result;
 }
 
-test('a replay that stands still for two looks fails its check', (t) => {
+test('a replay that stands still for three seconds fails its check', (t) => {
   const stuck = standby({ replayed: 4_000n });
-  const twice = { before: [0, 1_000], now: 2_000 };
-  t.is(replayResult(stuck, FOLLOWS, { before: [0], now: 1_000 }), 'passed');
-  t.is(replayResult(stuck, FOLLOWS, twice), 'failed');
+  t.is(replayResult(stuck, FOLLOWS, { before: [0, 1_000], now: 3_000 }), 'passed');
+  t.is(replayResult(stuck, FOLLOWS, { before: [0, 1_000], now: 4_000 }), 'failed');
 });

@@ -5,7 +5,7 @@ import { type ConnectionOptions, escape as quoted } from 'mysql2/promise';
 import * as v from 'valibot';
 import { type Form, validated } from '../../io/answer-form.ts';
 import { KeptConnection } from '../../io/kept-connection.ts';
-import { Refusal } from '../../io/repeated-probe.ts';
+import { Refusal, ServerFull } from '../../io/repeated-probe.ts';
 import { NoAnswer, within } from '../../io/waiting.ts';
 import { errorText, innerNumber } from '../core/server-errors.ts';
 import { type Connect, connectDriver, type Driver } from './mysql-driver.ts';
@@ -43,7 +43,6 @@ export const ERRORS = {
 } as const;
 
 const REFUSALS: readonly number[] = [
-  ERRORS.tooManyConnections,
   ERRORS.denied,
   ERRORS.hostBlocked,
   ERRORS.hostNotAdmitted,
@@ -205,6 +204,8 @@ function withoutText(error: unknown, { purpose }: SecretStatement): Error {
 
 function classified(error: unknown): unknown {
   if (error instanceof NoAnswer) return error;
+  if (numberOf(error) === ERRORS.tooManyConnections)
+    return new ServerFull(messageOf(error), { cause: error });
   const Kind = REFUSALS.includes(numberOf(error) ?? 0) ? Refusal : Error;
   return new Kind(messageOf(error), { cause: error });
 }

@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { Client, type ClientConfig, DatabaseError } from 'pg';
 import * as v from 'valibot';
 import { type Form, validated } from '../../io/answer-form.ts';
-import { Refusal } from '../../io/repeated-probe.ts';
+import { Refusal, ServerFull } from '../../io/repeated-probe.ts';
 import { within } from '../../io/waiting.ts';
 
 /**
@@ -42,7 +42,7 @@ export const WRONG_PASSWORD = '28P01';
 export const TOO_MANY_CONNECTIONS = '53300';
 
 /** Codes of a server that works, but does not let this client in: its rules, its password, its database, its rights. */
-const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', '42501', TOO_MANY_CONNECTIONS];
+const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', '42501'];
 
 export function codeOf(error: unknown): string | undefined {
   if (error instanceof DatabaseError) return error.code;
@@ -50,6 +50,8 @@ export function codeOf(error: unknown): string | undefined {
 }
 
 function classified(error: unknown): unknown {
+  if (codeOf(error) === TOO_MANY_CONNECTIONS)
+    return new ServerFull(messageOf(error), { cause: error });
   return REFUSALS.includes(codeOf(error) ?? '')
     ? new Refusal(messageOf(error), { cause: error })
     : error;

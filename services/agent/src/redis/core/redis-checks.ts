@@ -6,6 +6,7 @@ import {
   type CheckRule,
   checksBy,
   clientResult,
+  isFullMaster,
   loginResult,
   resultOf,
 } from '../../core/rules/check-table.ts';
@@ -17,12 +18,16 @@ import type { Answering } from './redis-snapshot.ts';
 import { whyKeepsData } from './replica-rules.ts';
 import { whyOutdated } from './restarted-data.ts';
 
-/** A large transaction may need a moment to arrive. Redis drops what it has not applied when its master ends. */
+/** A short pause is harmless. Redis drops what it has not applied when its master ends. */
 const stuckMax: Duration = 1_900;
 
-const CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
+export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   { name: 'answers', failure: () => undefined },
-  { name: 'accepts-clients', result: ({ probes, now }) => clientResult(probes, now) },
+  {
+    name: 'accepts-clients',
+    isWarning: isFullMaster,
+    result: ({ probes, now }) => clientResult(probes, now),
+  },
   {
     name: 'has-rights',
     result: ({ probes, now }) =>
@@ -157,7 +162,7 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
   if (server.kind === 'stopped') return [];
   if (server.kind === 'silent')
     return [checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now)];
-  const own = checksBy(CHECKS, { ...situation, server }, now);
+  const own = checksBy(REDIS_CHECKS, { ...situation, server }, now);
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
   return probes.comparison
     ? [...own, ...differenceChecks(probes.comparison, intentions, now)]

@@ -64,7 +64,7 @@ export function decideRedis(
     failedBeforeLink: failedBeforeLinkOf(snapshot, before.failedBeforeLink),
     keyAccesses: answer && steady(before.keyAccesses, answer.keyAccesses, now),
     stuckOffset:
-      answer?.isLinked && answer.unapplied > 0n
+      answer?.isLinked && answer.unapplied > 0n && answer.hasBlockedClients
         ? steady(before.stuckOffset, answer.offset, now)
         : undefined,
     laggards: laggardsAfter(invocation, before, now),

@@ -30,6 +30,7 @@ export function infoIn(text: string): Info | undefined {
     unheardFor: Number(wholeIn(fields, 'master_last_io_seconds_ago') ?? downFor ?? 0),
     offset,
     unapplied: received > offset ? received - offset : 0n,
+    hasBlockedClients: (wholeIn(fields, 'blocked_clients') ?? 0n) > 0n,
     replicationId: fields.get('master_replid') ?? '',
     formerReplicationId: fields.get('master_replid2') ?? '',
     formerEnd: wholeIn(fields, 'second_repl_offset') ?? 0n,

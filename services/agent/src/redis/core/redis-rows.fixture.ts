@@ -53,6 +53,7 @@ export const REPLICA: Answering = {
   unheardFor: 0,
   offset: 500n,
   unapplied: 0n,
+  hasBlockedClients: false,
   replicationId: 'one',
   formerReplicationId: '',
   formerEnd: 0n,

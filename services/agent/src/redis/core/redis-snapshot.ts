@@ -34,6 +34,8 @@ export interface Info {
   readonly offset: bigint;
   /** The bytes that it has received from its master, and has not applied. */
   readonly unapplied: bigint;
+  /** A paused replica counts its master as one. A replica that waits for the end of a transaction does not. */
+  readonly hasBlockedClients: boolean;
   /** The id of its stream of replication, and of the stream that this one continues. */
   readonly replicationId: string;
   readonly formerReplicationId: string;

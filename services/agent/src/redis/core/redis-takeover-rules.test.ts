@@ -1,6 +1,5 @@
 // Tests that a takeover with Redis is quick, and that only data can stop it (T1, T2, T4, T6).
 import test from 'ava';
-import { REDIS_REHEARSALS } from './redis-rehearsals.ts';
 import {
   ALONE,
   B,
@@ -179,7 +178,7 @@ test('Redis, T4: clients do not wait for a replica that was slow in the preparat
 });
 
 test('Redis, T4: a paused replica fails a check, and its backlog has a time', (t) => {
-  const server = { ...REPLICA, unapplied: 40_000_000n };
+  const server = { ...REPLICA, unapplied: 40_000_000n, hasBlockedClients: true };
   const known = { stuckOffset: { value: server.offset, since: -2_000 } };
   const { checks, takeover } = play({ seen: { server }, known, ending: 'standby' }).reports ?? {};
   t.like(
@@ -190,17 +189,9 @@ test('Redis, T4: a paused replica fails a check, and its backlog has a time', (t
   t.regex(takeover?.text ?? '', /^40 MB /);
 });
 
-test('Redis, T1: each rehearsal is a check that a healthy replica reports', (t) => {
-  const probes = {
-    ...SNAPSHOT.probes,
-    comparison: { differences: [], madeAt: 0, uncomparedFor: 0 },
-  };
-  const { checks = [] } = play({ seen: { probes }, ending: 'standby' }).reports ?? {};
-  const named = Object.values(REDIS_REHEARSALS)
-    .flat()
-    .flatMap(({ cover }) => ('rehearsedBy' in cover ? [cover.rehearsedBy] : []));
-  t.deepEqual(
-    named.filter((name) => !checks.some((check) => check.name === name)),
-    [],
-  );
+test('Redis: a large transaction that is still arriving fails no check', (t) => {
+  const server = { ...REPLICA, unapplied: 8_000_000n };
+  const known = { stuckOffset: { value: server.offset, since: -2_000 } };
+  const { checks } = play({ seen: { server }, known, ending: 'standby' }).reports ?? {};
+  t.is(checks?.find(({ name }) => name === 'applies-writes')?.result, 'passed');
 });

@@ -8,6 +8,7 @@ import {
   type CheckRule,
   checksBy,
   clientResult,
+  isFullMaster,
   loginResult,
   resultOf,
 } from '../../rules/check-table.ts';
@@ -31,8 +32,11 @@ export const REST: Duration = 5_000;
 /** By default a server itself ends a query that has held up its replay for half as long. */
 const replayStillMax: Duration = 60_000;
 
-/** If a takeover has to wait for the replay, and nothing limits that: so two looks in a row are enough. */
-const awaitedReplayStillMax: Duration = 900;
+/**
+ * If a takeover has to wait for the replay, and nothing limits that. A shorter statement probably ends while the lease
+ * runs out, and READY's time includes it.
+ */
+const awaitedReplayStillMax: Duration = 2_900;
 
 /** Commits that wait so long for the standbys have stalled. */
 const commitDelayMax: Duration = 4_000;
@@ -58,6 +62,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
   {
     name: 'accepts-clients',
+    isWarning: isFullMaster,
     result: (situation) =>
       answers(situation) ? clientResult(situation.probes, situation.now) : undefined,
   },
