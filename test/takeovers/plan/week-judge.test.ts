@@ -66,6 +66,12 @@ test('an upgrade explains only the alarms about an absent daemon', (t) => {
   t.deepEqual(judgeWork({ ...WORK, name: 'upgrade' }, [vote, ...ALL]).harm, ALL);
 });
 
+test("a batch explains a long statement only on MySQL's standbys", (t) => {
+  const all = [{ kind: 'alarm', text: 'b: it executes a long statement' } as const, ...ALL];
+  t.deepEqual(judgeWork({ ...WORK, name: 'batch', database: 'mysql' }, all).harm, ALL);
+  t.deepEqual(judgeWork({ ...WORK, name: 'batch' }, all).harm, all);
+});
+
 test('snapshots show a restart, a copy, and a new election of the same master', (t) => {
   const before = snapshot('a', 1n);
   t.deepEqual(changesBetween(before, before), []);

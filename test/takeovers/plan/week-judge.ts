@@ -68,6 +68,8 @@ export function changesBetween(before: Snapshot, after: Snapshot): readonly Inci
 const ABSENT_DAEMON =
   /^nobody leads$|electors would be left|has not reported yet|^\w+ would wait for \w+( and \w+)?$/;
 
+const SLOW_REPLAY = /executes a long statement| s to replay /;
+
 function explains(
   { database, name, primary, standby }: Work,
   { kind, host, text }: Incident,
@@ -86,6 +88,9 @@ function explains(
       // PostgreSQL cannot become a standby while it runs.
       if (kind === 'restart') return database === 'postgresql' && host === primary;
       return kind === 'alarm' || (hitsClient && (host === primary || host === standby));
+    case 'batch':
+      // MySQL logs rows, so its standbys search a table without a key for seconds. A takeover would wait for that.
+      return database === 'mysql' && kind === 'alarm' && SLOW_REPLAY.test(text);
     case 'upgrade':
       return kind === 'alarm' && ABSENT_DAEMON.test(text);
     default:
