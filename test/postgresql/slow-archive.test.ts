@@ -139,3 +139,22 @@ test('an old primary keeps its unarchived WAL through a stop and a boot, and no 
   await trial.until('a keeps no more than its owner wants', () => kept() === '16MB', ['a']);
   t.true(existsSync(join(archive, segment)));
 });
+
+test('an old primary names the unarchived WAL that its server removes because of ALTER SYSTEM', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const lines = "archive_mode = on\narchive_command = 'false'\nmax_slot_wal_keep_size = 0\n";
+  appendFileSync(trial.fileOf('a', 'configuration/postgresql.conf'), lines);
+  await trial.settle();
+  trial.sql('a', 'alter system set wal_keep_size = 0');
+  trial.sql('a', "select pg_create_restore_point('work'), pg_switch_wal()");
+  trial.run('a', 'demote', PLANNED);
+  trial.mustPromote('b');
+  await trial.untilSaid('a', /ALTER SYSTEM RESET wal_keep_size.*archive_command fails/s);
+  await trial.untilSettled();
+  trial.sql('b', 'select pg_switch_wal()');
+  trial.sql('b', 'checkpoint');
+  await trial.untilHas('a', 'b');
+  trial.sql('a', 'checkpoint');
+  await trial.untilSaid('a', /was removed before this host has archived it/);
+  t.pass();
+});

@@ -266,6 +266,7 @@ test('T5: the settings of one host, and servers of two major versions, are not c
     'transaction_timeout',
     'port',
   ];
+  t.false(isComparedSetting('wal_keep_size'), 'koi raises it while the archive lacks WAL');
   t.deepEqual(names.filter(isComparedSetting), ['transaction_timeout', 'port']);
   t.is(found({ ...access(SHOP), version: 17 }, {}), '');
 });

@@ -12,6 +12,7 @@ import { type Configuration, fileValue, runningValue } from '../core/configurati
 import { cutFileRemedy } from '../core/postgres-checks.ts';
 import { settingLines } from '../core/server-settings.ts';
 import { commandFor, historyName, SEGMENT_NAME, segmentsBefore } from '../core/wal-names.ts';
+import { autoSetting } from '../server/auto-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { askSetting } from '../server/server-places.ts';
@@ -73,15 +74,15 @@ async function archiveFile(
 export async function archiveRest(
   instance: Instance,
   task: Pick<Task, 'signal' | 'say'>,
+  names = unarchivedFiles(instance),
 ): Promise<string | undefined> {
-  const command =
-    unarchivedFiles(instance).length === 0 ? undefined : await archiveCommand(instance);
+  const command = names.length === 0 ? undefined : await archiveCommand(instance);
   if (command === '')
     task.say(
       'there is no archive_command: koi cannot archive the remaining WAL of the old primary',
     );
   if (!command) return undefined;
-  for (const name of unarchivedFiles(instance)) {
+  for (const name of names) {
     // After a switchover back, the server's own archiver continues.
     if (instance.postmaster && !existsSync(instance.inData('standby.signal'))) break;
     if (existsSync(instance.inData('pg_wal', name))) {
@@ -140,10 +141,18 @@ export function keepUnarchivedWal(instance: Instance, keeps: boolean): void {
 /** Archives the rest while the server runs as a standby. If this is interrupted, the server still keeps that WAL. */
 export async function archiveAsStandby(instance: Instance, task: Task): Promise<void> {
   keepUnarchivedWal(instance, true);
+  if (autoSetting(instance.data, 'wal_keep_size') !== undefined)
+    task.say(
+      'warning: the server may remove WAL that the archive lacks, since koi cannot raise a value of ALTER SYSTEM. ' +
+        'Type ALTER SYSTEM RESET wal_keep_size here, and reload',
+    );
+  // The server removes the mark of a file together with it. So only this list shows a gap.
+  let names = unarchivedFiles(instance);
   // A primary archives by itself.
   for (let told: string | undefined; existsSync(instance.inData('standby.signal')); ) {
-    const failed = await archiveRest(instance, task);
+    const failed = await archiveRest(instance, task, names);
     if (failed === undefined) return;
+    names = names.slice(names.indexOf(failed));
     if (failed !== told)
       task.say(
         `archive_command fails for ${failed} of the old primary: koi repeats it every 5 s. ${cutFileRemedy(failed)}`,
