@@ -7,7 +7,14 @@ const HOST = { name: 'DB-1', isInSync: true, flushed: 9n * GB };
 const AWAY = { name: 'DB-1', isInSync: false, flushed: undefined };
 const SLOT = { name: 'koi__wal_db_1', start: 9n * GB, isIdlePhysical: true };
 const SECOND = { ...SLOT, name: 'koi_db_1' };
-const USUAL = { hosts: [HOST], slots: [SLOT], end: 10n * GB, freeBytes: 5n * GB, spareSlots: 1 };
+const USUAL = {
+  keepsWal: true,
+  hosts: [HOST],
+  slots: [SLOT],
+  end: 10n * GB,
+  freeBytes: 5n * GB,
+  spareSlots: 1,
+};
 
 const NOTHING = /^$/;
 
@@ -27,17 +34,29 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
   ],
   ['a slot never goes back', { hosts: [{ ...HOST, flushed: 8n * GB }] }, NOTHING],
   ['a slot waits for its host', { hosts: [AWAY] }, NOTHING],
-  ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3 GB .* koi-admin forget DB-1$/],
+  ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
   ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more room/],
   ['a slot without room is not made again', { slots: [], end: 15n * GB }, NOTHING],
   ['a lost slot goes', { slots: [{ ...SLOT, start: null }] }, /^drop .* invalidated/],
   ['koi gives a slot back to the owner', { spareSlots: -1 }, /^drop .* max_replication_slots/],
   ['koi does not take the last slots', { slots: [], spareSlots: 0 }, /^no slot is free/],
   [
-    'a forgotten host loses both slots',
-    { hosts: [], slots: [SLOT, SECOND] },
-    /^drop koi_db_1 .*\ndrop koi__wal_db_1 /,
+    'an absent host is the last to lose its slot',
+    {
+      hosts: [AWAY, { ...HOST, name: 'b' }],
+      slots: [SLOT, { ...SLOT, name: 'koi__wal_b' }],
+      spareSlots: -1,
+    },
+    /^drop koi__wal_b .*up$/,
   ],
+  [
+    'a forgotten host keeps its WAL',
+    { hosts: [], slots: [SLOT, SECOND] },
+    /^drop koi_db_1 .*VACUUM$/,
+  ],
+  ['but it gets a warning', { hosts: [], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
+  ['and fills no disk', { hosts: [], end: 15n * GB }, /^drop .* more room/],
+  ['a read replica keeps no slot', { keepsWal: false, hosts: [] }, /^drop koi__wal_db_1 /],
   [
     'an absent host holds back no VACUUM',
     { hosts: [AWAY], slots: [SLOT, SECOND] },

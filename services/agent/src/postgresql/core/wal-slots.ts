@@ -23,7 +23,9 @@ export function isWalSlot(name: string): boolean {
 }
 
 export interface WalFacts {
-  /** The hosts for which this server keeps WAL. `flushed` is undefined while one does not follow the primary. */
+  /** False for a read replica, and for a server that somebody has started without koi. */
+  readonly keepsWal: boolean;
+  /** The other hosts that koi has not forgotten. `flushed` is undefined while one does not follow the primary. */
   readonly hosts: readonly {
     readonly name: string;
     readonly isInSync: boolean;
@@ -47,7 +49,7 @@ export type SlotChange =
   | { readonly kind: 'advance'; readonly slot: string; readonly to: bigint }
   | { readonly kind: 'drop'; readonly slot: string; readonly why: string };
 
-export function planWalSlots({ hosts, slots, end, freeBytes, spareSlots }: WalFacts) {
+export function planWalSlots({ keepsWal, hosts, slots, end, freeBytes, spareSlots }: WalFacts) {
   const changes: SlotChange[] = [];
   const warnings: string[] = [];
   let spare = spareSlots;
@@ -64,19 +66,23 @@ export function planWalSlots({ hosts, slots, end, freeBytes, spareSlots }: WalFa
       host ?? idle.find(({ name }) => isWalSlot(name) && name.replace(PREFIX, 'koi_') === second);
     if (start && isOwn && !host?.isInSync) drop(second, 'it would hold back VACUUM');
   }
-  for (const { name: slot, start } of idle.filter(({ name }) => isWalSlot(name))) {
-    const host = hosts.find(({ name }) => walSlotOf(name) === slot);
-    const flushed = host?.flushed ?? start ?? end;
+  // koi forgets a host after half an hour, and its repair may take longer. So only the limits end its slot.
+  const flushedFor = (slot: string) => hosts.find(({ name }) => walSlotOf(name) === slot)?.flushed;
+  const isAway = ({ name }: { name: string }) => Number(flushedFor(name) === undefined);
+  const own = idle.filter(({ name }) => isWalSlot(name));
+  for (const { name: slot, start } of own.toSorted((one, other) => isAway(one) - isAway(other))) {
+    const flushed = flushedFor(slot) ?? start ?? end;
     const to = flushed < end ? flushed : end;
-    if (host === undefined) drop(slot, 'this server keeps no WAL for that host any more');
+    if (!keepsWal) drop(slot, 'this server keeps no WAL for other hosts');
     else if (start === null) drop(slot, 'PostgreSQL has invalidated it');
     else if (end - to > freeBytes) drop(slot, 'its WAL takes more room than the disk has left');
     else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');
     else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
-    else if (host.flushed === undefined && end - start > UNREMARKABLE) {
-      const kept = `the slot ${slot} keeps over ${(end - start) >> 30n} GB of WAL for ${host.name}`;
-      warnings.push(`${kept}. If that host is gone for good: koi-admin forget ${host.name}`);
-    }
+    else if (flushedFor(slot) === undefined && end - start > UNREMARKABLE)
+      warnings.push(
+        `a slot keeps over ${(end - start) >> 30n} GB of WAL for an absent host. If that host is gone for good, ` +
+          `type on each server: select pg_drop_replication_slot('${slot}')`,
+      );
   }
   for (const { name, isInSync, flushed } of hosts) {
     const slot = walSlotOf(name);

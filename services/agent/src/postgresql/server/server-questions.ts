@@ -280,15 +280,16 @@ const Slots = v.object({
   ),
 });
 
+/** Without the temporary ones of backups, for which koi leaves room. */
 export const SLOTS: Question<v.InferOutput<typeof Slots>> = {
   name: 'slots',
   answer: Slots,
   text: `select json_build_object('most', current_setting('max_replication_slots')::int,
       'slots', json_agg(json_build_object('name', slot_name, 'isIdlePhysical', slot_type = 'physical' and not active,
-        'isLogical', slot_type = 'logical' and not temporary, 'holdsRows', xmin is not null,
+        'isLogical', slot_type = 'logical', 'holdsRows', xmin is not null,
         'mayFollow', to_jsonb(slot) ->> 'failover' is not distinct from 'true',
         'start', case when wal_status <> 'lost' then (restart_lsn - '0/0')::text end)))
-    from pg_replication_slots as slot`,
+    from pg_replication_slots as slot where not temporary`,
 };
 
 const Log = v.nullable(

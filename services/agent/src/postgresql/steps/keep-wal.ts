@@ -37,8 +37,8 @@ export async function keepWal(
     ? [...heard, { name: invocation.master?.name, flushed: end }]
     : look.senders.filter(({ role }) => role === 'koi');
   // Whoever starts the server without koi would not advance the slots.
-  const keeps = look.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
-  const others = invocation.members.filter(({ name }) => keeps && name !== invocation.host);
+  const keepsWal = look.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
+  const others = invocation.members.filter(({ name }) => keepsWal && name !== invocation.host);
   const hosts = others.map(({ name }) => {
     const own = receivers.filter((one) => one.name === name || one.name === walSlotOf(name));
     const flushed = own.flatMap((one) => one.flushed ?? []).at(-1);
@@ -48,7 +48,14 @@ export async function keepWal(
   const promised = look.isStandby && ownSlot(instance) !== undefined ? hosts.length : 0;
   const spareSlots = most - slots.length - promised - SLOTS_OF_OTHERS;
   const freeBytes = BigInt(freeBytesIn(instance.inData('pg_wal')));
-  const { changes, warnings } = planWalSlots({ hosts, slots, end, freeBytes, spareSlots });
+  const { changes, warnings } = planWalSlots({
+    keepsWal,
+    hosts,
+    slots,
+    end,
+    freeBytes,
+    spareSlots,
+  });
   if (!look.isStandby) warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
   if (changes.length === 0) return warnings;
   // These statements wait for the disk, and the looks must not wait behind them.
