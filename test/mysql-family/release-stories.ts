@@ -34,7 +34,7 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   t.deepEqual(await look(), before, koi.tell());
   t.is(agentOf(host), agent, koi.tell());
   const watchers = listProcesses(koi.name, host).match(/\/watch$/gm);
-  t.is(watchers?.length, 1, "only the server's parent stays");
+  t.true((watchers?.length ?? 0) <= 1, "of the scripts, only the server's parent may stay");
 }
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {

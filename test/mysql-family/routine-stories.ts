@@ -70,6 +70,12 @@ export function testMariadbRoutine(): void {
       select text, rand() share from shop.deed where text in (@text${", 'other'".repeat(600)});
       create index shares on shop.sums (share); truncate shop.sums`;
     trial.sql(b, report);
+    // Many drivers turn autocommit off.
+    trial.sql(
+      b,
+      `set autocommit = 0; set statement max_statement_time = 60 for create temporary table shop.sums
+      select text from shop.deed; savepoint one; insert into shop.sums values ('2'); rollback to one; rollback`,
+    );
     await trial.untilSettled();
     trial.begin(t, b, `${report}; do sleep(29)`);
     await trial.untilAnswer(b, SLEEPERS, '1');

@@ -86,6 +86,9 @@ test('only statements that change no data are harmless', (t) => {
 
 test('only changes of temporary tables are harmless, although the server flags more', (t) => {
   t.true(isHarmless('-- report\ncreate temporary table sums select 1'));
+  const limited = 'set statement max_statement_time = 60 for';
+  t.true(isHarmless(`${limited} create temporary table sums select 1`));
+  t.false(isHarmless(`${limited} delete from deed where text = 'for flush '`));
   for (const text of ['alter table sums add x int', 'create unique index i on sums (x)'])
     t.deepEqual([isHarmless(text, true), isHarmless(text, false)], [true, false], text);
   for (const text of [

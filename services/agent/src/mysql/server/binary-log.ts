@@ -136,6 +136,8 @@ export async function* transactionsIn(
 ): AsyncGenerator<LoggedTransaction> {
   let begun: Omit<LoggedTransaction, 'mayChangeData'> | undefined;
   let mayChangeData = false;
+  /** A reader's changes of a temporary table are logged only in a group that ends with a rollback. */
+  let mayChangeIfCommitted = false;
   /** Whether it ends with a commit, and not with its only statement. */
   let isGroup = false;
   for (const file of files) {
@@ -145,13 +147,17 @@ export async function* transactionsIn(
     })) {
       const gtid = gtidIn(event);
       if (gtid !== undefined) {
-        [begun, mayChangeData] = [{ file, offset: event.offset, gtid }, false];
+        begun = { file, offset: event.offset, gtid };
+        [mayChangeData, mayChangeIfCommitted] = [false, false];
         isGroup = event.type === MARIADB_GTID && (event.body.readUInt8(12) & 1) === 0;
         continue;
       }
       if (begun === undefined) continue;
       const statement = statementIn(event);
-      mayChangeData ||= !isHarmlessEvent(event, statement);
+      if (!isHarmlessEvent(event, statement)) {
+        if (statement !== undefined && event.flags & OF_ITS_SESSION) mayChangeIfCommitted = true;
+        else mayChangeData = true;
+      }
       isGroup ||= /^(BEGIN$|XA START)/.test(statement ?? '');
       const isEnd = isGroup
         ? [COMMIT, XA_PREPARE].includes(event.type) ||
@@ -159,6 +165,7 @@ export async function* transactionsIn(
           statement === 'ROLLBACK'
         : [QUERY, COMPRESSED_QUERY].includes(event.type);
       if (!isEnd) continue;
+      mayChangeData ||= mayChangeIfCommitted && statement !== 'ROLLBACK';
       yield { ...begun, mayChangeData };
       begun = undefined;
     }
