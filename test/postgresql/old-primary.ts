@@ -1,6 +1,15 @@
 // Tests that an old primary comes back, with any data and after a death at any moment: without a copy if pg_rewind is
 // enough, and nothing is removed before a copy is complete.
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Host } from '../agents/replicated-trial.ts';
@@ -47,6 +56,24 @@ test('changes that only the old primary has are removed', async (t) => {
   t.regex(said, /the rule rewound decides: accept/);
   t.regex(said, /leaves these files in .* as they are: dumps, server\.key/);
   t.deepEqual(own.changed(), []);
+});
+
+test("a rewind waits while the primary cannot read a file, and then fetches the primary's files once", async (t) => {
+  const { trial, a, b } = await partedTrial(t);
+  const dump = trial.fileOf(b, 'data/shop.dump');
+  t.teardown(() => rmSync(dump));
+  writeFileSync(dump, Buffer.alloc(50e6), { mode: 0o600 });
+  const before = trial.said(a).length;
+  t.regex(await trial.untilCheck(a, 'repair', 'failed'), /shop\.dump.*Permission denied/);
+  const received = () =>
+    Number(/eth0: *(\d+)/.exec(trial.network.run(a, 'cat', '/proc/net/dev'))?.[1]);
+  const start = received();
+  chmodSync(dump, 0o644);
+  await trial.untilFollows(a);
+  t.teardown(() => rmSync(trial.fileOf(a, 'data/shop.dump'), { force: true }));
+  t.notRegex(trial.said(a).slice(before), /copies all data/);
+  const once = 50e6 + Number(trial.sql(b, 'select sum(size) from pg_ls_waldir()'));
+  t.true(received() - start < 1.7 * once, `${received() - start} bytes, instead of ${once}`);
 });
 
 test('a rewind that would remove a foreign file next to the WAL gives way to a copy', async (t) => {

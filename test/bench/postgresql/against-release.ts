@@ -1,10 +1,8 @@
 // Compares PostgreSQL under koi and under its last release. Both clusters run side by side, and take turns,
 // so other load on the machine concerns both alike.
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { buildRelease, LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
+import { ReleasedHosts } from '../../cluster/released-hosts.ts';
+import { LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
 import type { Fault } from '../database-faults.ts';
 import { type Figure, median, type Result, worst } from '../figure.ts';
 import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
@@ -30,14 +28,14 @@ async function withBoth(
     console.log(`  the last release is not measured: it needs ${missing}`);
     return [];
   }
-  const built = mkdtempSync(join(tmpdir(), 'koi-release-'));
+  // Only in the package's layout does the release's agent find its Node.
+  const released = new ReleasedHosts();
   try {
-    // postgres runs a script of the agent.
-    chmodSync(built, 0o755);
-    const programs = await buildRelease(LAST_RELEASE, built);
+    await released.install(['all'], LAST_RELEASE);
+    const programs = released.programsOf('all');
     return await measure([koiWith('koi', {}), koiWith('its last release', { programs })]);
   } finally {
-    rmSync(built, { recursive: true });
+    released.remove();
   }
 }
 

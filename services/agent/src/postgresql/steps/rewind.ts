@@ -6,6 +6,7 @@ import type { Master } from '../../core/facts/invocation.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { namesIn } from '../../io/owned-files.ts';
+import type { ProgramEnd } from '../../io/programs.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { rewindMessagesIn } from '../core/harmless-text.ts';
 import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
@@ -14,7 +15,7 @@ import { readControl } from '../server/control-data.ts';
 import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import { type PrimaryLog, whether } from '../server/server-questions.ts';
+import { numberFrom, type PrimaryLog, whether } from '../server/server-questions.ts';
 import { unarchivedFiles } from './archive.ts';
 import { askMaster, masterEndOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
@@ -29,6 +30,10 @@ const checkpointMax: Duration = 600_000;
  */
 const NEEDS_CHECKPOINT = whether(`(select timeline_id from pg_control_checkpoint()) <> $1
   or (pg_current_wal_insert_lsn() - '0/0') % current_setting('wal_block_size')::int in (24, 40)`);
+
+/** Fails if the server may not read a file, such as root's copy of a key. pg_rewind would stop there, halfway. */
+const READS_ITS_FILES = numberFrom(`select count(pg_read_binary_file(name, 0, 1, true))
+  from pg_ls_dir('.', true, false) as name, pg_stat_file(name, true) where size > 0 and not isdir`);
 
 /** The facts with which pg_rewind would find the wrong point at which the histories have parted. */
 export async function findTimelineFacts(
@@ -54,6 +59,23 @@ function rewindWords({ run, settings }: Instance, master: Master, directory: str
   ];
 }
 
+/** It ends with its plan. The rest would only fetch the primary's whole WAL, and discard it. */
+async function runDry(instance: Instance, master: Master, task: JobTask): Promise<ProgramEnd> {
+  const words = [...rewindWords(instance, master, instance.data), '--dry-run'];
+  const planned = new AbortController();
+  const untilPlanned: JobTask = {
+    ...task,
+    signal: AbortSignal.any([task.signal, planned.signal]),
+    progress: (activity, bytes) => (bytes ? planned.abort() : task.progress(activity)),
+  };
+  const call = { program: 'pg_rewind', words, activity: 'prepares a rewind' };
+  return await runWithProgress(instance, call, untilPlanned).catch((error) => {
+    task.signal.throwIfAborted();
+    if (!planned.signal.aborted) throw error;
+    return { succeeded: true, out: '', errors: '' };
+  });
+}
+
 export async function tryRewind(
   instance: Instance,
   master: Master,
@@ -62,18 +84,17 @@ export async function tryRewind(
 ): Promise<RewindTrial> {
   task.progress(`waits for a checkpoint of ${master.name}`);
   const checkpoint = instance.withPeer(master.name, checkpointMax, async (session) => {
+    await session.ask(READS_ITS_FILES);
     if (await session.ask(NEEDS_CHECKPOINT, [`${log.timeline}`])) await session.run('checkpoint');
   });
   await unlessAborted(checkpoint, task.signal).catch((error) => {
-    throw new Error(`${master.name} does not make a checkpoint: ${messageOf(error)}`);
+    throw new Error(`cannot prepare ${master.name} for a rewind: ${messageOf(error)}`);
   });
   // It may have to run crash recovery first, which needs a server that is not a standby. And it copies the primary's
   // list of slots.
   for (const name of ['standby.signal', STANDING_SLOTS])
     await rm(instance.inData(name), { force: true });
-  const words = [...rewindWords(instance, master, instance.data), '--dry-run'];
-  const call = { program: 'pg_rewind', words, activity: 'prepares a rewind' };
-  const end = await runWithProgress(instance, call, task);
+  const end = await runDry(instance, master, task);
   const errors = rewindMessagesIn(end.errors);
   if (end.errors.includes('no rewind required')) return { finding: 'needless', errors };
   if (end.succeeded) return { finding: 'possible', errors, obstacle: findRewindObstacle(instance) };
