@@ -8,6 +8,7 @@ const AWAY = { name: 'DB-1', isInSync: false, flushed: undefined };
 const SLOT = { name: 'koi__wal_db_1', start: 9n * GB, isIdlePhysical: true };
 const SECOND = { ...SLOT, name: 'koi_db_1' };
 const USUAL = {
+  host: 'a',
   keepsWal: true,
   hosts: [HOST],
   slots: [SLOT],
@@ -56,6 +57,7 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
   ],
   ['but it gets a warning', { hosts: [], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
   ['and fills no disk', { hosts: [], end: 15n * GB }, /^drop .* more room/],
+  ['a server keeps no WAL for itself', { host: 'DB-1', hosts: [] }, /^drop koi__wal_db_1 /],
   ['a read replica keeps no slot', { keepsWal: false, hosts: [] }, /^drop koi__wal_db_1 /],
   [
     'an absent host holds back no VACUUM',

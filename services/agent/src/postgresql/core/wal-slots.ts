@@ -23,6 +23,8 @@ export function isWalSlot(name: string): boolean {
 }
 
 export interface WalFacts {
+  /** This host. A snapshot of another one's data has a slot for it. */
+  readonly host: string;
   /** False for a read replica, and for a server that somebody has started without koi. */
   readonly keepsWal: boolean;
   /** The other hosts that koi has not forgotten. `flushed` is undefined while one does not follow the primary. */
@@ -49,7 +51,8 @@ export type SlotChange =
   | { readonly kind: 'advance'; readonly slot: string; readonly to: bigint }
   | { readonly kind: 'drop'; readonly slot: string; readonly why: string };
 
-export function planWalSlots({ keepsWal, hosts, slots, end, freeBytes, spareSlots }: WalFacts) {
+export function planWalSlots(facts: WalFacts) {
+  const { keepsWal, hosts, slots, end, freeBytes, spareSlots } = facts;
   const changes: SlotChange[] = [];
   const warnings: string[] = [];
   let spare = spareSlots;
@@ -73,7 +76,8 @@ export function planWalSlots({ keepsWal, hosts, slots, end, freeBytes, spareSlot
   for (const { name: slot, start } of own.toSorted((one, other) => isAway(one) - isAway(other))) {
     const flushed = flushedFor(slot) ?? start ?? end;
     const to = flushed < end ? flushed : end;
-    if (!keepsWal) drop(slot, 'this server keeps no WAL for other hosts');
+    if (!keepsWal || slot === walSlotOf(facts.host))
+      drop(slot, 'this server keeps no WAL for that host');
     else if (start === null) drop(slot, 'PostgreSQL has invalidated it');
     else if (end - to > freeBytes) drop(slot, 'its WAL takes more room than the disk has left');
     else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');

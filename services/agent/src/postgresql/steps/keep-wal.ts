@@ -49,6 +49,7 @@ export async function keepWal(
   const spareSlots = most - slots.length - promised - SLOTS_OF_OTHERS;
   const freeBytes = BigInt(freeBytesIn(instance.inData('pg_wal')));
   const { changes, warnings } = planWalSlots({
+    host: invocation.host,
     keepsWal,
     hosts,
     slots,
