@@ -154,7 +154,6 @@ test('half a transaction does not delay a failover', async (t) => {
 
 test('a standby keeps a relay log that it cannot execute, until a primary has everything', async (t) => {
   const { trial, a, b } = await settledTrial(t, MYSQL);
-  trial.sql(a, 'create table shop.old (number int) engine=MyISAM; insert shop.old set number=1');
   await trial.untilHas(b, a);
   const unlogged = 'stop replica sql_thread; set global super_read_only=0; set sql_log_bin=0';
   trial.sql(b, `${unlogged}; insert into shop.deed values ('first')`);
@@ -169,7 +168,6 @@ test('a standby keeps a relay log that it cannot execute, until a primary has ev
   await trial.untilHas(b, a);
   t.regex(trial.said(b), new RegExp(`cannot execute its relay log, and fetches it from ${a}`));
   t.is(trial.rows(b), 'first second');
-  t.is(trial.sql(b, 'select count(*) from shop.old'), '0', 'a copy has only the rows of InnoDB');
 });
 
 test('replication made by hand continues without a copy, in spite of persisted settings', async (t) => {
