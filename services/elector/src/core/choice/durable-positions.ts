@@ -14,6 +14,7 @@ export class DurablePositions {
   #epoch = 0;
   /** The services that the charter knew at the last look. */
   #stored: readonly string[] = [];
+  readonly #overtaken = new Set<string>();
 
   get all(): readonly DurablePosition[] {
     return [...this.#positions.values()];
@@ -35,6 +36,20 @@ export class DurablePositions {
       return position === undefined || epoch === 0 ? [] : { service, host, epoch, position };
     });
     this.add(told, role);
+    this.#overtaken.delete(host);
+  }
+
+  /** Takes in a position that another elector has heard. */
+  learn(told: DurablePosition, role: KnownRole): void {
+    const { host, service } = told;
+    const before = this.of(host, service, role);
+    this.add([told], role);
+    if (this.of(host, service, role) !== before) this.#overtaken.add(host);
+  }
+
+  /** Whether another elector has heard a later report of this host than this elector has. */
+  isOvertaken(host: string): boolean {
+    return this.#overtaken.has(host);
   }
 
   add(told: readonly DurablePosition[], role: KnownRole): void {

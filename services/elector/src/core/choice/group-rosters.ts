@@ -125,7 +125,7 @@ export class GroupRosters {
   /** D9: takes in the positions that another elector has heard. */
   learn(told: readonly DurablePosition[] | undefined, charter: Charter | undefined): void {
     for (const { group = MAIN, ...one } of told ?? []) {
-      if (!this.#refuses(group)) this.of(group).durable.add([one], roleIn(charter, group));
+      if (!this.#refuses(group)) this.of(group).durable.learn(one, roleIn(charter, group));
     }
   }
 

@@ -121,7 +121,8 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
     const missing = others.filter((name) => !roster.heard(roster.get(name), now));
     const setBacks = others.flatMap((host) => {
       const data = serviceOf(roster.get(host), set.service)?.replication?.durable;
-      if (data === undefined || missing.includes(host)) return [];
+      if (data === undefined || missing.includes(host) || roster.durable.isOvertaken(host))
+        return [];
       return setBackOf(set, { host, data }, input) ?? [];
     });
     if (others.length - missing.length - setBacks.length >= sealsNeeded(set)) return [];

@@ -431,6 +431,22 @@ test('D9: a leader counts what other electors have heard, and passes it on', (t)
   t.is(master(driver, afterDeath(driver, { s: '4.2' })), undefined);
 });
 
+test("D9: another elector's later news of a host are no alarm, unless its next report is still behind", (t) => {
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r', 's'] }] });
+  attachAll(driver, NAMES);
+  const r = having('4.9', { commits: 'available', replicas: ['s'] }, HOLDING);
+  const s = having('4.2', { durable: '4.2', durableEpoch: 4 });
+  const isAlarmed = (now: number) =>
+    driver.core.cluster(now).blocked.some((text) => text.includes('less on disk'));
+  reporting(driver, LED_AT + 50, LED_AT + 50, { r, s });
+  const durable = [{ service: 'database', host: 's', epoch: 4, position: '4.9' }];
+  const { charter } = driver.disk;
+  driver.hear('b', { kind: 'hello', digest: 'same', charter, durable }, LED_AT + 60);
+  t.false(isAlarmed(LED_AT + 60));
+  reporting(driver, LED_AT + 100, LED_AT + 100, { r, s });
+  t.true(isAlarmed(LED_AT + 100));
+});
+
 /** The members after 3 s in which s and t keep up with the master r, which proves each set at once. */
 function membersWith(
   set: Partial<InSyncSet>,
