@@ -3,14 +3,14 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { GuestCluster, guestNames } from '../systemd/guest-cluster.ts';
 import { lastReleasePackage } from '../systemd/other-version.ts';
-import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { missingRelease, SCRIPT_RELEASE } from '../systemd/released-programs.ts';
 import { trialPackage } from '../systemd/trial-package.ts';
 import { missingForUpgrades, NEWEST_HOME, UpgradeCluster } from '../systemd/upgrade-cluster.ts';
 
 export const here = skipIfMissing(
   test.serial,
   missingForUpgrades([NEWEST_HOME]),
-  missingRelease(LAST_RELEASE),
+  missingRelease(SCRIPT_RELEASE),
 );
 
 /** The last release gets this number, since it may have the same as the current version. */

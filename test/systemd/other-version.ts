@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { build, FIRST_RELEASE, git, LAST_RELEASE, unpackRelease } from './released-programs.ts';
+import { build, FIRST_RELEASE, git, SCRIPT_RELEASE, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
@@ -35,9 +35,9 @@ async function packRelease(commit: string, place: string, ...options: readonly s
   return join(place, 'made', basename(said.trim()));
 }
 
-/** The package of the last release, with another number. */
+/** The package of the last release whose agents are scripts, with another number. */
 export function lastReleasePackage(folder: string, version: string): Promise<string> {
-  return packRelease(LAST_RELEASE, join(folder, 'last'), '--deb', '--version', version);
+  return packRelease(SCRIPT_RELEASE, join(folder, 'last'), '--deb', '--version', version);
 }
 
 /** Makes the packages in a directory. */
