@@ -56,6 +56,19 @@ export function testRoutine(kind: ServerKind): void {
     t.deepEqual(serversOf(trial), servers);
     t.is(trial.sql(b, 'select @@max_binlog_size >> 20, @@max_relay_log_size >> 20'), '64\t16');
   });
+
+  test("a reader's lock on a row gives way to a takeover", async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    trial.write(a, 'old');
+    await trial.untilSettled();
+    trial.begin(t, b, 'begin; select * from shop.deed lock in share mode; do sleep(29)');
+    await trial.untilAnswer(b, SLEEPERS, '1');
+    trial.sql(a, "set binlog_format = row; update shop.deed set text = 'new'");
+    trial.kill(a);
+    trial.mustPromote(b);
+    t.is(trial.rows(b), 'new');
+    t.regex(trial.said(b), /ends the clients for whose locks this standby waits/);
+  });
 }
 
 export function testMariadbRoutine(): void {

@@ -166,7 +166,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
       case 'promote':
         return await promoteServer(server, observer.plannedConfirmers, task);
       case 'unblock-replay':
-        return void (await endBlockingClients(instance));
+        return await endBlockingClients(instance, task);
       case 'chore':
         return await observer.chores
           .get(step.name)?.(task)

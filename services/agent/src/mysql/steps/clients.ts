@@ -1,7 +1,8 @@
 // Ends the connections of clients.
 
+import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
-import type { MysqlSession } from '../server/mysql-session.ts';
+import { isAnswer, type MysqlSession } from '../server/mysql-session.ts';
 import {
   type Connection,
   connectionsOf,
@@ -9,6 +10,7 @@ import {
   isSystem,
   waitsForLock,
   waitsForStandby,
+  writersOf,
 } from '../server/server-look.ts';
 
 export async function clientsOf(instance: MysqlInstance, session: MysqlSession) {
@@ -30,13 +32,23 @@ export async function endClients(
     if (!waitsForStandby(one) && !stays?.(one)) await session.kill(`${one.id}`);
 }
 
-/** Ends them if the standby may be waiting for a lock, as during a dump. Resolves with whether it does. */
-export async function endBlockingClients(instance: MysqlInstance): Promise<boolean> {
-  const threads = (await connectionsOf(await instance.steps.get())).filter(isSystem);
-  // The wait for a row's lock has no state of its own.
-  const isBlocked = threads.some(
-    (one) => waitsForLock(one) || (one.time > 1n && /row/i.test(one.state)),
-  );
-  if (isBlocked) await endClients(instance);
-  return isBlocked;
+/** The wait for a row's lock has no state of its own. If the server cannot tell, the takeover comes first (T2). */
+async function waitsForRow(
+  session: MysqlSession,
+  threads: readonly Connection[],
+): Promise<boolean> {
+  const slow = threads.filter(({ time, state }) => time > 1n && /row/i.test(state));
+  if (slow.length === 0) return false;
+  const waits = ({ id, state }: { id: bigint; state: string }) =>
+    state === 'LOCK WAIT' && slow.some((one) => one.id === id);
+  return await writersOf(session).then((writers) => writers.some(waits), isAnswer);
+}
+
+/** Ends them if the standby waits for a lock, as during a dump. */
+export async function endBlockingClients(instance: MysqlInstance, task: Task): Promise<void> {
+  const session = await instance.steps.get();
+  const threads = (await connectionsOf(session)).filter(isSystem);
+  if (!threads.some(waitsForLock) && !(await waitsForRow(session, threads))) return;
+  task.say('ends the clients for whose locks this standby waits');
+  await endClients(instance);
 }

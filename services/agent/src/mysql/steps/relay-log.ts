@@ -64,8 +64,7 @@ export async function awaitExecution(
     if (hasExecutedAll(instance, look)) result = 'done';
     else if (!look.channel?.executes) result = 'stuck';
     else if (now() > unblockAt) {
-      if (await endBlockingClients(instance))
-        task.say('ends the clients for whose locks this standby waits');
+      await endBlockingClients(instance, task);
       unblockAt = now() + unblockEvery;
     }
     return result !== 'busy';

@@ -1,0 +1,28 @@
+// Tests that a standby's readers are ended only if its replay waits for them.
+import test from 'ava';
+import type { Task } from '../../io/database.ts';
+import type { MysqlInstance } from '../server/mysql-instance.ts';
+import { endBlockingClients } from './clients.ts';
+
+/** An applier's time is the age of its event, so it is long after each import. */
+const APPLIER = { Id: 1n, User: 'system user', Time: 5n, State: 'Applying batch of row changes' };
+const READER = { Id: 2n, User: 'report', Time: 9n, State: 'executing' };
+
+async function killedWith(state: string): Promise<readonly string[]> {
+  const killed: string[] = [];
+  const connections = [APPLIER, READER].map((one) => ({ ...one, Command: 'Query', Info: '' }));
+  const session = {
+    rows: async (query: string) =>
+      query.includes('innodb_trx') ? [{ id: 1n, state }] : connections,
+    kill: async (id: string) => void killed.push(id),
+  };
+  const kept = { get: async () => session };
+  const instance = { steps: kept, looks: kept } as unknown as MysqlInstance;
+  await endBlockingClients(instance, { say: () => {} } as unknown as Task);
+  return killed;
+}
+
+test('a replay that is only behind ends no reader', async (t) => {
+  t.deepEqual(await killedWith('RUNNING'), []);
+  t.deepEqual(await killedWith('LOCK WAIT'), ['2']);
+});
