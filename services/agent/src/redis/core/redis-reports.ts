@@ -27,7 +27,8 @@ const largeBacklog: Duration = 1_000;
 /** T4: a replica applies writes as they arrive, so it has a backlog only during a pause. */
 export function takeoverOf({ unapplied }: Answering): Takeover {
   const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
-  const text = `${unapplied / 1_000_000n} MB of writes are not applied yet: wait for a large transaction, or end a CLIENT PAUSE on this replica`;
+  const remedy = 'wait for a large transaction, or end a CLIENT PAUSE on this replica';
+  const text = `${unapplied / 1_000_000n} MB of writes are not applied yet: ${remedy}`;
   return { backlog, promotion: promotionTime, ...(backlog >= largeBacklog && { text }) };
 }
 
