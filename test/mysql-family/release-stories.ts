@@ -9,7 +9,7 @@ import { DatabaseCluster, HOSTS } from '../databases/database-cluster.ts';
 import { surviveKilledServer } from '../databases/failover-stories.ts';
 import { mysqlFamily } from '../databases/mysql-family.ts';
 import { testsUnderWriter } from '../databases/shared-cluster.ts';
-import { missingRelease } from '../systemd/released-programs.ts';
+import { missingRelease, SCRIPT_RELEASE } from '../systemd/released-programs.ts';
 import type { ServerKind } from './server-kind.ts';
 
 /** Long enough for several statuses of the new agent. */
@@ -17,6 +17,7 @@ const WATCHED_FOR: Duration = 3_000;
 
 const released = new ReleasedHosts();
 let cluster: DatabaseCluster;
+let hadScripts: boolean;
 
 function agentOf(host: string): number | undefined {
   return agentProcesses(cluster.koi.name, host, 'mysql')[0];
@@ -34,7 +35,7 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   t.deepEqual(await look(), before, koi.tell());
   t.is(agentOf(host), agent, koi.tell());
   const watchers = listProcesses(koi.name, host).match(/\/watch$/gm);
-  t.true((watchers?.length ?? 0) <= 1, "of the scripts, only the server's parent may stay");
+  t.is(watchers?.length ?? 0, hadScripts ? 1 : 0, "of the scripts, only the server's parent stays");
 }
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {
@@ -56,6 +57,7 @@ async function replaceDisk(host: string): Promise<void> {
 }
 
 export function testUpgrade(kind: ServerKind, release: string): void {
+  hadScripts = release === SCRIPT_RELEASE;
   cluster = new DatabaseCluster(mysqlFamily(kind), {
     store: false,
     programsOf: released.programsOf,

@@ -60,8 +60,11 @@ test('changes that only the old primary has are removed', async (t) => {
 
 test("a rewind waits while the primary cannot read a file, and then fetches the primary's files once", async (t) => {
   const { trial, a, b } = await partedTrial(t);
-  const dump = trial.fileOf(b, 'data/shop.dump');
-  t.teardown(() => rmSync(dump));
+  const exportsOf = (host: Host) => trial.fileOf(host, 'data/exports');
+  for (const host of [a, b])
+    t.teardown(() => rmSync(exportsOf(host), { recursive: true, force: true }));
+  mkdirSync(exportsOf(b));
+  const dump = join(exportsOf(b), 'shop.dump');
   writeFileSync(dump, Buffer.alloc(50e6), { mode: 0o600 });
   const before = trial.said(a).length;
   t.regex(await trial.untilCheck(a, 'repair', 'failed'), /shop\.dump.*Permission denied/);
@@ -70,7 +73,6 @@ test("a rewind waits while the primary cannot read a file, and then fetches the 
   const start = received();
   chmodSync(dump, 0o644);
   await trial.untilFollows(a);
-  t.teardown(() => rmSync(trial.fileOf(a, 'data/shop.dump'), { force: true }));
   t.notRegex(trial.said(a).slice(before), /copies all data/);
   const once = 50e6 + Number(trial.sql(b, 'select sum(size) from pg_ls_waldir()'));
   t.true(received() - start < 1.7 * once, `${received() - start} bytes, instead of ${once}`);

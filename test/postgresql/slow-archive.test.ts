@@ -155,6 +155,8 @@ test('an old primary names the unarchived WAL that its server removes because of
   trial.sql('b', 'checkpoint');
   await trial.untilHas('a', 'b');
   trial.sql('a', 'checkpoint');
-  await trial.untilSaid('a', /was removed before this host has archived it/);
-  t.pass();
+  const removal = /(\w+) was removed before this host has archived it/;
+  await trial.untilSaid('a', removal);
+  const [, segment = ''] = removal.exec(trial.said('a')) ?? [];
+  t.false(existsSync(trial.fileOf('a', `data/pg_wal/${segment}`)), segment);
 });

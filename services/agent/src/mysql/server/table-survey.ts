@@ -9,9 +9,6 @@ const surveyEvery: Duration = 600_000;
 /** While there is a warning. */
 const retryEvery: Duration = 30_000;
 
-/** A dump locks all tables of a database. Then the last survey answers, instead of a query for each. */
-const ASKED_MAX = 100;
-
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 /** These engines store rows, and have no transactions. */
@@ -28,6 +25,18 @@ export async function unclonedTablesOf(session: MysqlSession): Promise<readonly 
   await session.run('set information_schema_stats_expiry = 0');
   const hasRows = `if(${IS_UNSAFE} and engine <> 'MEMORY', ifnull(table_rows, 1), 0) > 0`;
   return await someTables(session, hasRows, surveyEvery);
+}
+
+/** A table without transactions that a statement is using now. */
+export async function unsafeTableInUse(session: MysqlSession): Promise<string | undefined> {
+  const Open = v.object({ Database: Text, Table: Text });
+  for (const one of await session.rows('show open tables where In_use > 0', Open)) {
+    // Only with both names does MariaDB not read all definitions.
+    const isNamed = `table_schema = ${literal(one.Database)} and table_name = ${literal(one.Table)}`;
+    const [name] = await someTables(session, `${isNamed} and ${IS_UNSAFE}`);
+    if (name !== undefined) return name;
+  }
+  return undefined;
 }
 
 /** With many tables the survey takes long. So it runs rarely, and no look waits for it. */
@@ -48,20 +57,6 @@ export class TableSurvey {
 
   refresh(): void {
     void this.#probe.refresh(this.unsafe.length > 0 ? retryEvery : surveyEvery);
-  }
-
-  /** A table without transactions that a statement is using now. Clients may be waiting for the answer. */
-  async unsafeInUse(session: MysqlSession): Promise<string | undefined> {
-    const Open = v.object({ Database: Text, Table: Text });
-    const inUse = await session.rows('show open tables where In_use > 0', Open);
-    if (inUse.length > ASKED_MAX) return this.unsafe[0];
-    for (const one of inUse) {
-      // Only with both names does MariaDB not read all definitions.
-      const isNamed = `table_schema = ${literal(one.Database)} and table_name = ${literal(one.Table)}`;
-      const [name] = await someTables(session, `${isNamed} and ${IS_UNSAFE}`);
-      if (name !== undefined) return name;
-    }
-    return undefined;
   }
 
   async #survey(session: MysqlSession): Promise<void> {

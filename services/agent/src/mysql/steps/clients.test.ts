@@ -8,12 +8,15 @@ import { endBlockingClients } from './clients.ts';
 const APPLIER = { Id: 1n, User: 'system user', Time: 5n, State: 'Applying batch of row changes' };
 const READER = { Id: 2n, User: 'report', Time: 9n, State: 'executing' };
 
-async function killedWith(state: string): Promise<readonly string[]> {
+async function killedWith(state: string | Error): Promise<readonly string[]> {
   const killed: string[] = [];
   const connections = [APPLIER, READER].map((one) => ({ ...one, Command: 'Query', Info: '' }));
   const session = {
-    rows: async (query: string) =>
-      query.includes('innodb_trx') ? [{ id: 1n, state }] : connections,
+    rows: async (query: string) => {
+      if (!query.includes('innodb_trx')) return connections;
+      if (state instanceof Error) throw state;
+      return [{ id: 1n, state }];
+    },
     kill: async (id: string) => void killed.push(id),
   };
   const kept = { get: async () => session };
@@ -25,4 +28,9 @@ async function killedWith(state: string): Promise<readonly string[]> {
 test('a replay that is only behind ends no reader', async (t) => {
   t.deepEqual(await killedWith('RUNNING'), []);
   t.deepEqual(await killedWith('LOCK WAIT'), ['2']);
+});
+
+test("a server's error ends the readers, and a lost connection fails the step", async (t) => {
+  t.deepEqual(await killedWith(Object.assign(new Error('disk full'), { errno: 1021 })), ['2']);
+  await t.throwsAsync(killedWith(new Error('closed')), { message: 'closed' });
 });

@@ -1,5 +1,6 @@
 // Ends the connections of clients.
 
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
 import { isAnswer, type MysqlSession } from '../server/mysql-session.ts';
@@ -36,19 +37,26 @@ export async function endClients(
 async function waitsForRow(
   session: MysqlSession,
   threads: readonly Connection[],
+  task: Task,
 ): Promise<boolean> {
   const slow = threads.filter(({ time, state }) => time > 1n && /row/i.test(state));
   if (slow.length === 0) return false;
   const waits = ({ id, state }: { id: bigint; state: string }) =>
     state === 'LOCK WAIT' && slow.some((one) => one.id === id);
-  return await writersOf(session).then((writers) => writers.some(waits), isAnswer);
+  try {
+    return (await writersOf(session)).some(waits);
+  } catch (error) {
+    if (!isAnswer(error)) throw error;
+    task.say(`assumes that the replay waits for the lock of a row: ${messageOf(error)}`);
+    return true;
+  }
 }
 
 /** Ends them if the standby waits for a lock, as during a dump. */
 export async function endBlockingClients(instance: MysqlInstance, task: Task): Promise<void> {
   const session = await instance.steps.get();
   const threads = (await connectionsOf(session)).filter(isSystem);
-  if (!threads.some(waitsForLock) && !(await waitsForRow(session, threads))) return;
+  if (!threads.some(waitsForLock) && !(await waitsForRow(session, threads, task))) return;
   task.say('ends the clients for whose locks this standby waits');
   await endClients(instance);
 }

@@ -6,6 +6,7 @@ import { Declined, type Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { mayBeWriting } from '../core/slow-work.ts';
 import type { MysqlInstance } from '../server/mysql-instance.ts';
+import { unsafeTableInUse } from '../server/table-survey.ts';
 import { clientsOf, endClients } from './clients.ts';
 
 /** Clients would wait for a longer statement twice: the next primary has to execute it, too. */
@@ -17,7 +18,7 @@ async function unsafeWrites(instance: MysqlInstance) {
   const writers = (await clientsOf(instance, session)).filter(
     (one) => one.user !== 'koi' && mayBeWriting(one),
   );
-  const table = writers.length > 0 ? await instance.tables.unsafeInUse(session) : undefined;
+  const table = writers.length > 0 ? await unsafeTableInUse(session) : undefined;
   return table === undefined ? undefined : { table, writers };
 }
 
@@ -53,7 +54,7 @@ export async function declineDuringUnsafeWrite(
 
 /** While `read_only` waits, only a session that has locked its tables can begin a write. */
 export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
-  const isInUse = (await instance.tables.unsafeInUse(await instance.looks.get())) !== undefined;
+  const isInUse = (await unsafeTableInUse(await instance.looks.get())) !== undefined;
   await endClients(
     instance,
     (one) => one.user === 'koi' || (isInUse && mayBeWriting(one)),

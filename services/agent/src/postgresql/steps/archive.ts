@@ -144,7 +144,7 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
   if (autoSetting(instance.data, 'wal_keep_size') !== undefined)
     task.say(
       'warning: the server may remove WAL that the archive lacks, since koi cannot raise a value of ALTER SYSTEM. ' +
-        'Type ALTER SYSTEM RESET wal_keep_size here, and reload',
+        'Put the value into postgresql.conf, type ALTER SYSTEM RESET wal_keep_size here, and reload',
     );
   // The server removes the mark of a file together with it. So only this list shows a gap.
   let names = unarchivedFiles(instance);

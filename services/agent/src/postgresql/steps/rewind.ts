@@ -31,9 +31,16 @@ const checkpointMax: Duration = 600_000;
 const NEEDS_CHECKPOINT = whether(`(select timeline_id from pg_control_checkpoint()) <> $1
   or (pg_current_wal_insert_lsn() - '0/0') % current_setting('wal_block_size')::int in (24, 40)`);
 
-/** Fails if the server may not read a file, such as root's copy of a key. pg_rewind would stop there, halfway. */
-const READS_ITS_FILES = numberFrom(`select count(pg_read_binary_file(name, 0, 1, true))
-  from pg_ls_dir('.', true, false) as name, pg_stat_file(name, true) where size > 0 and not isdir`);
+/**
+ * Fails if the server may not read a file, such as root's copy of a key. pg_rewind would stop there, halfway. It skips
+ * the tables and the WAL: there are many, and their disks may have a `lost+found`.
+ */
+const READS_ITS_FILES = numberFrom(`with recursive file (path, size, isdir) as (
+    select '.'::text, 0::bigint, true union all
+    select path || '/' || name, stat.size, stat.isdir from file,
+      pg_ls_dir(path, true, false) as name, pg_stat_file(path || '/' || name, true) as stat
+    where file.isdir and path || '/' || name not in ('./base', './pg_tblspc', './pg_wal'))
+  select count(pg_read_binary_file(path, 0, 1, true)) from file where size > 0 and not isdir`);
 
 /** The facts with which pg_rewind would find the wrong point at which the histories have parted. */
 export async function findTimelineFacts(
