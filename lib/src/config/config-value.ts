@@ -88,11 +88,11 @@ function text<Output>(what: string, read: (text: string) => Output | undefined, 
   });
 }
 
-export function duration(min: number) {
-  const range = `from ${writeDuration(min)} to ${writeDuration(DURATION_MAX)}`;
+export function duration(min: number, max = DURATION_MAX) {
+  const range = `from ${writeDuration(min)} to ${writeDuration(max)}`;
   return text(`a duration ${range}, like 200ms, 1.6s, 6m or 1h`, (written) => {
     const value = readDuration(written) ?? Number.NaN;
-    return value >= min && value <= DURATION_MAX ? value : undefined;
+    return value >= min && value <= max ? value : undefined;
   });
 }
 

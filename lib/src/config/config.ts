@@ -34,6 +34,9 @@ const electors = v.pipe(
   v.maxLength(ELECTORS_MAX, `must list at most ${ELECTORS_MAX} electors`),
 );
 
+/** InnoDB ends a server that has waited ten minutes for a latch, and counts the frozen time. */
+const SUSPENSION_MAX: Duration = 300_000;
+
 /** `timing: fast` is short for `timing: { preset: fast }`. */
 const timing = v.pipe(
   v.unknown(),
@@ -45,6 +48,8 @@ const timing = v.pipe(
     masterLease: v.exactOptional(value.duration(1)),
     demoteGrace: v.exactOptional(value.duration(1)),
     drift: v.exactOptional(value.percentage),
+    /** How long an SQL primary stays frozen after a lost lease (S4). 0: it is killed at once. */
+    suspendFor: v.optional(value.duration(0, SUSPENSION_MAX), '1m'),
     /** How often the status of services is checked. */
     status: v.optional(value.duration(100), '10s'),
     /** How long a cluster's first leader waits for runners. */
@@ -263,6 +268,7 @@ export const RELOADED: Readonly<Record<Daemon, readonly string[]>> = {
     'runner.groups',
     'runner.differs',
     'timing.status',
+    'timing.suspendFor',
     ...COMMON_ACTIONS.map((action) => `services.${action}Timeout`),
     'recovery.attempts',
     'recovery.delay',

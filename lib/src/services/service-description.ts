@@ -58,5 +58,10 @@ export interface ServiceDefinition {
   readonly remark?: string | undefined;
   /** Words `NAME=DIGEST` by which hosts compare their settings. Absent: it has no agent. */
   readonly digests?: string | undefined;
+  /**
+   * S1. `frozen`: its scripts can suspend its primary. `needless`: a frozen primary above it loses nothing if it is
+   * demoted. Absent: neither is known.
+   */
+  readonly inSuspension?: 'frozen' | 'needless' | undefined;
   readonly place?: ServicePlace;
 }

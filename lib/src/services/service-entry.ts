@@ -15,6 +15,7 @@ import type { KnownSettings, SettingsInForce } from './known-settings.ts';
 import { ABSENT, contentsOf, printOf } from './script-fingerprint.ts';
 import type { ServiceDefinition } from './service-description.ts';
 import { actionsOf, type FolderEntry, scriptFile } from './service-place.ts';
+import { partInSuspension } from './suspending-agents.ts';
 
 const OBJECTIONS_TOLD_MAX = 3;
 
@@ -142,6 +143,7 @@ async function readDirectory(
   if (inForce && unsafe.objection === undefined) reading.settings.keep(path, inForce);
   const remark = inForce === undefined ? misnamedFile(path, own) : undefined;
   if (remark !== undefined) reading.problems.push(remark);
+  const inSuspension = settings && partInSuspension(settings, own);
   return {
     disabled,
     fingerprint: [...prints, inForce?.print, agent.print].join(' ').trimEnd(),
@@ -150,6 +152,7 @@ async function readDirectory(
     ...(inForce && { extra: EXTRA_ACTIONS.filter((action) => there.has(action)) }),
     ...(inForce && settingsInForce(inForce)),
     ...(remark && { remark }),
+    ...(inSuspension && { inSuspension }),
     ...unsafe,
   };
 }

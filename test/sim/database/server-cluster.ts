@@ -33,6 +33,8 @@ export class ServerCluster implements Servers {
   /** How many commits were confirmed, and how many servers were promoted. */
   commits = 0;
   promotions = 0;
+  /** How many suspended primaries have continued. */
+  resumptions = 0;
   readonly #network: Network;
   readonly #random: Random;
   readonly #policy: CommitPolicy;
@@ -174,7 +176,7 @@ export class ServerCluster implements Servers {
   travel(from: SimServer, to: SimServer, arrive: () => void): void {
     if (from.isHalted || this.#network.stops(from.host, to.host)) return;
     const delay = this.#network.delay(from.host, to.host);
-    this.sim.after(delay, () => to.machine.servers.whenOver(arrive));
+    this.sim.after(delay, () => to.machine.servers.whenOver(() => to.freezer.whenOver(arrive)));
   }
 
   /** Lets the connection of a runner's server hang for so many simulated milliseconds. */
@@ -257,6 +259,12 @@ export class ServerCluster implements Servers {
     const isNoticed = (this.named(server.name)?.agent.statuses ?? 0) >= noticedBy;
     if (isNoticed && server.configuration.settled !== undefined) this.#tampered.delete(server);
     if (this.#policy !== 'off' && !this.#tampered.has(server)) this.#confirmed.add(server, record);
+  }
+
+  resumed(server: SimServer): void {
+    this.resumptions += 1;
+    this.say(server, 'continues');
+    this.#confirmed.check(server, server.memory);
   }
 
   promoted(server: SimServer): void {

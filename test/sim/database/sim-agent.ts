@@ -41,6 +41,8 @@ export interface ServiceAgent {
   askStatus: () => void;
   /** Whether the server accepts writes, or is about to. */
   readonly isWritable: boolean;
+  /** S1: whether the server is frozen. */
+  readonly isSuspended?: boolean;
   /** Runs a script. Returns a function that interrupts it. */
   call(order: AgentCall, onEnd: OnEnd): () => void;
   /** All processes of the service are killed. */

@@ -33,6 +33,12 @@ const INTERRUPTED_WITHIN = 120;
 /** How long a cancelled call takes at most to come again. */
 const REPEATED_WITHIN = 100;
 
+/** The share of the servers in a storm that do not freeze in time. */
+const UNFROZEN_SHARE = 0.1;
+
+/** S4: how much later than koi-runner the script's own process kills a suspended server. */
+const KEEPER_LATE = 1_000;
+
 const CHANGES_OF_ROLE: ReadonlySet<string> = new Set([
   'promote',
   'before-demote',
@@ -52,9 +58,12 @@ export class SimDatabase implements ServiceAgent {
   readonly settings: AgentSettings;
   readonly agent: AgentProcess;
   askStatus: () => void = () => {};
+  /** Whether a frozen server was ever thawed here. */
+  hasResumed = false;
   readonly #servers: Surroundings;
   readonly #random: Random;
   readonly #repair: ServerRepair;
+  #endKeeper = () => {};
 
   constructor(server: SimServer, servers: Surroundings, settings: AgentSettings, random: Random) {
     this.server = server;
@@ -128,16 +137,49 @@ export class SimDatabase implements ServiceAgent {
     return this.server.state === 'primary' || this.server.state === 'promoting';
   }
 
+  get isSuspended(): boolean {
+    return this.server.freezer.isOn;
+  }
+
   call(order: AgentCall, onEnd: OnEnd): () => void {
     const { action, environment } = order;
+    if (environment.resumes) {
+      const code = this.#resume(environment.epoch) ? EXIT.ok : EXIT.failed;
+      return this.#servers.after(0, () => onEnd(code, {}));
+    }
+    if (this.isSuspended) this.kill();
     if (environment.reason === 'lost-lease' && (action === 'demote' || action === 'stop')) {
-      this.kill();
+      if (!this.#suspend(environment.suspendFor)) this.kill();
       return this.#servers.after(0, () => onEnd(EXIT.ok, {}));
     }
     if (action === 'promote') this.server.epoch = environment.epoch;
     if (!this.#servers.isCalm && CHANGES_OF_ROLE.has(action)) this.#interruptByChance();
     // A simulated script cannot get more time.
     return this.agent.call({ ...order, environment: { ...environment, isTimeSet: true } }, onEnd);
+  }
+
+  /** As agents/resident/suspension. False: the server has to be killed. */
+  #suspend(length: number | undefined): boolean {
+    const { server } = this;
+    if (length === undefined || server.state === 'stopped') return false;
+    if (!this.#servers.isCalm && this.#random.chance(UNFROZEN_SHARE)) return false;
+    this.agent.end();
+    server.freezer.begin(true);
+    this.#servers.say(server, 'is frozen');
+    this.#endKeeper();
+    this.#endKeeper = server.machine.scripts.after(length + KEEPER_LATE, () => {
+      if (this.isSuspended) this.kill();
+    });
+    return true;
+  }
+
+  #resume(epoch: number): boolean {
+    if (!this.isSuspended) return false;
+    this.hasResumed = true;
+    this.server.epoch = epoch;
+    this.server.freezer.end();
+    this.#servers.resumed(this.server);
+    return true;
   }
 
   /** These calls are short, so the faults of a storm would hardly ever hit one. */
@@ -152,6 +194,7 @@ export class SimDatabase implements ServiceAgent {
   }
 
   kill(): void {
+    if (this.isSuspended) this.#servers.say(this.server, 'is killed while frozen');
     this.agent.end();
     this.server.kill();
     this.server.isStartedByKoi = false;

@@ -2,7 +2,7 @@
 // at its time, and a crash loses those that were not synced. Only the agent knows koi's rules.
 
 import type { Mark } from '../../../services/agent/src/core/facts/mark.ts';
-import type { PausableTimers } from '../simulation/pausable-timers.ts';
+import { PausableTimers } from '../simulation/pausable-timers.ts';
 import type { PromiseName } from '../simulation/promises.ts';
 import type { Random } from '../simulation/random.ts';
 import type { RecordTree } from './record-tree.ts';
@@ -36,6 +36,7 @@ export interface Servers {
   setPassword(record: number, password: number): void;
   confirmed(server: SimServer, record: number): void;
   promoted(server: SimServer): void;
+  resumed(server: SimServer): void;
 }
 
 /** The host of a server. It may be halted, and its server may then wake before its scripts. */
@@ -100,6 +101,8 @@ export class SimServer {
   readonly host: string;
   readonly machine: ServerHost;
   readonly configuration: ServerConfiguration;
+  /** Its own timers, which also stand still while its cgroup is frozen. */
+  readonly freezer: PausableTimers;
   data: DataDirectory = { ...EMPTY_DIRECTORY };
   /** The agent's file next to the data. */
   mark: Mark = { state: 'none' };
@@ -152,6 +155,7 @@ export class SimServer {
     this.host = machine.name;
     this.machine = machine;
     this.random = random;
+    this.freezer = new PausableTimers(machine.servers);
     this.configuration = new ServerConfiguration(this, random, () => {
       const { needed, hosts } = this.configuration.inForce.confirmers;
       const whom = needed === 0 ? 'nobody' : `${needed} of ${hosts.join(' ')}`;
@@ -164,12 +168,12 @@ export class SimServer {
   }
 
   get isHalted(): boolean {
-    return this.machine.servers.isOn;
+    return this.machine.servers.isOn || this.freezer.isOn;
   }
 
   /** A timer that stands still with the server. */
   after(delay: number, run: () => void): () => void {
-    return this.machine.servers.after(delay * this.servers.scale, run);
+    return this.freezer.after(delay * this.servers.scale, run);
   }
 
   get answers(): boolean {
@@ -408,6 +412,7 @@ export class SimServer {
   #end(): void {
     this.state = 'stopped';
     this.life += 1;
+    this.freezer.end();
     this.hasPromotionBegun = false;
     this.nextHistory = undefined;
     this.link = undefined;

@@ -13,6 +13,7 @@ import { changeList } from './elector-list-change.ts';
 import type { LoneFailovers } from './lone-failovers.ts';
 import * as network from './network-faults.ts';
 import { OpenFaults } from './open-faults.ts';
+import { outage } from './outage-faults.ts';
 import { haltHost, haltInChange } from './pause-faults.ts';
 import * as processes from './process-faults.ts';
 import { changeTimes } from './protocol-times-change.ts';
@@ -83,6 +84,7 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'cut-one-way': network.cutOneWay,
   'cut-host': network.cutHost,
   partition: network.partition,
+  outage,
   'isolate-leader': network.isolateLeader,
   'isolate-master': network.isolateMaster,
   'break-stream': network.breakStream,
@@ -141,6 +143,7 @@ const TARGETS: Readonly<Partial<Record<FaultKind, Target>>> = {
   'cut-host': 'either',
   'isolate-leader': 'leader',
   'isolate-master': 'master',
+  outage: 'master',
   'break-stream': 'either',
   'stall-stream': 'either',
   'slow-disk': 'leader',
@@ -164,6 +167,7 @@ const ALWAYS_AIMED: ReadonlySet<FaultKind> = new Set([
   'crash-leader-and-master',
   'isolate-leader',
   'isolate-master',
+  'outage',
   'lose-master',
   'outpace-standby',
   'outpace-after-loss',

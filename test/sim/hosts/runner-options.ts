@@ -17,7 +17,7 @@ const TIMEOUTS = {
 export function runnerOptionsOf(
   { fast, statusInterval, recoveryDelay }: Plan,
   times: Times,
-  own: Pick<RunnerOptions, 'name' | 'session' | 'mode' | 'priority'>,
+  own: Pick<RunnerOptions, 'name' | 'session' | 'mode' | 'priority' | 'suspendFor'>,
 ): RunnerOptions {
   const scale = fast ? 0.25 : 1;
   return {

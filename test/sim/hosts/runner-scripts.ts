@@ -71,6 +71,7 @@ export function definitionsOf(
         extra: TALKING,
         status: { every, fall, ...service.status },
         timeouts: { status: timeout, promote: timeout },
+        ...(plan.suspendFor !== undefined && { inSuspension: 'frozen' as const }),
       }),
     ...(plan.redis &&
       service.name === DATABASE && {
@@ -92,15 +93,14 @@ export function scriptsOf<Runner extends DatabaseHost>(
   const { name } = runner;
   const { sim, observer, plan } = kit;
   const scale = plan.fast ? 0.25 : 1;
+  const { talks } = plan.manners;
+  const speech = new ServiceSpeech(kit.draw(`talk ${name}`), kit.draw(`mood ${name}`), talks);
+  speech.isDataless = plan.suspendFor !== undefined;
   return new SimulatedScripts(
     runner.host.scripts,
     {
       random: kit.draw(`scripts ${name}`),
-      speech: new ServiceSpeech(
-        kit.draw(`talk ${name}`),
-        kit.draw(`mood ${name}`),
-        plan.manners.talks,
-      ),
+      speech,
       agents: agentsOf(runner, kit),
     },
     plan.manners,

@@ -23,6 +23,8 @@ export class ServiceSpeech {
   /** Set by a story: whether every `before-demote` declines, and the backlog that every status reports. */
   clings = false;
   backlog: number | undefined;
+  /** Whether only a database has data: other services with data would keep it from being suspended (S1). */
+  isDataless = false;
   /** The last value from the cluster that each service received. */
   readonly heard = new Map<string, string>();
 
@@ -37,7 +39,8 @@ export class ServiceSpeech {
    * also a value for the cluster to keep.
    */
   inStatus({ promoted, promotions }: Truth, now: number): ScriptReport {
-    if (this.#talks === undefined) return { data: this.data, value: this.value, ...this.#health() };
+    if (this.#talks === undefined || this.isDataless)
+      return { data: this.data, value: this.value, ...this.#health() };
     const behind = promoted ? 0 : this.#random.between(0, 5);
     const data = `1.${Math.max(0, Math.floor(now / 100 - behind))}`;
     return promoted ? { data, value: `promotion ${promotions}` } : { data, ...this.#health() };

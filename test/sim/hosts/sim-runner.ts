@@ -164,7 +164,7 @@ export class SimRunner {
     const { epoch, released } = record.lease;
     const watched = record.services
       .filter(({ promoted }) => promoted && epoch > released)
-      .map(({ definition }) => definition)
+      .map(({ definition, suspendFor }) => ({ ...definition, suspendFor }))
       .sort((one, other) => (other.priority ?? 100) - (one.priority ?? 100));
     // As in production, the deadman is informed only of changes.
     const text = JSON.stringify([epoch, watched]);
@@ -219,7 +219,9 @@ export class SimRunner {
     const digits = [...this.name].map((letter) => letter.charCodeAt(0)).join('');
     const session = `${this.#sessions}e${digits}`;
     const process = new SimProcess(sim, this.host.clock, random);
-    const options = runnerOptionsOf(plan, this.times, { name, session, mode, priority });
+    const suspendFor = plan.earlier?.includes(this.host.name) ? 0 : plan.suspendFor;
+    const own = { name, session, mode, priority, suspendFor };
+    const options = runnerOptionsOf(plan, this.times, own);
     const record = this.#record && withLease(this.#record, this.deadman.leased);
     const core = new Runner(options, process.clock.now(), record);
     const feed = (input: Input) => loop.feed(input);

@@ -9,6 +9,8 @@ import type { SimulatedScripts } from './simulated-scripts.ts';
 export interface Watched {
   readonly name: string;
   readonly priority: number | undefined;
+  /** S1: for how long its demotion may suspend it. */
+  readonly suspendFor?: number | undefined;
 }
 
 export interface TakedownOptions {
@@ -71,7 +73,8 @@ export class Takedown {
     const [next] = this.#left;
     if (this.#over || next === undefined || this.killing) return;
     this.#left.shift();
-    this.#outcomes.set(next.name, outcome);
+    const isSuspended = this.#options.scripts.isSuspended(next.name);
+    this.#outcomes.set(next.name, isSuspended ? 'suspended' : outcome);
     this.#next();
   }
 
@@ -96,7 +99,14 @@ export class Takedown {
   #run(service: string, action: 'demote' | 'stop', onEnd: (succeeded: boolean) => void): void {
     const { scripts, demoteGrace, epoch, nextRun, process } = this.#options;
     if (this.#over) return;
-    const environment = { promoted: true, state: 'standby', epoch, master: undefined } as const;
+    const { suspendFor } = this.#left.find(({ name }) => name === service) ?? {};
+    const environment = {
+      promoted: true,
+      state: 'standby',
+      epoch,
+      master: undefined,
+      ...(action === 'demote' && suspendFor && { reason: 'lost-lease' as const, suspendFor }),
+    } as const;
     scripts.run({
       run: nextRun(),
       service,

@@ -51,7 +51,7 @@ export class SimulatedScripts {
   readonly #truths = new Map<string, Truth>();
   readonly #running = new Map<number, Running>();
   /** Results of scripts that ended while no runner was alive (M6). */
-  readonly #unseen = new Map<number, ScriptEnd>();
+  readonly #unseen = new Map<number, Extract<Input, { kind: 'script-ended' }>>();
   readonly #idle = new Map<string, (() => void)[]>();
   /** Makes every new script hang until it is killed, or only scripts of one action. */
   hanging: boolean | Action = false;
@@ -91,6 +91,11 @@ export class SimulatedScripts {
   /** Whether an agent answers for this service. */
   hasAgent(service: string): boolean {
     return this.#agents.has(service);
+  }
+
+  /** S1: whether a service's primary is frozen. */
+  isSuspended(service: string): boolean {
+    return this.#agents.get(service)?.isSuspended === true;
   }
 
   /** The real state of a service, which its scripts and the core may see differently. */
@@ -147,7 +152,7 @@ export class SimulatedScripts {
     const life = this.#life;
     this.#timers.after(delay, () => {
       if (life !== this.#life || this.#events.tell(input)) return;
-      if (input.kind === 'script-ended') this.#unseen.set(input.run, input.end);
+      if (input.kind === 'script-ended') this.#unseen.set(input.run, input);
     });
   }
 
@@ -160,8 +165,10 @@ export class SimulatedScripts {
     for (const run of runs) {
       if (this.#running.has(run)) continue;
       const reason = 'nobody has seen it';
-      const end = this.#unseen.get(run) ?? ({ kind: 'unknown', reason } as const);
-      this.#tellIn(this.#random.between(0.1, 2), { kind: 'script-ended', run, end });
+      const { end = { kind: 'unknown', reason } as const, reported: all } =
+        this.#unseen.get(run) ?? {};
+      const reported = { isSuspended: all?.isSuspended };
+      this.#tellIn(this.#random.between(0.1, 2), { kind: 'script-ended', run, end, reported });
     }
     this.#unseen.clear();
   }
@@ -332,9 +339,10 @@ export class SimulatedScripts {
     this.#events.promotionChanged();
   }
 
-  #finish(running: Running, end: ScriptEnd, reported: ScriptReport = {}): void {
+  #finish(running: Running, end: ScriptEnd, own: ScriptReport = {}): void {
     const { order, reason } = running;
     if (!this.#running.delete(order.run)) return;
+    const reported = this.isSuspended(order.service) ? { ...own, isSuspended: true } : own;
     running.callOff();
     const told = reason ?? end;
     this.#events.ended(order, told.kind === 'exited' && told.code === 0);

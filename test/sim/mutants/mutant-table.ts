@@ -19,6 +19,7 @@ import { RARITY_MUTANTS } from './rarity-mutants.ts';
 import { REDIS_MUTANTS } from './redis-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
+import { SUSPENSION_MUTANTS } from './suspension-mutants.ts';
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DATA_MUTANTS,
   ...LOSS_MUTANTS,
   ...PAUSE_MUTANTS,
+  ...SUSPENSION_MUTANTS,
   ...AGENT_MUTANTS,
   ...REPAIR_MUTANTS,
   ...CHORE_MUTANTS,

@@ -91,6 +91,11 @@ const PAUSES_FROM = 1_000;
 
 const PAUSES: readonly FaultKind[] = ['halt-host', 'halt-host', 'halt-host', 'halt-in-change'];
 
+/** From this seed on, a lost lease suspends most primaries. */
+const SUSPENSIONS_FROM = 6_000;
+
+const OUTAGES: readonly FaultKind[] = ['outage', 'outage', 'outage', 'kill-in-step'];
+
 /** What takes the place of the acts that only PostgreSQL knows. */
 const MYSQL_ACTS: Partial<Record<FaultKind, FaultKind>> = {
   'reload-with-mistake': 'stop-execution',
@@ -121,6 +126,25 @@ export function hasPauses(plan: Plan): boolean {
 
 function withPauses(plan: Plan): Plan {
   return hasPauses(plan) ? { ...plan, faultKinds: [...plan.faultKinds, ...PAUSES] } : plan;
+}
+
+/** S1 to S6. A storm over a database also gets outages of the switch, and a service above the database. */
+function withSuspensions(plan: Plan): Plan {
+  const random = new Random(plan.seed, 'suspensions');
+  if (plan.seed < SUSPENSIONS_FROM || random.chance(0.2)) return plan;
+  const suspendFor = random.oneOf(3, 10, 40) * plan.times.masterLease;
+  const earlierShare = random.oneOf(0, 0, 0.4);
+  const earlier = plan.hosts.filter(() => random.chance(earlierShare)).map(({ name }) => name);
+  if (!isDatabaseStorm(plan) || plan.hasTrials) return { ...plan, suspendFor, earlier };
+  const services = [
+    { name: 's1', priority: 10 },
+    { name: 's2', priority: 20 },
+  ];
+  const hosts = plan.hosts.map(({ runner, ...host }) => ({
+    ...host,
+    runner: runner && { ...runner, services },
+  }));
+  return { ...plan, suspendFor, earlier, hosts, faultKinds: [...plan.faultKinds, ...OUTAGES] };
 }
 
 function hasReplica({ seed }: Plan): boolean {
@@ -154,11 +178,11 @@ export function withDatabase(plan: Plan): Plan {
     const policy = commits === 'off' ? 'available' : commits;
     const storm = databaseStorm({ ...plan, fast, commits: policy }, random);
     const whole = withPauses(hasMysql(plan) ? withMysql(storm) : storm);
-    return hasReplica(plan) ? withReplica(whole, random) : whole;
+    return withSuspensions(hasReplica(plan) ? withReplica(whole, random) : whole);
   }
   if (!random.chance(0.3)) return plan;
   // A database that still replays its records says so: it must not be promoted yet.
-  return { ...plan, commits, manners: { ...plan.manners, tellsTruth: true } };
+  return withSuspensions({ ...plan, commits, manners: { ...plan.manners, tellsTruth: true } });
 }
 
 function databaseStorm({ calmLasts: _, ...plan }: Plan, random: Random): Plan {

@@ -71,6 +71,7 @@ const DATABASE_FAULT_KINDS = [
   'outpace-after-loss',
   'halt-host',
   'halt-in-change',
+  'outage',
   'disturb-redis',
 ] as const;
 
@@ -186,6 +187,10 @@ export interface Plan {
   readonly hasPoolers?: boolean;
   /** Instead of `commits`: the first service of each host is Redis. */
   readonly redis?: RedisPlan | undefined;
+  /** S1: for how long a lost lease suspends that service's primary. Absent: it is killed. */
+  readonly suspendFor?: number;
+  /** The hosts whose daemons know nothing of suspensions, as those of an earlier release. */
+  readonly earlier?: readonly string[];
   /** D10: its read replicas, by how much they replay late, and whether an administrator edits that list in a storm. */
   readonly replicas?: {
     readonly hosts: readonly string[];

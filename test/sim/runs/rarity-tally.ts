@@ -5,6 +5,7 @@ import type { Result } from './simulate.ts';
 const KEYS = [
   'frozen',
   'halted',
+  'resumed',
   'distant',
   'timesChanged',
   'calm',
@@ -18,6 +19,7 @@ export class RarityTally {
   readonly #sums = {
     frozen: 0,
     halted: 0,
+    resumed: 0,
     distant: 0,
     timesChanged: 0,
     calm: 0,
@@ -54,6 +56,7 @@ export class RarityTally {
         `${powerCuts} power cuts of all hosts, in ${inHours(cut)} of these hours`,
       `${acts} acts of an administrator on a database; ${trials} single failures after READY`,
       `${this.#sums.halted} pauses of a whole host with its database`,
+      `${this.#sums.resumed} suspended primaries have continued`,
     ];
   }
 }

@@ -53,6 +53,7 @@ export interface Result {
 export interface Rarities {
   readonly frozen: number;
   readonly halted: number;
+  readonly resumed: number;
   readonly distant: number;
   readonly timesChanged: number;
   /** The length of the calm period after the storm, in which nothing might change. */
@@ -149,6 +150,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     rarities: {
       frozen: cluster.frozen,
       halted: cluster.halted,
+      resumed: cluster.servers?.resumptions ?? 0,
       distant: cluster.distant,
       timesChanged: cluster.timesChanged,
       calm: calm.passed,

@@ -19,6 +19,7 @@ const quiet: Summary = {
   rarities: {
     frozen: 1,
     halted: 3,
+    resumed: 2,
     distant: 2,
     timesChanged: 0,
     calm: 18_000,

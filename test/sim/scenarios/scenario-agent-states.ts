@@ -1,4 +1,4 @@
-// Defines the states of Redis and of PgBouncer's clients that a story can name.
+// Defines the states of databases and of PgBouncer's clients that a story can name.
 import { firstMissing } from '../redis/redis-keys.ts';
 import type { ScenarioStage } from './scenario-stage.ts';
 
@@ -23,6 +23,22 @@ function clientsOf({ cluster }: ScenarioStage, name: string) {
 }
 
 export const AGENT_STATES = [
+  state('the database of r-a is frozen', ({ cluster }, name) => {
+    return cluster.servers?.named(name)?.isSuspended === true;
+  }),
+  state('the database of r-a is not frozen', ({ cluster }, name) => {
+    return cluster.servers?.named(name)?.isSuspended === false;
+  }),
+  state('the database of r-a has continued', ({ cluster }, name) => {
+    return cluster.servers?.named(name)?.hasResumed === true;
+  }),
+  state('the database of r-a has not continued', ({ cluster }, name) => {
+    return cluster.servers?.named(name)?.hasResumed === false;
+  }),
+  state('no commit waits for r-a', ({ cluster }, name) => {
+    const { primary } = cluster.servers ?? {};
+    return primary?.configuration.inForce.confirmers.hosts.includes(name) === false;
+  }),
   state('the Redis of r-a follows', ({ cluster }, name) => {
     const { redis } = cluster;
     return redis?.master?.name !== name && redis?.hasMastersData(name) === true;

@@ -42,6 +42,8 @@ const DEFAULTS = {
   redis: '',
   'read-replicas': '',
   delay: '0s',
+  suspend: '',
+  earlier: '',
   seed: '1',
 } as const;
 
@@ -117,6 +119,8 @@ export function parseCluster(line: Line): ScenarioPlan {
     isMysql: flags.has('mysql'),
     hasPoolers: flags.has('pgbouncer'),
     redis: wish.redis(),
+    ...(wish.value('suspend') !== '' && { suspendFor: wish.duration('suspend') }),
+    earlier: wish.list('earlier'),
     unasked: flags.has('unasked'),
     replicas: {
       hosts: wish.list('read-replicas'),

@@ -97,6 +97,7 @@ export class InputRouter {
   #onAssignment(elector: string, assignment: Assignment, now: Instant): void {
     const { ownLease, reporting, subscriber, supervision, recovery, say } = this.#parts;
     const wasInMaintenance = this.#parts.maintenance;
+    const { told } = ownLease.record;
     const sentAt = reporting.sentAt(assignment.number);
     // This comes first: if the assignment also starts maintenance, the lease would not end any more.
     if (ownLease.isOvertakenBy(assignment, now)) this.#parts.lostLease.onOvertaken(now);
@@ -104,6 +105,7 @@ export class InputRouter {
     reporting.answered(assignment.number, elector, now);
     this.#parts.proxies = assignment.proxies;
     this.#parts.switchover = assignment.switchover;
+    this.#parts.confirms = assignment.confirms === true;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     const { data, replicas, services, newServices } = supervision;
@@ -111,6 +113,7 @@ export class InputRouter {
     if (!deepEqual(members, subscriber.members)) {
       for (const { status } of services) status.endRest(now);
     }
+    if (told !== undefined && assignment.release > told.release) replicas.followAnew(services);
     replicas.ask(assignment.seal ?? 0, services);
     data.ask(assignment.dataRound ?? 0, services);
     if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();

@@ -26,6 +26,13 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
     stopCause,
     proxies: parts.proxies ?? NO_PROXIES,
     switchover: mayStay ? parts.switchover : undefined,
+    suspension: {
+      resumableFrom: told?.resumableFrom,
+      told: told?.reason ?? 'no leader was heard',
+      since: ownLease.demoteAt,
+      length: options.suspendFor ?? 0,
+    },
+    confirms: parts.confirms && parts.electorContact.open,
     scripts: permissionOf(parts),
     holding: ownLease.holding(now),
     leaving: shutdown.begun,

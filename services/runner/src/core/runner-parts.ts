@@ -37,6 +37,8 @@ export class RunnerParts {
   proxies: ProxyOrders | undefined;
   /** M15: from the last assignment. */
   switchover: SwitchoverOrders | undefined;
+  /** D14: from the last assignment. */
+  confirms = false;
   /** When the services directory is read next, which starts a round of statuses. */
   roundAt: Instant;
 

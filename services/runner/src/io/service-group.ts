@@ -59,6 +59,7 @@ function changeableOf(config: Config, name: string | undefined): ChangeableOptio
     mode,
     priority,
     differs: runner.differs,
+    suspendFor: timing.suspendFor,
     statusInterval: timing.status,
     recovery,
     ...scriptTimeouts(config),

@@ -2,10 +2,10 @@
 // outlasts the runners' sessions, and electors pass it on to each other. It changes too often to be stored.
 import type { Report } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
-import { type Role, storedServices } from '../facts/charter.ts';
+import { promotionEpoch, type Role, storedServices } from '../facts/charter.ts';
 import { DURABLE_POSITIONS_MAX, type DurablePosition } from '../facts/message.ts';
 
-type KnownRole = Pick<Role, 'epoch' | 'inSync' | 'runners' | 'values'>;
+type KnownRole = Pick<Role, 'epoch' | 'promotedIn' | 'inSync' | 'runners' | 'values'>;
 
 /** The positions of one group of services. */
 export class DurablePositions {
@@ -88,11 +88,11 @@ export class DurablePositions {
  * What a position of an earlier epoch still proves. The records beyond the one that the new master needed were never
  * confirmed, or their loss was accepted. So a rewind may remove them.
  */
-function carriedInto(
-  { epoch, inSync, runners }: KnownRole,
-  told: DurablePosition,
-): DurablePosition | undefined {
+function carriedInto(role: KnownRole, told: DurablePosition): DurablePosition | undefined {
+  const { epoch, inSync, runners } = role;
   if (told.epoch >= epoch) return told;
+  // S2: a resumed primary has kept all its records.
+  if (told.epoch >= promotionEpoch(role)) return { ...told, epoch };
   const needed = inSync.find(({ service }) => service === told.service)?.needed?.data;
   if (needed === undefined || !runners.includes(told.host)) return undefined;
   const position = compareServiceData(needed, told.position) < 0 ? needed : told.position;

@@ -110,6 +110,7 @@ export function describeState(report: Report, readings: readonly Readings[] = []
   const waiting = [...services, ...report.services].find((service) => !service.promotable);
   if (report.state === 'live') {
     if (waiting === undefined) return 'its services are not ready yet';
+    if (waiting.suspended) return `${waiting.name} is suspended`;
     if (waiting.failure !== '') return `${waiting.name}: ${waiting.failure}`;
     // A service may stay unpromotable for a backlog that fails no check.
     const backlog = readings.find(({ service }) => service === waiting.name)?.takeover?.text;

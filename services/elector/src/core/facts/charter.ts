@@ -65,6 +65,8 @@ export interface Role {
   /** The session for which the epoch was committed (M7). */
   readonly masterSession: string | undefined;
   readonly epoch: number;
+  /** S3: if this epoch has resumed a suspended master, the epoch in which that was promoted. */
+  readonly promotedIn?: number | undefined;
   readonly stopped: readonly string[];
   readonly recovery: Readonly<Record<string, number>>;
   readonly reconfigure: Readonly<Record<string, number>>;
@@ -146,6 +148,11 @@ export function newestEpoch({ epoch, groupEpoch = 0 }: Charter): number {
   return Math.max(epoch, groupEpoch);
 }
 
+/** S3: from this epoch on, all of a role's epochs have had the same primary. */
+export function promotionEpoch({ epoch, promotedIn }: Pick<Role, 'epoch' | 'promotedIn'>): number {
+  return promotedIn ?? epoch;
+}
+
 /** The services of which a value or an in-sync set is stored. */
 export function storedServices({
   values,
@@ -177,6 +184,7 @@ export function foundingRole(): Role {
     master: undefined,
     masterSession: undefined,
     epoch: 0,
+    promotedIn: undefined,
     stopped: [],
     recovery: {},
     reconfigure: {},

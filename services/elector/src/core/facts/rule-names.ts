@@ -55,10 +55,11 @@ const PREFERENCE_RULES = [
 export type PreferenceRule = (typeof PREFERENCE_RULES)[number];
 
 /** Why a runner is chosen as master. */
-export type ChoiceRule = 'target' | 'only-one' | PreferenceRule;
+export type ChoiceRule = 'target' | 'resumed' | 'only-one' | PreferenceRule;
 
 export const CHOICE_RULES: ReadonlySet<EventRule> = new Set<ChoiceRule>([
   'target',
+  'resumed',
   'only-one',
   ...PREFERENCE_RULES,
 ]);

@@ -4,6 +4,8 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Instant } from '@koi/lib/base/time';
 import type { Assignment, Lease, Report, RunnerState, Target } from '@koi/lib/protocol/report';
 import type { DataQuestion } from '../choice/data-question.ts';
+import { confirmsCommits } from '../choice/leaving-members.ts';
+import { resumableFrom } from '../choice/resumption.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
@@ -87,7 +89,7 @@ export class Assignments {
     const isAnew = entry.name === charter.master && entry.session !== charter.masterSession;
     if (isAnew && entry.report === undefined) return;
     if (this.#mayBeOutdatedFor(entry, charter)) return;
-    const orders = this.#ordersFor(entry, charter);
+    const orders = this.#ordersFor(entry, charter, now);
     const lease = this.#lease(entry, charter, now);
     // M2: counted now, because the lease is sent in this step.
     if (lease !== undefined) assumedLease.renewed(lease.duration, entry.heardAt);
@@ -130,14 +132,15 @@ export class Assignments {
     const told = this.#told.get(entry.name);
     // P11: a standby whose reports matter again learns that at once.
     const same = told?.session === entry.session && (!told.fewer || this.#isCalm(now));
-    // This runs in every step. Except for the master, the orders follow from the charter alone, so they need no
-    // comparison.
+    // This runs in every step. Except for the master and a host that leaves, no order is urgent that does not follow
+    // from the charter, so they need no comparison.
     const asked =
+      (told?.orders.confirms === true && entry.report?.state !== 'standby') ||
       told?.orders.dataRound !== this.#question.number ||
       told.orders.seal !== this.#seal.number ||
       !deepEqual(told.orders.proxies, this.#announcement.ordersFor(entry.name, charter));
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
-    if (same && deepEqual(told.orders, this.#ordersFor(entry, charter))) return;
+    if (same && deepEqual(told.orders, this.#ordersFor(entry, charter, now))) return;
     this.assign(entry, now);
   }
 
@@ -150,7 +153,9 @@ export class Assignments {
     return isHeard && this.reasonToGo(master) === undefined;
   }
 
-  #ordersFor(entry: RosterEntry, charter: Charter): StandingOrders {
+  #ordersFor(entry: RosterEntry, charter: Charter, now: Instant): StandingOrders {
+    const { roster, options } = this.#dependencies;
+    const input = { charter, roster, options, now };
     const holds = entry.name === charter.master && mayHold(entry, charter);
     const reason = holds ? this.reasonToGo(entry) : undefined;
     const stopped = charter.stopped.includes(entry.name);
@@ -170,6 +175,8 @@ export class Assignments {
       seal: this.#seal.number,
       ...(proxies && { proxies }),
       ...(holds && switchover && { switchover }),
+      resumableFrom: resumableFrom(entry, input),
+      confirms: confirmsCommits(entry, input) || undefined,
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
   }

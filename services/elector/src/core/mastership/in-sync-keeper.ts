@@ -7,6 +7,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica } from '@koi/lib/protocol/report';
+import { isLeaving } from '../choice/leaving-members.ts';
 import { emptySet, nextNumber } from '../choice/sealed-data.ts';
 import type { Charter } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
@@ -26,6 +27,8 @@ export class InSyncKeeper {
   readonly #dependencies: KeeperDependencies;
   /** Since when members are away, by service and host. */
   readonly #away = new Map<string, Instant>();
+  /** The epoch in which they were missed. */
+  #epoch = 0;
   #isChanging = false;
 
   constructor(dependencies: KeeperDependencies) {
@@ -40,6 +43,9 @@ export class InSyncKeeper {
     if (!roster.heard(holder, now) || !mayHold(holder, committed)) return;
     const { epoch, promoted, services, values = [] } = holder.report;
     if (epoch !== draft.epoch || !promoted) return;
+    // S6: the time without a master is not the standbys' fault.
+    if (epoch !== this.#epoch) this.#away.clear();
+    this.#epoch = epoch;
     // Before it has read its services directory, it has none.
     const isKept = ({ service }: InSyncSet) =>
       services.length === 0 || services.some(({ name }) => name === service);
@@ -121,7 +127,7 @@ export class InSyncKeeper {
    */
   #mayBeMember(service: string, runner: string): boolean {
     const report = this.#dependencies.roster.get(runner)?.report;
-    if (report === undefined || isReadReplica(report)) return false;
+    if (report === undefined || isReadReplica(report) || isLeaving(report, service)) return false;
     return report.services.some(
       ({ name, replication }) => name === service && replication !== undefined,
     );
@@ -145,7 +151,9 @@ export class InSyncKeeper {
     }
     const since = this.#away.get(key) ?? toldAt;
     this.#away.set(key, since);
-    return toldAt < since + GONE_AFTER;
+    // D14: one more report shows that the master was not dead already.
+    const leaves = isLeaving(this.#dependencies.roster.get(host)?.report, service);
+    return leaves ? toldAt <= since : toldAt < since + GONE_AFTER;
   }
 
   /** The timeline says which hosts join and leave. */

@@ -1,5 +1,5 @@
 // Decides who is master of one group of services. A master is replaced only after it was released or counted out, and
-// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15).
+// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, S2).
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, signed } from '../choice/choice-text.ts';
@@ -16,6 +16,7 @@ import {
 } from '../choice/obstacle.ts';
 import { RepeatedDeclines } from '../choice/repeated-declines.ts';
 import type { CharterBook } from '../choice/replication.ts';
+import { resumption, setsAfterResumption } from '../choice/resumption.ts';
 import type { Roster, RosterEntry } from '../choice/roster.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Chosen, choose } from '../choice/rules.ts';
@@ -28,7 +29,7 @@ import {
   withAllSets,
 } from '../choice/sealed-data.ts';
 import { isVacant } from '../choice/vacant-role.ts';
-import { type Charter, newestEpoch } from '../facts/charter.ts';
+import { type Charter, newestEpoch, promotionEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { ChangeWatch } from '../timeline/change-watch.ts';
@@ -88,7 +89,7 @@ export class MasterSelection {
     }
     this.#dropLostTarget(now);
     this.#giveUpDeclinedSwitchover(now);
-    if (this.#deciding > 0) return undefined;
+    if (this.#deciding > 0 || this.#resume(now)) return undefined;
     return draft.master === undefined ? this.#fill(now) : this.#reviewHolder(draft.master, now);
   }
 
@@ -158,6 +159,14 @@ export class MasterSelection {
 
   #isReleased(holder: string): boolean {
     return (this.#roster.get(holder)?.report?.released ?? 0) >= this.#replication.draft.epoch;
+  }
+
+  /** S2: elects a master again whose primary is suspended. False: there is none that may continue now. */
+  #resume(now: Instant): boolean {
+    const input = this.obstacleInput(now);
+    const choice = resumption(input);
+    if (choice !== undefined) this.#elect(choice, '', input);
+    return choice !== undefined;
   }
 
   /** M2: a master is replaced only after it was released or counted out. */
@@ -242,6 +251,7 @@ export class MasterSelection {
     const { chosen } = choice;
     const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;
     const text = describeChoice(why, chosen.name, epoch, choice.reason);
+    const isResumed = choice.rule === 'resumed';
     this.#assumedLease.elected(epoch, now);
     this.#gone.delete(chosen.name);
     this.#declines.elected(chosen, draft);
@@ -250,10 +260,11 @@ export class MasterSelection {
         master: chosen.name,
         masterSession: chosen.session,
         epoch,
+        promotedIn: isResumed ? promotionEpoch(draft) : undefined,
         target: undefined,
         // M8: a new master is not in maintenance, so it has no end to acknowledge.
         maintenanceAcknowledged: draft.maintenanceChange,
-        inSync: setsAfterElection(chosen.name, input),
+        inSync: isResumed ? setsAfterResumption(draft) : setsAfterElection(chosen.name, input),
       },
       {
         subject: chosen.name,

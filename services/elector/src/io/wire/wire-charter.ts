@@ -16,6 +16,7 @@ import {
   inSyncSets,
   keptValues,
   lostLeaseCodec,
+  rareCount,
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
@@ -135,6 +136,7 @@ const role = {
   master: w.maybeName,
   masterSession: w.maybeName,
   epoch: w.count,
+  promotedIn: rareCount,
   stopped: names,
   recovery: counters,
   reconfigure: counters,

@@ -50,12 +50,14 @@ export interface ScriptReport {
   readonly rule?: string | undefined;
   /** For how long the service needs no status, because it asks for one when something changes. */
   readonly rest?: Duration | undefined;
+  /** S1: whether `demote` has suspended the primary. */
+  readonly isSuspended?: boolean | undefined;
   /** The last lines that it has printed. */
   readonly output?: string | undefined;
 }
 
 /** How the deadman has taken a service down. */
-export type TakenDown = 'demoted' | 'stopped' | 'killed';
+export type TakenDown = 'demoted' | 'suspended' | 'stopped' | 'killed';
 
 export type Input =
   | { readonly kind: 'time' }

@@ -13,6 +13,8 @@ export interface RunnerOptions {
   readonly differs?: readonly string[] | undefined;
   readonly heartbeat: Duration;
   readonly demoteGrace: Duration;
+  /** S4: how long a primary stays suspended at most. Absent or 0: none is suspended. */
+  readonly suspendFor?: Duration | undefined;
   /** The number of this host's processors. More of them let more scripts start at once. Absent: 2. */
   readonly processors?: number | undefined;
   readonly statusInterval: Duration;
@@ -55,5 +57,12 @@ export function isTimeoutSet(
 
 export type ChangeableOptions = Pick<
   RunnerOptions,
-  'mode' | 'priority' | 'differs' | 'statusInterval' | 'timeouts' | 'setTimeouts' | 'recovery'
+  | 'mode'
+  | 'priority'
+  | 'differs'
+  | 'suspendFor'
+  | 'statusInterval'
+  | 'timeouts'
+  | 'setTimeouts'
+  | 'recovery'
 >;

@@ -42,7 +42,7 @@ export interface LeaseRecord {
 }
 
 /** The part of an assignment that holds until the next one. */
-export type Told = Pick<Assignment, 'target' | 'release' | 'master' | 'reason'>;
+export type Told = Pick<Assignment, 'target' | 'release' | 'master' | 'reason' | 'resumableFrom'>;
 
 export interface RunRecord {
   readonly run: number;
@@ -55,6 +55,9 @@ export interface ProbationRecord {
   readonly isNeeded: boolean;
   readonly failure: string;
 }
+
+/** S1: a frozen primary is `kept` for a new lease. One that is `ending` is killed next, and never thawed. */
+export type SuspensionStage = 'kept' | 'ending';
 
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
@@ -77,6 +80,10 @@ export interface ServiceRecord {
   readonly probation?: ProbationRecord | undefined;
   /** The settings that its scripts get until its restart. Absent: those of its definition. */
   readonly held?: ScriptSettings | undefined;
+  /** S1: for how long a lost lease would suspend it. Absent: it would be taken down. */
+  readonly suspendFor?: Duration | undefined;
+  /** Absent: it is not suspended. */
+  readonly suspension?: SuspensionStage | undefined;
 }
 
 export interface RecoveryRecord {

@@ -120,8 +120,14 @@ export class OwnLease {
     this.#term = assignment.term;
     this.#sequence = assignment.sequence;
     const before = this.#record.told;
-    const { target, release, master, reason } = assignment;
-    this.#record.told = { target, release, master, reason };
+    const { target, release, master, reason, resumableFrom } = assignment;
+    this.#record.told = {
+      target,
+      release,
+      master,
+      reason,
+      ...(resumableFrom && { resumableFrom }),
+    };
     this.heard = true;
     this.#logTarget(before, assignment);
     this.#takeMaintenance(assignment, now);
@@ -129,7 +135,7 @@ export class OwnLease {
     return true;
   }
 
-  /** M2: releases the epochs that the leader wants released, as soon as nothing is promoted any more. */
+  /** M2: releases the epochs that the leader wants released, as soon as nothing is promoted or suspended any more. */
   release(promoted: boolean): void {
     const told = this.#record.told;
     if (promoted || told === undefined) return;

@@ -27,7 +27,7 @@ export class Margins {
   /** Called in each step while a lease is over and not released. Returns a report once, when everything is down. */
   measure(
     { demoteAt, record: { epoch, demoteGrace } }: OwnLease,
-    services: Pick<Supervision, 'promoted' | 'unseen'>,
+    services: Pick<Supervision, 'promoted' | 'unseen' | 'suspended'>,
     now: Instant,
   ): MarginReport | undefined {
     if (services.promoted) {
@@ -40,7 +40,8 @@ export class Margins {
     this.#reportedEpoch = epoch;
     const { margin, late, clause } =
       epoch === this.#overtakenEpoch ? withoutMargin(down) : withMargin(down, demoteGrace);
-    const summary = `${clause}${describeUnseen(services.unseen)}`;
+    const frozen = services.suspended.map((name) => `; ${name} was only suspended`).join('');
+    const summary = `${clause}${frozen}${describeUnseen(services.unseen)}`;
     return {
       service: '',
       action: LOST_LEASE_ACTION,

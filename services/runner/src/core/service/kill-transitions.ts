@@ -4,6 +4,12 @@ import type { Service } from './service.ts';
 
 /** Takes in that the deadman has taken a service down, while this process could not. */
 export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
+  applyTakedown(service, outcome === 'suspended' ? 'demoted' : outcome);
+  // The scripts of a service that has failed meanwhile end the suspension.
+  if (outcome === 'suspended' && service.state === 'started') service.suspend();
+}
+
+function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'>): void {
   // The deadman has ended the running script, or has waited for it without reporting the result.
   const stopping = service.running?.action === 'stop' && outcome === 'demoted';
   service.running = undefined;

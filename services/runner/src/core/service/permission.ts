@@ -1,6 +1,6 @@
 // Decides which script a service may run now, and whether its running script must end early.
 import type { TakedownReason } from '@koi/lib/base/service-action';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { ProxyOrders, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { ScriptEnvironment } from '../facts/effect.ts';
@@ -8,6 +8,16 @@ import type { Level } from '../facts/record.ts';
 import { mayAct } from './priority-order.ts';
 import type { Service } from './service.ts';
 import { BEFORE_DEMOTE, type Step } from './transition.ts';
+
+/** S1, S3, S4. */
+export interface SuspensionOrders {
+  /** From the last assignment, with its reason. */
+  readonly resumableFrom: number | undefined;
+  readonly told: string;
+  /** The end of the lease, and for how long a primary may be suspended after it. */
+  readonly since: Instant;
+  readonly length: Duration;
+}
 
 /** How far services may go now. */
 export interface Orders {
@@ -17,6 +27,9 @@ export interface Orders {
   readonly proxies: ProxyOrders;
   /** M15: the switchover, if nothing else makes this master step down, and its lease runs. */
   readonly switchover?: SwitchoverOrders | undefined;
+  readonly suspension: SuspensionOrders;
+  /** D14: whether the master's commits may still wait for this host. */
+  readonly confirms: boolean;
   /** Whether this master's demotion waits: for the proxies (M14), or while it may be given up (M15). */
   readonly announces?: boolean;
   /**
@@ -54,7 +67,9 @@ export function permittedStep(
 ): Step | undefined {
   const step = service.next;
   if (step === undefined || orders.scripts === 'none') return undefined;
-  if (orders.scripts !== 'all' && !(goingDown && isDemotion(service, step))) return undefined;
+  // S4: this finishes the demotion after the lost lease.
+  const isUrgent = service.suspension === 'ending' || (goingDown && isDemotion(service, step));
+  if (orders.scripts !== 'all' && !isUrgent) return undefined;
   if (step.action === 'demote' && isPlanned(orders)) {
     // All services prepare before the first is demoted: clients still work, and a service may need others to prepare.
     if (wantsPreparation(service)) return BEFORE_DEMOTE;

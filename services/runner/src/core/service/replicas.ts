@@ -41,6 +41,17 @@ export class Replicas {
     return this.#seal !== 0;
   }
 
+  /** Whether a service has reported about its replication. */
+  has({ name }: Pick<Service, 'name'>): boolean {
+    return this.#reports.has(name);
+  }
+
+  /** S6: the same host is master in a new epoch. Its standbys connect anew, since TCP may wait long after an outage. */
+  followAnew(services: Iterable<Service>): void {
+    for (const service of services)
+      if (service.definition.inSuspension === 'frozen') service.knownMaster = undefined;
+  }
+
   /** Absent: the service does not replicate its data. One that reports how much data it has may do so. */
   reportOf({ name, data }: Pick<Service, 'name' | 'data'>): ReplicationReport | undefined {
     const report = this.#reports.get(name);

@@ -1,11 +1,13 @@
 // Decides which script of which service starts, and which one ends early. `Orders` limits how far the services may go,
 // and priority-order.ts defines which of them wait for others.
+import type { TakedownReason } from '@koi/lib/base/service-action';
 import { earliest, type Instant } from '@koi/lib/base/time';
 import type { Effect, Say } from '../facts/effect.ts';
 import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { DataRound } from './data-round.ts';
+import { LeavingStandby } from './leaving-standby.ts';
 import { masterStep, type Orders, permittedStep, reasonToCut, statusStep } from './permission.ts';
 import { Preparation } from './preparation.ts';
 import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './proxies.ts';
@@ -15,7 +17,8 @@ import { beginScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
 import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
-import type { Step } from './transition.ts';
+import { Suspensions } from './suspension.ts';
+import { END_SUSPENSION, RESUME, STOP, type Step } from './transition.ts';
 
 export type SchedulerOptions = Pick<
   RunnerOptions,
@@ -42,6 +45,8 @@ export class ScriptScheduler {
   readonly #data: DataRound;
   readonly #replicas: Replicas;
   readonly #startLimits: StartLimits;
+  readonly #suspensions: Suspensions;
+  readonly #leaving: LeavingStandby;
   /** The services that are not promoted because enough others are. */
   #waiting: ReadonlySet<string> = new Set();
   /** The number of the last script. */
@@ -62,6 +67,8 @@ export class ScriptScheduler {
     this.#data = data;
     this.#replicas = replicas;
     this.#startLimits = new StartLimits(options);
+    this.#suspensions = new Suspensions(this.#say);
+    this.#leaving = new LeavingStandby(this.#say);
     this.#run = found?.run ?? 0;
     this.#firstRun = this.#run;
     this.goingDown = found?.goingDown ?? false;
@@ -73,7 +80,8 @@ export class ScriptScheduler {
 
   /** When a waiting script may start. */
   get deadline(): Instant {
-    return earliest(this.#startLimits.deadline, this.switchover.deadline);
+    const parts = [this.#startLimits, this.switchover, this.#suspensions, this.#leaving];
+    return earliest(...parts.map(({ deadline }) => deadline));
   }
 
   /** Whether a service is not promoted because enough others are. */
@@ -91,6 +99,8 @@ export class ScriptScheduler {
     const isPromoted = this.#list.all.some(({ promoted }) => promoted);
     if (!isPromoted || given.level === 'promoted') this.goingDown = false;
     this.#setWanted(given);
+    this.#suspensions.look(this.#list.all, given, now);
+    this.#leaving.look(this.#list.all.filter(this.#replicates), given, now);
     this.preparation.look(this.#list.all, given, this.switchover.hasAnnounced);
     const { keepsRole } = this.preparation;
     this.switchover.look(this.#list.all, given, keepsRole, now);
@@ -106,6 +116,8 @@ export class ScriptScheduler {
     }
     return changed;
   }
+
+  readonly #replicates = (service: Service) => this.#replicas.has(service);
 
   #setWanted(orders: Orders): void {
     const { level, environment } = orders;
@@ -143,6 +155,7 @@ export class ScriptScheduler {
       proxyStep(service, orders) ??
       statusStep(service, orders);
     if (step === undefined || directionOf(step.action) !== direction) return false;
+    if (step === STOP && this.#leaving.isWaiting && this.#replicates(service)) return false;
     if (!this.#startLimits.admit(direction, now)) return false;
     this.#begin(service, step, orders, now);
     return true;
@@ -150,6 +163,9 @@ export class ScriptScheduler {
 
   #begin(service: Service, step: Step, orders: Orders, now: Instant): void {
     const { action } = step;
+    const reason = reasonOf(step, orders);
+    const mayFreeze = action === 'demote' && reason === 'lost-lease';
+    if (mayFreeze) this.#suspensions.explainKill(service, this.#list.all, orders);
     this.#run += 1;
     beginScript(service, step, this.#run, orders.environment.epoch, now);
     if (action === 'demote') this.goingDown = true;
@@ -159,7 +175,6 @@ export class ScriptScheduler {
       service.knownNews = newsIn(orders);
     if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
     const timeout = timeoutOf(action, service.definition, this.#options);
-    const reason = TAKEDOWN_ACTIONS.has(action) ? orders.reason : undefined;
     const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;
     this.#emit({
       kind: 'run',
@@ -175,6 +190,8 @@ export class ScriptScheduler {
         ...(service.isProxy && { masterPromoted: orders.proxies.promoted }),
         ...(service.held && { held: service.held }),
         reason,
+        ...(mayFreeze && service.suspendFor && { suspendFor: service.suspendFor }),
+        ...(step === RESUME && { resumes: true }),
         ...(action === 'before-demote' && { successor: orders.switchover?.successor }),
         ...this.#replicas.begins(service, action, orders),
         ...(orders.values.get(service.name) ?? NOTHING_KEPT),
@@ -200,3 +217,8 @@ const NOTHING_KEPT = { value: '', kept: false };
 
 /** The scripts that take a service down, or prepare that. */
 const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);
+
+function reasonOf(step: Step, orders: Orders): TakedownReason | undefined {
+  if (step === END_SUSPENSION) return 'lost-lease';
+  return TAKEDOWN_ACTIONS.has(step.action) ? orders.reason : undefined;
+}

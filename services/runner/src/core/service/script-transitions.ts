@@ -29,6 +29,7 @@ export function beginScript(
   }
   if (action === 'promote') {
     service.promoted = true;
+    service.suspension = undefined;
     service.epoch = epoch;
     // It follows no master now, so it has to be told about the next one, even if that is an earlier one.
     service.knownMaster = undefined;
@@ -61,9 +62,15 @@ export function endScript(
     if (action === 'status') outcome = 'cut-short';
     if (action === 'start' || action === 'promote') outcome = 'succeeded';
   }
+  const nothing = { text, reason: '', moved: false, failed: false, kill: false };
+  const wasEnding = service.suspension === 'ending';
+  if (wasEnding && outcome === 'unknown') {
+    service.state = 'started';
+    return nothing;
+  }
+  service.suspension = undefined;
   const removal = endOfRemoved(service, action, outcome, text);
   if (removal !== undefined) return removal;
-  const nothing = { text, reason: '', moved: false, failed: false, kill: false };
   if (action === 'before-demote') return nothing;
   if (action === 'before-switchover' || action === 'master-promoted') {
     if (end.kind === 'cut-short') service.knownNews = undefined;
@@ -104,6 +111,8 @@ export function endScript(
   if (outcome === 'found-promoted') service.epoch = before === 'promoted' ? service.epoch : 0;
   const failed = row.next === 'failing';
   if (failed) service.fail(text, row.remaining ?? []);
+  const isSuspended = reported.isSuspended && before === 'demoting' && outcome === 'succeeded';
+  if (isSuspended && !wasEnding) service.suspend();
   const { reason, kill = false } = row;
   service.killing ||= kill;
   return { text, reason, moved: service.state !== before, failed, kill };

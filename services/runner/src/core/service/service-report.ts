@@ -42,6 +42,7 @@ export function reportOf(
     ...(definition.disabled && { disabled: true }),
     ...(removed && { removed }),
     ...(service.isProxy && { proxy: true }),
+    ...(service.suspension === 'kept' && { suspended: true }),
     digests: definition.digests ?? '',
   };
 }
@@ -64,7 +65,8 @@ function ownChecks({ probation, complaint, definition: { remark } }: Service): r
 }
 
 export function sayResult(say: Say, service: Service, result: ScriptResult, took: string): void {
-  const { name, state } = service;
+  const { name } = service;
+  const state = service.suspension === 'kept' ? 'suspended' : service.state;
   if (result.doubtful === true) {
     say('warn', `${name}: ${result.text} after ${took}: ${result.reason}`);
   } else if (result.failed) {

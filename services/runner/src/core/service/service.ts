@@ -1,14 +1,15 @@
 // Holds the state of one service, and tells which script it needs next. script-transitions.ts and kill-transitions.ts
 // change that state. Priorities, leases and other services are not considered here.
+import type { Duration } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { InDoubtStep, Level, ServiceRecord } from '../facts/record.ts';
+import type { InDoubtStep, Level, ServiceRecord, SuspensionStage } from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
 import { LastHealth } from './last-health.ts';
 import { Probation } from './probation.ts';
 import type { RunningScript } from './script-outcome.ts';
 import { StatusSchedule } from './status-schedule.ts';
-import { lowerLevel, RESTING, STEPS, type Step, UP } from './transition.ts';
+import { END_SUSPENSION, lowerLevel, RESTING, RESUME, STEPS, type Step, UP } from './transition.ts';
 import { promotable, stepInDoubt } from './unproven-state.ts';
 
 export class Service {
@@ -55,6 +56,10 @@ export class Service {
   doubt: InDoubtStep | undefined;
   /** Set from its arrival on a running host until it has worked. */
   probation: Probation | undefined;
+  /** S1: for how long a lost lease would suspend it. Undefined: it would be taken down. */
+  suspendFor: Duration | undefined;
+  /** Set while its primary is frozen. It is `started` then, and not promoted. */
+  suspension: SuspensionStage | undefined;
   /** Set while settings wait for its restart: the ones that its scripts get meanwhile. */
   #held: ScriptSettings | undefined;
 
@@ -89,6 +94,8 @@ export class Service {
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
       ...(this.held && { held: this.held }),
+      ...(this.suspendFor && { suspendFor: this.suspendFor }),
+      ...(this.suspension && { suspension: this.suspension }),
     };
   }
 
@@ -216,6 +223,8 @@ export class Service {
       const action = this.remaining[0];
       return action && { action, during: 'failing', reason: 'it failed' };
     }
+    if (this.suspension === 'ending') return END_SUSPENSION;
+    if (this.suspension === 'kept') return this.aim === 'promoted' ? RESUME : undefined;
     const doubt = this.state === 'stopped' ? this.doubt : undefined;
     const step =
       doubt === undefined
@@ -236,7 +245,16 @@ export class Service {
     this.status.due = true;
   }
 
+  /** S1: takes in that its demotion has only frozen its primary. */
+  suspend(): void {
+    this.suspension = 'kept';
+    this.promotable = false;
+    this.status.due = true;
+    this.status.reset();
+  }
+
   get wantsStatus(): boolean {
+    if (this.suspension !== undefined) return false;
     return this.objection === '' && this.status.due && RESTING.has(this.state);
   }
 
@@ -257,6 +275,7 @@ export class Service {
   /** Notes its failure, and the scripts that have to run because of it. */
   fail(text: string, remaining: readonly Action[]): void {
     this.failure = text;
+    this.suspension = undefined;
     this.remaining = remaining.filter((action) => action !== 'stop' || this.begun);
   }
 }

@@ -113,6 +113,11 @@ export class Supervision {
     return this.services.some(({ promoted }) => promoted);
   }
 
+  /** S1: the names of the services whose primaries are frozen, and wait for a new lease. */
+  get suspended(): readonly string[] {
+    return this.services.filter(({ suspension }) => suspension === 'kept').map(({ name }) => name);
+  }
+
   /** M4: the names of services that may not be down, because no script has checked that. */
   get unseen(): readonly string[] {
     return this.services

@@ -237,6 +237,14 @@ export const DEMOTE: Step = {
   reason: 'it should not be promoted',
 };
 
+/** S3, S4: the only scripts of a suspended service. */
+export const RESUME: Step = {
+  action: 'promote',
+  during: 'promoting',
+  reason: 'its suspended primary continues',
+};
+export const END_SUSPENSION: Step = { ...DEMOTE, reason: 'its suspension is over' };
+
 /** The next script by state and wanted level. Without an entry, there is nothing to do, or a script is running. */
 export const STEPS: Readonly<
   Partial<Record<ServiceState, Readonly<Partial<Record<Level, Step>>>>>

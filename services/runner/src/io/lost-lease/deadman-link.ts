@@ -5,7 +5,7 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
-import type { Input } from '../../core/facts/input.ts';
+import type { Input, TakenDown } from '../../core/facts/input.ts';
 import type { RunnerRecord, ServiceRecord } from '../../core/facts/record.ts';
 import { changePriority } from '../process/priority.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
@@ -74,11 +74,12 @@ export class DeadmanLink {
     // A service that is promoted without ever having had a lease here is taken down by the core.
     const promoted = epoch > released ? services.filter((service) => service.promoted) : [];
     // Most scripts change the record, but hardly any changes this part.
-    const part = promoted.map(({ definition, held, removed }) => ({
+    const part = promoted.map(({ definition, held, removed, suspendFor }) => ({
       epoch,
       definition,
       held,
       removed,
+      suspendFor,
     }));
     if (deepEqual(part, this.#promoted)) return;
     this.#promoted = part;
@@ -91,7 +92,8 @@ export class DeadmanLink {
   }
 
   /** Empty if the service's scripts are unknown. */
-  #demotionPlanOf({ definition, held }: ServiceRecord, epoch: number): readonly WatchedService[] {
+  #demotionPlanOf(service: ServiceRecord, epoch: number): readonly WatchedService[] {
+    const { definition, held, suspendFor } = service;
     const { name, priority } = definition;
     const { demoteGrace, log, scripts } = this.#options;
     const { plans, state } = scripts;
@@ -104,7 +106,7 @@ export class DeadmanLink {
       master: undefined,
       held,
     };
-    const demote = plans.planOf(name, 'demote', environment);
+    const demote = plans.planOf(name, 'demote', { ...environment, suspendFor });
     const stop = plans.planOf(name, 'stop', environment);
     if (demote === undefined || stop === undefined) {
       log.error(`${name}: its scripts are unknown, so koi-deadman cannot demote it`);
@@ -120,7 +122,7 @@ export class DeadmanLink {
   }
 
   #onActed(result: DeadmanResult): void {
-    const { feed, log } = this.#options;
+    const { feed, log, scripts } = this.#options;
     const { epoch, services, story, leaseEnd, done } = result;
     for (const line of story) log.warn(`deadman: ${line}`);
     const took: Duration = done - leaseEnd;
@@ -133,8 +135,10 @@ export class DeadmanLink {
       epoch,
       after: Math.max(0, took),
       // This process has to take down the services that are left.
-      services: services.flatMap(({ name, outcome }) => {
+      services: services.flatMap(({ name, outcome }): { name: string; outcome: TakenDown }[] => {
         if (outcome === 'left') return [];
+        if (outcome === 'demoted' && scripts.state.reportFiles.isSuspended(name))
+          return [{ name, outcome: 'suspended' }];
         return [{ name, outcome: outcome === 'killed-and-stopped' ? 'killed' : outcome }];
       }),
     });

@@ -26,10 +26,13 @@ export function removeCgroup(cgroup: string): void {
 
 /**
  * The cgroups of all services in one directory. Scripts enter a numbered child cgroup, and each kill starts a
- * new one. So remaining processes of a kill can be told from the stop script that already runs.
+ * new one. So remaining processes of a kill can be told from the stop script that already runs. Each koi-runner
+ * starts a new one, too: a server from an earlier release is then without wrappers, and can be frozen (S1).
  */
 export class CgroupTrees implements ProcessTrees {
   readonly #directory: string;
+  /** The services whose scripts this process has started. */
+  readonly #entered = new Set<string>();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -43,7 +46,11 @@ export class CgroupTrees implements ProcessTrees {
 
   entranceOf(service: string): string {
     const cgroup = this.#cgroupOf(service);
-    const generation = join(cgroup, String(Math.max(1, highest(childrenOf(cgroup)))));
+    const isFirst = !this.#entered.has(service);
+    this.#entered.add(service);
+    if (isFirst) for (const child of childrenOf(cgroup)) removeCgroup(join(cgroup, child));
+    const number = highest(childrenOf(cgroup)) + (isFirst ? 1 : 0);
+    const generation = join(cgroup, String(Math.max(1, number)));
     mkdirSync(generation, { recursive: true });
     return join(generation, 'cgroup.procs');
   }

@@ -12,6 +12,7 @@ import { type FolderEntry, printIn, scriptFile } from '@koi/lib/services/service
 import { FALLBACK } from '@koi/lib/settings/local-agent';
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
+import type { ProcessTrees } from '../process/process-tree.ts';
 import type { ScriptCopies } from './script-copies.ts';
 import type { ServiceOutput } from './script-output.ts';
 import type { ScriptReportFiles } from './script-report-files.ts';
@@ -37,6 +38,7 @@ export interface ScriptPlaces {
   readonly output: Pick<ServiceOutput, 'fifoOf'>;
   readonly reportFiles: Pick<ScriptReportFiles, 'directoryOf'>;
   readonly copies?: Pick<ScriptCopies, 'copyOf' | 'agentCopyOf'>;
+  readonly trees?: Pick<ProcessTrees, 'treeOf'>;
 }
 
 export class ScriptPlans {
@@ -87,8 +89,9 @@ export class ScriptPlans {
 
   /** How to run a script now. Undefined: the service is unknown. */
   planOf(service: string, action: Action, environment: ScriptEnvironment): ScriptPlan | undefined {
-    const found = this.#places.get(service)?.place;
+    const { place: found, inSuspension } = this.#places.get(service) ?? {};
     if (found === undefined) return undefined;
+    const tree = inSuspension === 'frozen' ? this.#own.trees?.treeOf(service) : undefined;
     const { held } = environment;
     const place = held && found.kind === 'directory' ? { ...found, settings: held } : found;
     const settings = place.kind === 'directory' ? place.settings : undefined;
@@ -112,6 +115,7 @@ export class ScriptPlans {
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...wordsFor(environment),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
+        ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
         // From the service's koi-service.yaml.
         KOI_AGENT: agent,
         ...settings?.variables,
@@ -193,6 +197,8 @@ export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, strin
     KOI_MEMBERS: members.map(({ name, address }) => `${name}=${address}`).join(' '),
     ...(healthy.length > 0 && { KOI_HEALTHY_STANDBYS: healthy.join(' ') }),
     KOI_REASON: reason ?? '',
+    ...(told.suspendFor && { KOI_SUSPEND_FOR: String(Math.round(told.suspendFor)) }),
+    ...(told.resumes && { KOI_RESUME: '1' }),
     KOI_SUCCESSOR: told.successor ?? '',
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),
     ...(isTimeSet && { KOI_TIME_SET: '1' }),

@@ -2,6 +2,7 @@
 // directory for each service, and koi-runner reads them when the script has ended. If a service asks for its status
 // script, the kernel reports the new file at once.
 import {
+  existsSync,
   type FSWatcher,
   lstatSync,
   mkdirSync,
@@ -54,6 +55,11 @@ export class ScriptReportFiles {
   /** The file with the cgroups that a service has named (cgroup-place.ts). */
   cgroupsOf(service: string): string {
     return join(this.directoryOf(service), 'cgroups');
+  }
+
+  /** S1: whether `demote` has left the primary frozen (agents/resident/suspension). */
+  isSuspended(service: string): boolean {
+    return existsSync(join(this.directoryOf(service), 'suspended'));
   }
 
   /** Until when the script asks for time, in milliseconds since the host's boot. 0: it has not asked for more. */

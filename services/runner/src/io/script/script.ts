@@ -104,7 +104,7 @@ export class ScriptRunner {
       const isOfAgent = plan.file === join(plan.environment['KOI_AGENT'] ?? '', action);
       const connection = isOfAgent ? this.#agents.connect(service) : undefined;
       const isUrgent = action === 'failed' || environment.reason === 'lost-lease';
-      if (connection && needsNoScript(connection, action, plan.environment))
+      if (connection && !environment.resumes && needsNoScript(connection, action, plan.environment))
         this.#call(order, plan, connection, environment);
       else this.#begin(this.#follow(this.state.runs.create(order, plan), true), isUrgent);
     });
@@ -334,6 +334,7 @@ export class ScriptRunner {
     const own: ScriptReport = {
       ...told.report,
       ...answer?.report,
+      ...(action === 'demote' && reportFiles.isSuspended(service) && { isSuspended: true }),
       ...(last !== '' && { output: last }),
     };
     const reported =

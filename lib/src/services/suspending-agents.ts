@@ -1,0 +1,28 @@
+// S1: which services can be suspended after a lost lease, and which may be demoted below a suspended one. koi knows that
+// only of its own agents. It is not in their traits.yaml, whose unknown keys an earlier koi-runner would refuse.
+import { basename } from 'node:path';
+import type { Action } from '../base/service-action.ts';
+import type { ScriptSettings, ServiceDefinition } from './service-description.ts';
+
+type Part = ServiceDefinition['inSuspension'];
+
+const PARTS: ReadonlyMap<string, Part> = new Map([
+  ['postgresql', 'frozen'],
+  ['mariadb', 'frozen'],
+  ['mysql', 'frozen'],
+  ['virtual-ip', 'needless'],
+  ['dns', 'needless'],
+  ['pgbouncer', 'needless'],
+]);
+
+/** A user's script in the place of one of these may do anything, and expects a server that is down or runs. */
+const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
+
+/** `own`: the names in the service's directory. */
+export function partInSuspension(
+  { agent, isLocalAgent }: Pick<ScriptSettings, 'agent' | 'isLocalAgent'>,
+  own: ReadonlySet<string>,
+): Part {
+  if (isLocalAgent || CHANGES_OF_ROLE.some((action) => own.has(action))) return undefined;
+  return PARTS.get(basename(agent));
+}

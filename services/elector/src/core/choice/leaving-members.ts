@@ -1,0 +1,28 @@
+// D14: a standby that koi stops leaves the in-sync sets first, so that no commit waits for it.
+import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import type { Report } from '@koi/lib/protocol/report';
+import type { RosterEntry } from './roster.ts';
+import type { RuleInput } from './rule-input.ts';
+
+/** Whether a runner has reported that it stops this service, or has done so. */
+export function isLeaving(report: Report | undefined, service: string): boolean {
+  const { state, services = [] } = report ?? {};
+  if (state === 'stopped' || state === 'failed') return true;
+  return services.some(({ name, removed }) => name === service && removed);
+}
+
+/** Whether commits may wait for this runner, and would no longer do so soon after it has begun to leave. */
+export function confirmsCommits({ name, report }: RosterEntry, input: RuleInput): boolean {
+  const { charter, roster, now } = input;
+  const master = roster.get(charter.master);
+  if (name === charter.master || !roster.heard(master, now) || master.report.state !== 'master')
+    return false;
+  const waitsForIt = ({ service, number, members, next, commits }: InSyncSet) => {
+    if (commits === 'off') return false;
+    if (members.includes(name)) return commits !== 'strict' || members.length > 2;
+    if (next.includes(name)) return true;
+    const told = master.report.services.find((one) => one.name === service)?.replication;
+    return isLeaving(report, service) && told?.inForce !== number;
+  };
+  return charter.inSync.some(waitsForIt);
+}
