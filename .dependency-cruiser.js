@@ -44,6 +44,7 @@ const DIRECTORY_ORDER = {
     'io/resident',
     'io/script',
     'io/lost-lease',
+    'io/clients',
     'io',
     'trial',
   ],

@@ -19,7 +19,7 @@ export interface LoadOptions {
 }
 
 /** Size of a configuration file; a larger one is refused. */
-const CONFIG_BYTES_MAX = 1_048_576;
+export const CONFIG_BYTES_MAX = 256 * 1024;
 
 /** Reads and checks a file without blocking. Rejects with a `ConfigError` that lists the problems. */
 export async function loadConfig(file: string, options: LoadOptions = {}): Promise<Config> {
@@ -45,7 +45,7 @@ export function parseConfig(
 export async function readConfigText(file: string, { lasting = false } = {}): Promise<string> {
   try {
     const found = await stat(file);
-    if (found.size > CONFIG_BYTES_MAX) throw new Error('it is larger than 1 MiB');
+    if (found.size > CONFIG_BYTES_MAX) throw new Error('it is larger than 256 KiB');
     const isOther = !found.isFile() && !found.isDirectory();
     if (lasting && isOther) throw new Error('it is not a regular file');
     const bytes = await readFile(file);

@@ -6,6 +6,7 @@ import {
   isNode,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   type Node,
   parseDocument,
@@ -31,6 +32,28 @@ const MISLEADING = /(?![ \t\n])[\p{Zs}\p{Zl}\p{Zp}\p{Cc}\p{Cf}]/u;
 /** A quotation mark that a word processor has typed. */
 const TYPOGRAPHIC = /^[\u2018-\u201f\u00ab\u00bb]/;
 
+/**
+ * Words, spaces, signs and line ends in a YAML file: about 800 settings. The daemons parse on the thread that renews
+ * the lease, and the time grows with the square of the keys and aliases.
+ */
+export const YAML_TOKENS_MAX = 6_000;
+
+/** Aliases in a YAML file. */
+export const YAML_ALIASES_MAX = 32;
+
+/** Why a text would take too long to parse. This stops at the limit. */
+function excessIn(text: string): string | undefined {
+  let [tokens, aliases] = [0, 0];
+  for (const token of new Lexer().lex(text)) {
+    tokens += 1;
+    if (token.startsWith('*')) aliases += 1;
+    if (aliases > YAML_ALIASES_MAX) return `it has more than ${YAML_ALIASES_MAX} aliases`;
+    if (tokens > YAML_TOKENS_MAX)
+      return `it has more than ${YAML_TOKENS_MAX} words and signs, enough for 800 settings`;
+  }
+  return undefined;
+}
+
 /** A parsed file that knows the place of each key. */
 export class ConfigSource {
   readonly file: string;
@@ -43,6 +66,9 @@ export class ConfigSource {
   constructor(written: string, file: string) {
     const text = written.replaceAll(/\r\n?/g, '\n');
     this.file = file;
+    const excess = excessIn(text);
+    if (excess !== undefined)
+      throw new ConfigError([problemWith(file, `is too large: ${excess}. Is it the right file?`)]);
     this.#document = parseDocument(text, {
       schema: 'failsafe',
       customTags: ['null'],

@@ -1,4 +1,5 @@
 // Starts and ends both daemons: arguments, configuration, log, signals and exit codes.
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isTemporary, messageOf } from '../base/caught-error.ts';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';
@@ -9,6 +10,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { configWarnings, loadSafeConfig, unsafeParts } from '../config/config-safety.ts';
 import { createLog, endLog, type Log } from '../log/log.ts';
 import { createClock } from '../loop/clock.ts';
+import { addressBook } from '../rpc/address-book.ts';
 import { TlsFileError } from '../tls/tls-files.ts';
 import { TlsReload } from '../tls/tls-reload.ts';
 import { ConfigReload } from './config-reload.ts';
@@ -109,6 +111,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     process.on('SIGTERM', stopped);
     process.on('SIGINT', stopped);
     await wait.until(() => openState(config, daemon));
+    await rememberAddresses(config, daemon, log);
     const tls = await wait.until(() => openTls(config, daemon, clock, log));
     const reload = new ConfigReload({ config, daemon, clock, tls, log });
     let started = false;
@@ -153,6 +156,13 @@ async function openState(config: Config, daemon: Daemon): Promise<void> {
     const text = `cannot use ${daemon}.stateDirectory: ${messageOf(error)}`;
     throw new StartRefusal(text, { cause: error });
   }
+}
+
+/** koi-runner's state does not outlast a boot, so it also reads what its host's elector knows. */
+async function rememberAddresses(config: Config, daemon: Daemon, log: Log): Promise<void> {
+  const fileOf = (one: Daemon) => join(config[one].stateDirectory, 'addresses');
+  for (const one of new Set<Daemon>(['elector', daemon])) await addressBook.learnFrom(fileOf(one));
+  addressBook.keepIn(fileOf(daemon), (text) => log.warn(text));
 }
 
 /** Reads the configured certificates. If they cannot be used, the daemon does not start. */

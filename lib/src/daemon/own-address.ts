@@ -1,9 +1,9 @@
 // Finds the address on which an elector listens if it is listed by name. Debian's installer maps a host's own name to
 // 127.0.1.1 in /etc/hosts. That is right for the host itself, but no other host can reach that address.
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Config } from '../config/config.ts';
 import { hostOf, isLoopbackHost, readAddress } from '../config/config-address.ts';
+import { addressBook } from '../rpc/address-book.ts';
 
 export interface OwnAddress {
   readonly address: string;
@@ -13,16 +13,11 @@ export interface OwnAddress {
   readonly reachable: boolean;
 }
 
-/** Looks up the addresses of a name: first in /etc/hosts, then at name servers. Rejects if there are none. */
-export async function findAddresses(name: string): Promise<readonly string[]> {
-  return (await lookup(name, { all: true })).map(({ address }) => address);
-}
-
 /** Finds the address for this host's elector. Rejects if its name is not known yet. */
 export async function findOwnAddress(
   config: Pick<Config, 'name' | 'electors' | 'tls'>,
   listen: string,
-  find = findAddresses,
+  find = addressBook.find,
 ): Promise<OwnAddress> {
   const plain: OwnAddress = { address: listen, remark: '', reachable: true };
   const read = readAddress(listen);
@@ -45,7 +40,7 @@ export async function findOwnAddress(
   return { address: listen, remark: `${remark}: ${remedy}`, reachable: false };
 }
 
-async function isHere(host: string, find: typeof findAddresses): Promise<boolean> {
+async function isHere(host: string, find: typeof addressBook.find): Promise<boolean> {
   if (isIP(host) !== 0 || isLoopbackHost(host)) return isLoopbackHost(host);
   const [first = ''] = await find(host).catch(() => []);
   return isLoopbackHost(first);

@@ -1,10 +1,22 @@
 // Opens the socket of one attempt to connect, and knows how far the attempt has come, for the text of its failure.
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import type { Duration } from '../base/time.ts';
 import { type Address, readAddress } from '../config/config-address.ts';
 import { type DialTls, secure } from '../tls/tls-dial.ts';
+import { addressBook } from './address-book.ts';
 import { type DialProgress, describeConnectError, describeTimeout } from './dial-error.ts';
+
+const lookup: LookupFunction = (name, { all }, answer) => {
+  addressBook.find(name).then(
+    (addresses) => {
+      const found = addresses.map((address) => ({ address, family: isIP(address) }));
+      const [first = ''] = addresses;
+      answer(null, all ? found : first, isIP(first));
+    },
+    (error: Error) => answer(error, []),
+  );
+};
 
 export class SocketDial {
   /** Resolves when the socket is connected and has started TLS. Rejects with the reason as a sentence. */
@@ -21,7 +33,7 @@ export class SocketDial {
     const to = path === undefined ? readAddress(address) : undefined;
     if (typeof to === 'string') throw new Error(to);
     this.#to = to;
-    this.#socket = connect(to ?? { path: path ?? '' });
+    this.#socket = connect(to === undefined ? { path: path ?? '' } : { ...to, lookup });
     // An error closes the socket. The attempt or the calls on the connection report that.
     this.#socket.on('error', () => {});
     this.#socket.once('lookup', () => {

@@ -117,7 +117,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   server.on('connection', admit);
   // A process without free file descriptors cannot accept connections, and must keep running.
   server.on('error', () => {});
-  server.listen(whereOf(address));
+  server.listen(await whereOf(address));
   await once(server, 'listening');
   return {
     async stop(): Promise<void> {

@@ -23,6 +23,7 @@ export const RIGHTS: readonly Right[] = [
     roles: ['runner'],
     condition: 'under the name in its certificate',
   },
+  { service: 'koi.runner.v1.ClientListService', roles: ['runner'], condition: '' },
   {
     service: 'koi.admin.v1.AdminService',
     roles: ['elector', 'admin', 'root'],

@@ -1,7 +1,7 @@
 // Reads a daemon's certificate, its key and the trusted CAs from PEM files, and checks that they belong together
 // before any connection uses them.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
 import { certifiedNames, type Identity, identityUri } from '../base/identity.ts';
@@ -121,13 +121,19 @@ const UNREADABLE: Readonly<Record<string, string>> = {
   EACCES: "this user may not read it: it has to belong to the daemon's user",
 };
 
+/** Size of a file with certificates or a key. The daemons parse it on the thread that renews the lease. */
+export const TLS_FILE_BYTES_MAX = 64 * 1024;
+
 function read(file: string): Buffer {
   try {
-    return readFileSync(file);
+    if (statSync(file).size <= TLS_FILE_BYTES_MAX) return readFileSync(file);
   } catch (error) {
     const code = String((error as NodeJS.ErrnoException).code);
     throw new TlsFileError(`${file} cannot be read: ${UNREADABLE[code] ?? code}`, { cause: error });
   }
+  throw new TlsFileError(
+    `${file} is larger than 64 KiB: it needs only this cluster's certificates`,
+  );
 }
 
 /** The common name in the subject or the issuer of a certificate. */

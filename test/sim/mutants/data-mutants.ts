@@ -235,4 +235,16 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     story: 'the-first-master-waits-for-its-set',
     promise: { mustHold: 'r-d is never promoted' },
   },
+  {
+    name: 'a host with a later history than the needed one is promoted',
+    rule: 'D4',
+    edits: [
+      common('rules/promote-rules.ts')(
+        'server.position.history <= needed.position.history',
+        'true',
+      ),
+    ],
+    story: 'an-unsealed-host-has-a-later-history',
+    promise: 'no confirmed commit is lost',
+  },
 ];

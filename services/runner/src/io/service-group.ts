@@ -23,6 +23,8 @@ import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
 import type { RunnerRecord } from '../core/facts/record.ts';
 import { Runner } from '../core/runner.ts';
+import { ClientKeeper } from './clients/client-keeper.ts';
+import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
 import { stateDiskObjection } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
@@ -112,9 +114,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const reconnect = reconnectPolicyOf(heartbeat);
   const self = { cluster, runner: name, digest: timesDigest(times), session, group };
   const trials = new TrialGate(stateDirectory, alarms);
+  const tlsOf = (elector: string) => tls?.dial({ role: 'elector', name: elector });
   const links = electors.map((elector) => {
     const { name: peer } = elector;
-    const dialTls = tls?.dial({ role: 'elector', name: peer });
     const told = (input: Input) => feed(trials.pass(input, core.maintenance));
     return createElectorLink({
       self,
@@ -122,17 +124,23 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       clock,
       reconnect,
       hostAddress: () => hostAddress(name, electors),
-      tls: dialTls,
+      tls: tlsOf(peer),
       dial: options.connections.get(peer)?.dial,
       feed: told,
       log: linkLog,
     });
   });
+  const keepers = links.map(
+    (link) => new ClientKeeper({ address: link.address, tls: tlsOf(link.peer), group, link }),
+  );
+  const clients = new ClientWaker(keepers, clock, alarms);
+  clients.place(places);
   const lock = new FolderLock(servicesDirectory);
   const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
   const readFolder = async () => {
     const contents = await folder.read();
-    if (contents.kind === 'folder') scripts.place(contents.services);
+    if (contents.kind === 'folder')
+      for (const one of [scripts, clients]) one.place(contents.services);
     feed(contents);
     if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
     options.onFolder?.();
@@ -147,6 +155,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       const httpProblem = options.httpProblem?.();
       const whole = httpProblem === undefined ? report : { ...report, httpProblem };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
+      clients.look(report);
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
@@ -173,6 +182,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   async function end(detached: boolean): Promise<void> {
     await Promise.all(links.map((link) => link.stop(LAST_WORDS_MAX)));
     loop.stop();
+    clients.close();
     if (detached) {
       deadmanLink.deadman.detach();
       scripts.detach();

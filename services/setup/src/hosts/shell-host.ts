@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { Duration } from '@koi/lib/base/time';
 import { quotePath } from '@koi/lib/config/path-safety';
-import { findAddresses } from '@koi/lib/daemon/own-address';
+import { findAddresses } from '@koi/lib/rpc/address-book';
 import { misused } from '@koi/lib/terminal/command-failure';
 
 /** How long a question may take. ssh itself waits minutes for a host that is off. */

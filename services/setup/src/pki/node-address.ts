@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { isIP, isIPv6 } from 'node:net';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { hostOf, isLoopback, readAddress } from '@koi/lib/config/config-address';
-import { findAddresses } from '@koi/lib/daemon/own-address';
+import { findAddresses } from '@koi/lib/rpc/address-book';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 
 /** The electors' default port. */

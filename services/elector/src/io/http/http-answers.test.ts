@@ -14,7 +14,11 @@ function answersOf(core: Partial<HttpAnswersOptions['core']>, feed = (_input: un
     feed,
     core: {
       cluster: () => emptyView,
-      publicRolesOf: () => ({ master: () => undefined, of: () => 'none' }),
+      publicRolesOf: () => ({
+        master: () => undefined,
+        reported: () => undefined,
+        of: () => 'none',
+      }),
       awaitsMaster: () => false,
       ...core,
     },

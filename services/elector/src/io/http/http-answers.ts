@@ -63,12 +63,11 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     const host = describe(name, group, runners);
     const body = { cluster: self.cluster, group: group || undefined, host: name, ...host };
     const reason = asked.objection(host, parameters);
-    return json(asked.holds(host) && reason === undefined ? 200 : 503, {
-      ...body,
-      master,
-      epoch,
-      reason,
-    });
+    // The charter would not do: an elector that has just started may have an old one.
+    const serving = core.publicRolesOf(group).reported(clock.now())?.name ?? name;
+    const isGone = serving !== name && parameters.some(([key]) => key === 'gone');
+    const status = asked.holds(host) && reason === undefined ? 200 : isGone ? 410 : 503;
+    return json(status, { ...body, master, epoch, reason });
   }
 
   function clusterJson() {

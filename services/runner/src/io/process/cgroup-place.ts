@@ -16,7 +16,8 @@ export function openCgroupPlace(stateDirectory: string): string {
   const digest = createHash('sha256').update(stateDirectory).digest('hex').slice(0, 12);
   const directory = join(own, `${PREFIX}${digest}`);
   const place = lastPlace(stateDirectory, directory);
-  tryOut(`${place}.trial`);
+  // On a busy host a trial can take a second, in which nobody renews the lease. Processes there prove enough.
+  if (!readPopulated(place)) tryOut(`${place}.trial`);
   writeText(join(stateDirectory, 'cgroup'), `${place}\n`);
   return place;
 }

@@ -23,6 +23,9 @@ import { reportIn } from '../reports/report-texts.ts';
 /** Scripts only append to this file if it exists, so they need no process to create it with the right mode. */
 const HEALTH = 'health';
 
+/** Size of a file with reports of a script. koi-runner parses it on the thread that renews the lease. */
+export const REPORT_BYTES_MAX = 64 * 1024;
+
 /** A request for a status is an empty file. */
 export function isRequest(path: string): boolean {
   const status = lstatSync(path, { throwIfNoEntry: false });
@@ -71,11 +74,14 @@ export class ScriptReportFiles {
   take(service: string): CheckedReport {
     const directory = this.directoryOf(service);
     const names = namesIn(directory);
+    const large: string[] = [];
     const read = (name: string, isKept = false): string | undefined => {
       if (!names.includes(name)) return undefined;
       try {
-        const text = readFileSync(join(directory, name), 'utf8');
-        if (!isKept) rmSync(join(directory, name), { force: true });
+        const isLarge = lstatSync(join(directory, name)).size > REPORT_BYTES_MAX;
+        if (isLarge) large.push(name);
+        const text = isLarge ? undefined : readFileSync(join(directory, name), 'utf8');
+        if (!isKept || isLarge) rmSync(join(directory, name), { force: true });
         return text;
       } catch {
         // It cannot be read. An empty text instead would replace the value in the cluster.
@@ -88,7 +94,7 @@ export class ScriptReportFiles {
     const health = read(HEALTH, true);
     if (health !== '') provide(join(directory, HEALTH), 'w');
     read('until');
-    return reportIn({
+    const told = reportIn({
       data: read('data', true),
       declined: read('declined'),
       value: read('value'),
@@ -97,6 +103,8 @@ export class ScriptReportFiles {
       pending,
       health,
     });
+    if (large.length === 0) return told;
+    return { ...told, problem: `its report is ignored, being above 64 KiB: ${large.join(', ')}` };
   }
 
   /** Calls `onAsk` with each service that asks for its status script. */

@@ -67,6 +67,21 @@ export const SAME_DATABASE: CommonRule<Standby> = {
 
 export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
   {
+    // D4: standbys with no more than the needed record follow without a comparison, and this history may lack it.
+    name: 'later-than-needed',
+    about:
+      'A host declines if it was elected before it had sealed, and has a later history than those that had.',
+    move: (situation) => {
+      const { invocation, server, dbms } = situation;
+      const { needed } = invocation;
+      if (needed === undefined || needed.host === invocation.host) return undefined;
+      if (server.position.history <= needed.position.history) return undefined;
+      if (resumesChange(situation, 'primary')) return undefined;
+      const why = `it has a later ${dbms.historyName} than ${needed.host}`;
+      return end('declined', `${why}, which the next election takes into account`);
+    },
+  },
+  {
     name: 'fetch-missing-commits',
     about:
       'The standby fetches the commits that it lacks from the host that has them, or declines.',

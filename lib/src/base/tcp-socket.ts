@@ -1,0 +1,36 @@
+// Parses a row of the kernel's tables of TCP sockets, /proc/net/tcp and tcp6.
+import { endianness } from 'node:os';
+
+export const ESTABLISHED = '01';
+export const LISTENS = '0A';
+
+export interface TcpSocket {
+  /** Both in hexadecimal: see `addressIn`. */
+  readonly address: string;
+  readonly remoteAddress: string;
+  readonly port: number;
+  readonly remotePort: number;
+  readonly state: string;
+  readonly retransmissions: number;
+}
+
+export function socketIn(row: string): TcpSocket {
+  const [, local = '', remote = '', state = '', , , retransmissions = ''] = row.trim().split(/\s+/);
+  const [address = '', port = ''] = local.split(':');
+  const [remoteAddress = '', remotePort = ''] = remote.split(':');
+  return {
+    address,
+    remoteAddress,
+    port: Number.parseInt(port, 16),
+    remotePort: Number.parseInt(remotePort, 16),
+    state,
+    retransmissions: Number.parseInt(retransmissions, 16),
+  };
+}
+
+/** The kernel prints an address as words of four bytes, in the processor's order. */
+export function addressIn(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  if (endianness() === 'LE') bytes.swap32();
+  return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');
+}

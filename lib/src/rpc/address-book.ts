@@ -1,0 +1,77 @@
+// Remembers the addresses of the hosts' names, so that daemons find each other while name servers are slow or gone.
+import { lookup } from 'node:dns/promises';
+import { rename, writeFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../base/caught-error.ts';
+import { deepEqual } from '../base/deep-equal.ts';
+import type { Duration } from '../base/time.ts';
+import { readConfigText } from '../config/config-file.ts';
+
+/** How long the resolver has before a remembered address is used. An attempt to connect may have only 125 ms. */
+const LOOKUP_PATIENCE: Duration = 30;
+
+type Addresses = readonly string[];
+
+/** Looks up a name: first in /etc/hosts, then at name servers. Rejects if there are none. */
+export async function findAddresses(name: string): Promise<Addresses> {
+  return (await lookup(name, { all: true })).map(({ address }) => address);
+}
+
+export class AddressBook {
+  readonly #ask: typeof findAddresses;
+  readonly #known = new Map<string, Addresses>();
+  /** A name has one lookup at a time, which outlasts the attempt that has begun it. */
+  readonly #lookups = new Map<string, Promise<Addresses>>();
+  #save = (): void => {};
+
+  constructor(ask = findAddresses) {
+    this.#ask = ask;
+  }
+
+  /** The resolver's answer if it is quick, or else its last one. Rejects only if there has never been any. */
+  readonly find = async (name: string): Promise<Addresses> => {
+    const fresh = this.#lookups.get(name) ?? this.#lookUp(name);
+    const known = this.#known.get(name);
+    if (known === undefined) return await fresh;
+    return await Promise.race([fresh.catch(() => known), sleep(LOOKUP_PATIENCE, known)]);
+  };
+
+  /** Takes in a file that `keepIn` has written. A missing or damaged one only means that nothing is known. */
+  async learnFrom(file: string): Promise<void> {
+    const text = await readConfigText(file, { lasting: true }).catch(() => '');
+    for (const [name = '', ...addresses] of text.split('\n').map((line) => line.split(' '))) {
+      if (addresses.length > 0 && addresses.every(isIP)) this.#known.set(name, addresses);
+    }
+  }
+
+  /** From now on, each change is written to this file, for the next process. */
+  keepIn(file: string, warn: (text: string) => void): void {
+    let written = Promise.resolve();
+    const write = async () => {
+      const lines = [...this.#known].map((entry) => `${entry.flat().join(' ')}\n`);
+      await writeFile(`${file}.new`, lines.join(''), { mode: 0o600 });
+      await rename(`${file}.new`, file);
+    };
+    this.#save = () => {
+      written = written.then(write).catch((error) => {
+        warn(`the addresses of the hosts are not kept for the next start: ${messageOf(error)}`);
+      });
+    };
+  }
+
+  #lookUp(name: string): Promise<Addresses> {
+    const answer = this.#ask(name).then((addresses) => {
+      const isNew = !deepEqual(addresses.toSorted(), this.#known.get(name)?.toSorted());
+      this.#known.set(name, addresses);
+      if (isNew) this.#save();
+      return addresses;
+    });
+    const shared = answer.finally(() => this.#lookups.delete(name));
+    this.#lookups.set(name, shared);
+    return shared;
+  }
+}
+
+/** All connections of a process share it. */
+export const addressBook = new AddressBook();

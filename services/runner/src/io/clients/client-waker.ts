@@ -1,0 +1,124 @@
+// Carries out the decisions of `ClientWatch` for one group of services: the master tells the electors who is connected to
+// its virtual addresses, and the next one lets the agent's program `wake` send each of them a packet.
+import { execFile } from 'node:child_process';
+import { basename, join } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Clock, Duration, Instant } from '@koi/lib/base/time';
+import { SCRIPT_PATH } from '@koi/lib/config/script-check';
+import type { SentenceLog } from '@koi/lib/log/log-throttle';
+import type { Client } from '@koi/lib/protocol/client-list';
+import type { Report } from '@koi/lib/protocol/report';
+import type { FolderEntry } from '@koi/lib/services/service-place';
+import { ClientWatch, type Holding } from '../../core/client-watch.ts';
+import type { ClientKeeper, Listing } from './client-keeper.ts';
+import { acceptedConnections, clientsOf, isAmong } from './connection-table.ts';
+
+/** On a host with very many sockets, reading the tables takes at most this share of the time. */
+const READING_SHARE = 0.05;
+
+const WAKE_MAX: Duration = 5_000;
+
+interface AddressService {
+  readonly name: string;
+  readonly agent: string;
+  readonly addresses: readonly string[];
+}
+
+export class ClientWaker {
+  readonly #keepers: readonly ClientKeeper[];
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #log: SentenceLog;
+  readonly #watch = new ClientWatch();
+  #services: readonly AddressService[] = [];
+  #listing: Listing | undefined;
+  /** What the listing is of, and how many connections the host had accepted by then. */
+  #listed = '';
+  #readsAt: Instant = 0;
+  /** The last epoch whose first round was logged. */
+  #wokenIn = 0;
+
+  constructor(keepers: readonly ClientKeeper[], clock: Pick<Clock, 'now'>, log: SentenceLog) {
+    this.#keepers = keepers;
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  /** Takes in the services directory. */
+  place(entries: readonly FolderEntry[]): void {
+    this.#services = entries.flatMap(({ name, place, objection }) => {
+      const settings = place.kind === 'directory' ? place.settings : undefined;
+      if (settings === undefined || settings.isLocalAgent || objection !== undefined) return [];
+      const { agent, variables } = settings;
+      if (basename(agent) !== 'virtual-ip') return [];
+      return { name, agent, addresses: variables['KOI_SET_ADDRESSES']?.match(/\S+(?=\/)/g) ?? [] };
+    });
+  }
+
+  /** Takes in a report that was just sent. */
+  look({ services, epoch, leaseEnded }: Report): void {
+    const promoted = this.#services.filter(({ name }) =>
+      services.some((one) => one.name === name && one.state === 'promoted'),
+    );
+    const addresses = promoted.flatMap((service) => service.addresses);
+    const holding = { epoch: leaseEnded ? 0 : epoch, addresses };
+    const effects = this.#watch.step(holding, this.#clock.now());
+    if (effects.includes('wake')) this.#wake(holding, promoted[0]?.agent ?? '');
+    if (effects.includes('list')) this.#list(holding).catch(this.#warn('list its clients'));
+  }
+
+  close(): void {
+    for (const keeper of this.#keepers) keeper.close();
+  }
+
+  #warn(what: string): (error: unknown) => void {
+    return (error) => this.#log.warn(`this host cannot ${what}: ${messageOf(error)}`);
+  }
+
+  async #list({ epoch, addresses }: Holding): Promise<void> {
+    const began = this.#clock.now();
+    const listed = `${epoch} ${addresses} ${acceptedConnections()}`;
+    if (listed !== this.#listed && began >= this.#readsAt) {
+      this.#readsAt = Number.POSITIVE_INFINITY;
+      const { clients, isCut } = await clientsOf(addresses).finally(() => {
+        this.#readsAt = began + (this.#clock.now() - began) / READING_SHARE;
+      });
+      this.#listed = listed;
+      if (isCut) this.#log.warn('there are so many clients that the next master will not wake all');
+      if (!deepEqual({ epoch, clients }, this.#listing)) this.#listing = { epoch, clients };
+    }
+    const listing = this.#listing;
+    if (listing?.epoch !== epoch) return;
+    await Promise.all(this.#keepers.map((keeper) => keeper.keep(listing)));
+  }
+
+  /** The electors' lists may differ. None waits for another, and no connection is woken twice in a round. */
+  #wake({ epoch, addresses }: Holding, agent: string): void {
+    const isHeld = isAmong(addresses);
+    const woken = new Set<string>();
+    const wake = async (clients: readonly Client[]) => {
+      const lines = clients.filter(({ serverAddress }) => isHeld(serverAddress)).flatMap(linesOf);
+      const fresh = lines.filter((line) => !woken.has(line));
+      if (fresh.length === 0) return;
+      for (const line of fresh) woken.add(line);
+      if (epoch > this.#wokenIn) this.#log.info(`wakes ${fresh.length} connections of clients`);
+      this.#wokenIn = epoch;
+      await sendPackets(agent, fresh);
+    };
+    for (const keeper of this.#keepers)
+      keeper.listBefore(epoch).then(wake).catch(this.#warn('wake the clients of the last master'));
+  }
+}
+
+function linesOf({ serverAddress, serverPort, address, ports }: Client): readonly string[] {
+  return ports.map((port) => `${serverAddress} ${serverPort} ${address} ${port}\n`);
+}
+
+async function sendPackets(agent: string, lines: readonly string[]): Promise<void> {
+  const options = { cwd: '/', env: { PATH: SCRIPT_PATH }, timeout: WAKE_MAX };
+  const running = promisify(execFile)('perl', [join(agent, 'wake')], options);
+  // If it ends early, its exit code says why.
+  running.child.stdin?.on('error', () => {}).end(lines.join(''));
+  await running;
+}

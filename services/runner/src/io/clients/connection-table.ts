@@ -1,0 +1,52 @@
+// Reads from the kernel which clients are connected to some addresses of this host.
+import { createReadStream, existsSync } from 'node:fs';
+import { BlockList, isIPv4 } from 'node:net';
+import { createInterface } from 'node:readline';
+import { addressIn, ESTABLISHED, socketIn } from '@koi/lib/base/tcp-socket';
+import { ClientList } from '@koi/lib/protocol/client-list';
+import { readText } from '../process/text-file.ts';
+
+const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'];
+
+/** A socket for both families shows an IPv4 client in this form. */
+const MAPPED = /^0{16}(?:FFFF0000|0000FFFF)/;
+
+/** How many connections this host has accepted. It costs far less than the tables, and needs no disk. */
+export function acceptedConnections(): string {
+  // The names of the counters, then their values. PassiveOpens is the sixth, and includes IPv6.
+  return /^Tcp:(?: -?\d+){5} (\d+)/m.exec(readText('/proc/net/snmp'))?.[1] ?? '';
+}
+
+/** The tables may have a million rows, so they are read in pieces, between which the lease is renewed. */
+export async function clientsOf(
+  addresses: readonly string[],
+  tables = TABLES,
+): Promise<ClientList> {
+  const isOwn = isAmong(addresses);
+  const list = new ClientList();
+  for (const table of tables.filter((file) => existsSync(file))) {
+    const input = createReadStream(table, { highWaterMark: 16_384 });
+    for await (const row of createInterface({ input })) {
+      const { address, port, remoteAddress, remotePort, state } = socketIn(row);
+      // A client on this host ends with it.
+      if (state !== ESTABLISHED || address === remoteAddress) continue;
+      const serverAddress = textOf(address);
+      if (!isOwn(serverAddress)) continue;
+      const client = { address: textOf(remoteAddress), ports: [remotePort] };
+      list.add({ serverAddress, serverPort: port, ...client });
+    }
+  }
+  return list;
+}
+
+function textOf(hex: string): string {
+  return addressIn(hex.replace(MAPPED, ''));
+}
+
+/** IPv6 has many spellings of one address. */
+export function isAmong(addresses: readonly string[]): (address: string) => boolean {
+  const familyOf = (address: string) => (isIPv4(address) ? 'ipv4' : 'ipv6');
+  const all = new BlockList();
+  for (const address of addresses) all.addAddress(address, familyOf(address));
+  return (address) => all.check(address, familyOf(address));
+}
