@@ -1,12 +1,13 @@
 // Starts an application for each client of a database, each way to the master and each state at the power cut.
 
+import { VIRTUAL_ADDRESS } from '../cluster/agent-folder.ts';
 import { CLIENT_HOST } from '../databases/database.ts';
-import { type ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
+import { type ApplicationSite, QUIET_ADDRESS } from './application-site.ts';
 import { type ClientLibrary, targetOf } from './client-libraries.ts';
 import { ClientProcess, type Target } from './client-process.ts';
 import { RetryingApplication } from './retrying-application.ts';
 
-export type Way = 'proxy' | 'address' | 'list';
+export type Way = 'proxy' | 'address' | 'timeouts' | 'list';
 const STATES = ['sending', 'waiting', 'idle'] as const;
 
 export interface FleetMember {
@@ -18,7 +19,7 @@ export interface FleetMember {
 
 export interface ApplicationFleet {
   readonly members: readonly FleetMember[];
-  /** Uses the virtual address without the page's settings. */
+  /** Has no timeouts, and nobody wakes it. */
   readonly control: RetryingApplication;
   /** Connects directly to a host, to show when its server takes writes. */
   probe(host: string): RetryingApplication;
@@ -53,7 +54,7 @@ export function startFleet(site: ApplicationSite, master: string): ApplicationFl
         }),
       ),
     ),
-    control: plain('control', VIRTUAL_ADDRESS),
+    control: plain('control', QUIET_ADDRESS),
     probe: (host) => plain(host, network.addressOf(host)),
     end() {
       for (const { process } of running) process.end();
@@ -67,10 +68,11 @@ function waysOf(
   master: string,
 ): ReadonlyMap<Way, Target> {
   const { port } = site.database;
-  const withProxy = client.needsSettingsWithProxy ? 'recommended' : 'default';
+  const least = client.needsSettings ? 'recommended' : 'default';
   const ways = new Map<Way, Target>([
-    ['proxy', targetOf(client, ['127.0.0.1'], site.proxyPort, withProxy)],
-    ['address', targetOf(client, [VIRTUAL_ADDRESS], port, 'recommended')],
+    ['proxy', targetOf(client, ['127.0.0.1'], site.proxyPort, least)],
+    ['address', targetOf(client, [VIRTUAL_ADDRESS], port, least)],
+    ['timeouts', targetOf(client, [QUIET_ADDRESS], port, 'recommended')],
   ]);
   // The worst order: the dead host comes first.
   const list = [master, ...site.koi.others(master)].map((host) => site.network.addressOf(host));

@@ -1,24 +1,29 @@
-// Three hosts with koi, a database and a virtual address, and a fourth host with HAProxy for the applications.
-import { mkdirSync, writeFileSync } from 'node:fs';
+// Three hosts with koi, a database and two virtual addresses, and a fourth host with HAProxy for the applications.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeAgentService } from '../agents/agent-service.ts';
+import { addVirtualAddress } from '../cluster/agent-folder.ts';
 import { CLIENT_HOST } from '../databases/database.ts';
-import { DatabaseCluster } from '../databases/database-cluster.ts';
+import { DatabaseCluster, type DatabaseOptions } from '../databases/database-cluster.ts';
 import type { ServedDatabase } from './served-databases.ts';
 
-export const VIRTUAL_ADDRESS = '192.0.2.10';
+/** A user's scripts move it, so nobody wakes its clients. It stands for a DNS name, too. */
+export const QUIET_ADDRESS = '192.0.2.11';
 
-function addAddress(_host: string, services: string): void {
-  const address = { agent: 'virtual-ip', interface: 'eth0', addresses: `${VIRTUAL_ADDRESS}/32` };
-  mkdirSync(join(services, '60-address'));
-  writeFileSync(join(services, '60-address/koi-service.yaml'), JSON.stringify(address));
+function addServices(host: string, services: string): void {
+  addVirtualAddress(host, services);
+  const settings = { interface: 'eth0', addresses: [`${QUIET_ADDRESS}/32`] };
+  writeAgentService(join(services, '60-quiet-address'), 'virtual-ip', settings);
 }
 
 export class ApplicationSite extends DatabaseCluster {
   declare readonly database: ServedDatabase;
 
-  static async open(database: ServedDatabase): Promise<ApplicationSite> {
-    const options = { http: true, store: false, addServices: addAddress };
-    const site = new ApplicationSite(database, options);
+  static async open(
+    database: ServedDatabase,
+    more: DatabaseOptions = {},
+  ): Promise<ApplicationSite> {
+    const site = new ApplicationSite(database, { http: true, store: false, addServices, ...more });
     try {
       const { master } = await site.start();
       site.#startProxy();
@@ -36,11 +41,11 @@ export class ApplicationSite extends DatabaseCluster {
 
   #startProxy(): void {
     const text = this.database.proxy.replaceAll(
-      / ([abc])(:\d+ check.*)/g,
-      (_, host: string, rest: string) => {
-        const [address, port = ''] = this.koi.httpAddress(host).split(':');
-        return ` ${address}${rest.replace('42080', port)}`;
-      },
+      / ([abc]):(\d+)/g,
+      (_, host: string, port: string) =>
+        port === '42080'
+          ? ` ${this.koi.httpAddress(host)}`
+          : ` ${this.network.addressOf(host)}:${port}`,
     );
     const file = join(this.servers.files.folder, 'haproxy.cfg');
     writeFileSync(file, text);

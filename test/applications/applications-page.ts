@@ -20,7 +20,7 @@ export function recommendedSettings(client: string): readonly string[] {
   return [...row.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
 }
 
-/** A section of haproxy.cfg, with its last newline. */
+/** The sections of haproxy.cfg from this one to the end of its block, with the last newline. */
 export function recommendedProxy(section: 'sql' | 'redis'): string {
-  return find(`^listen ${section}\\n(  .*\\n)+`);
+  return find(`^listen ${section}\\n[^\`]+`);
 }

@@ -12,7 +12,8 @@ export interface ClientLibrary {
   /** The scheme of its URL, if it takes one. */
   readonly scheme?: string;
   readonly takesList?: boolean;
-  readonly needsSettingsWithProxy?: boolean;
+  /** Also if its dead connections are ended for it. */
+  readonly needsSettings?: boolean;
 }
 
 type Program = Pick<ClientLibrary, 'command' | 'missing'>;
@@ -67,7 +68,7 @@ export const MARIADB_CLIENTS: readonly ClientLibrary[] = [
 
 export const REDIS_CLIENTS: readonly ClientLibrary[] = [
   { name: 'redis-py', ...python('redis') },
-  { name: 'ioredis', ...nodeClient('ioredis'), needsSettingsWithProxy: true },
+  { name: 'ioredis', ...nodeClient('ioredis'), needsSettings: true },
 ];
 
 export function targetOf(

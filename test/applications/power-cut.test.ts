@@ -4,9 +4,10 @@
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import test from 'ava';
+import { VIRTUAL_ADDRESS } from '../cluster/agent-folder.ts';
 import { assertWithin } from '../deadline.ts';
 import { MarkedPage } from '../man/marked-page.ts';
-import { ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
+import { ApplicationSite } from './application-site.ts';
 import { recommendedUrl } from './applications-page.ts';
 import { playPowerCut } from './power-cut.ts';
 import { missingFor, SERVED_DATABASES } from './served-databases.ts';
@@ -16,7 +17,7 @@ const delayMax: Duration = 45_000;
 for (const database of SERVED_DATABASES) {
   const here = skipIfMissing(test.serial, missingFor(database));
   here(
-    `${database.agent}: clients write again after a power cut, but one without the settings hangs`,
+    `${database.agent}: clients write again after a power cut, but one hangs that has no timeouts and is not woken`,
     async (t) => {
       const site = await ApplicationSite.open(database);
       t.teardown(() => site.close());

@@ -2,15 +2,16 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
+import { VIRTUAL_ADDRESS } from '../cluster/agent-folder.ts';
 import { timeoutError } from '../deadline.ts';
 import { type ApplicationFleet, type FleetMember, startFleet } from './application-fleet.ts';
-import { type ApplicationSite, VIRTUAL_ADDRESS } from './application-site.ts';
+import type { ApplicationSite } from './application-site.ts';
 import type { RetryingApplication } from './retrying-application.ts';
 
 /** Far more than a slow machine needs, and far less than TCP takes to give up. */
 const patience: Duration = 90_000;
-/** Longer than a delayed ACK. Before that, a waiting client would still retransmit, and so notice the failure. */
-const acknowledgedAfter: Duration = 300;
+/** Longer than a delayed ACK, before which a waiting client would still retransmit, and than koi takes to list it. */
+export const QUIET_AFTER: Duration = 1_500;
 
 export interface PowerCut {
   readonly dead: string;
@@ -51,7 +52,7 @@ async function cutUnder(site: ApplicationSite, fleet: ApplicationFleet): Promise
     'the long statements run',
     () => site.database.countWaiting((statement) => site.servers.ask(dead, statement)) >= waiting,
   );
-  await sleep(acknowledgedAfter);
+  await sleep(QUIET_AFTER);
 
   const cutAt = site.cutPower(dead);
   power.abort();

@@ -21,15 +21,17 @@ export interface ServedDatabase extends Database {
   countWaiting(ask: (statement: string) => string): number;
 }
 
+export const SERVED_POSTGRESQL: ServedDatabase = {
+  ...POSTGRESQL,
+  proxy: recommendedProxy('sql'),
+  clients: POSTGRESQL_CLIENTS,
+  longStatement: 'select pg_sleep(600)',
+  countWaiting: (ask) =>
+    Number(ask("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")),
+};
+
 export const SERVED_DATABASES: readonly ServedDatabase[] = [
-  {
-    ...POSTGRESQL,
-    proxy: recommendedProxy('sql'),
-    clients: POSTGRESQL_CLIENTS,
-    longStatement: 'select pg_sleep(600)',
-    countWaiting: (ask) =>
-      Number(ask("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")),
-  },
+  SERVED_POSTGRESQL,
   {
     ...mysqlFamily(MARIADB),
     proxy: recommendedProxy('sql').replaceAll('5432', '3306'),

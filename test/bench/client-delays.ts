@@ -10,8 +10,13 @@ import {
 } from '../applications/served-databases.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
-/** Nothing wakes a client of the address: it may need its timeout of 5 s, of which the failover takes half. */
-const BOUNDS: Readonly<Record<Way, Duration>> = { proxy: 500, address: 3_000, list: 10_000 };
+/** A client that nobody wakes may need its timeout of 5 s, of which the failover takes half. */
+const BOUNDS: Readonly<Record<Way, Duration>> = {
+  proxy: 1_000,
+  address: 500,
+  timeouts: 3_000,
+  list: 10_000,
+};
 
 export const clientFigures = SERVED_DATABASES.map(
   (database): Figure => ({

@@ -36,6 +36,7 @@ import { restartFigure } from './restart.ts';
 import { scaleFigure } from './scale.ts';
 import { switchoverFigure } from './switchover.ts';
 import { upgradeFigure } from './upgrade.ts';
+import { wokenClientsFigure } from './woken-clients.ts';
 
 const figures: readonly Figure[] = [
   failoverFigure({ preset: 'default', fault: 'host-killed', leads: false, bound: 2_950 }),
@@ -77,6 +78,7 @@ const figures: readonly Figure[] = [
   ...againstReleaseFigures,
   pooledFigure,
   ...clientFigures,
+  wokenClientsFigure,
   ...mysqlFamilyFigures,
   ...mysqlAccidentFigures,
   ...agedFigures,

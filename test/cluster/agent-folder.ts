@@ -18,3 +18,12 @@ export function writeAgentFolder(
   // JSON is valid YAML.
   writeFileSync(join(folder, 'koi-service.yaml'), JSON.stringify(content));
 }
+
+export const VIRTUAL_ADDRESS = '192.0.2.10';
+
+/** Gives a host the service of a virtual address, which is promoted after its database. */
+export function addVirtualAddress(_host: string, services: string): void {
+  const address = { agent: 'virtual-ip', interface: 'eth0', addresses: `${VIRTUAL_ADDRESS}/32` };
+  mkdirSync(join(services, '60-address'));
+  writeFileSync(join(services, '60-address/koi-service.yaml'), JSON.stringify(address));
+}

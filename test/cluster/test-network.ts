@@ -143,6 +143,14 @@ export class TestNetwork implements HostNetwork {
     this.run(switchName, 'ip', 'link', 'set', this.#portOf(member), 'master', 'fabric');
   }
 
+  /** The switch forwards nothing. Returns a function that ends this. */
+  stopSwitch(): () => void {
+    for (const member of this.#members) this.unplug(member);
+    return () => {
+      for (const member of this.#members) this.plug(member);
+    };
+  }
+
   /** Disconnects or reconnects a host's cable, so that the host sees the carrier change. */
   setCarrier(member: string, present: boolean): void {
     this.run(switchName, ...this.carrierCommand(member, present));

@@ -18,6 +18,8 @@ export interface Servers {
   prepare?(master: string): void;
   /** The writer's clients. One is on each of these hosts, so it reaches its server also if that is cut off. */
   clients(hosts: readonly string[]): readonly Client[];
+  /** A client on its own host, without timeouts. */
+  patientClient?(address: string): Client;
   /** The key of each row that was written. */
   keys(host: string): readonly string[];
   /** The end of the master's changes. */

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import type { TestNetwork } from '../cluster/test-network.ts';
 import { MysqlFiles } from '../mysql-family/mysql-files.ts';
 import type { ServerKind } from '../mysql-family/server-kind.ts';
-import { type Database, type ForeignData, type Servers, TABLE } from './database.ts';
+import { CLIENT_HOST, type Database, type ForeignData, type Servers, TABLE } from './database.ts';
+import type { Client } from './writer.ts';
 
 const ACCOUNT = 'create user shop; grant select, insert, update on shop.* to shop';
 const OPTIONS =
@@ -22,20 +23,21 @@ export interface MysqlServers extends Servers {
 function install(kind: ServerKind, all: readonly string[], network: TestNetwork): MysqlServers {
   const files = new MysqlFiles(kind, all);
   const position = (host: string) => files.sql(host, `select ${kind.executed}`);
+  const client = (name: string, address: string): Client => ({
+    name,
+    command: [...network.enter(name), kind.client, ...OPTIONS, '-h', address],
+    // A refused or interrupted INSERT has no row count.
+    insert: (row) =>
+      `insert into request values ('${row}'); select '${row}' from dual where row_count() = 1;`,
+    // Only a server that refuses writes keeps the connection.
+    fatal: /^ERROR (?!1290 )/,
+  });
   return {
     files,
     ask: (host, statement) => files.sql(host, statement),
     prepare: (master) => files.sql(master, `create database shop; ${TABLE}; ${ACCOUNT}`),
-    clients: (hosts) =>
-      hosts.map((name) => ({
-        name,
-        command: [...network.enter(name), kind.client, ...OPTIONS, '-h', network.addressOf(name)],
-        // A refused or interrupted INSERT has no row count.
-        insert: (row) =>
-          `insert into request values ('${row}'); select '${row}' from dual where row_count() = 1;`,
-        // Only a server that refuses writes keeps the connection.
-        fatal: /^ERROR (?!1290 )/,
-      })),
+    clients: (hosts) => hosts.map((name) => client(name, network.addressOf(name))),
+    patientClient: (address) => client(CLIENT_HOST, address),
     keys: (host) => files.sql(host, 'select id from shop.request').split('\n'),
     position,
     haveReplayed: (master, standbys, end) =>

@@ -33,6 +33,21 @@ export function psqlOn(
   };
 }
 
+/** psql on the clients' host with libpq's default settings, so it waits for ever. */
+export function patientPsql(
+  network: TestNetwork,
+  address: string,
+  { programs, login, table } = SHOP,
+): Client {
+  const psql = [`${programs}/psql`, '-XAtqd', `host=${address} ${login}`];
+  return {
+    name: CLIENT_HOST,
+    command: [...network.enter(CLIENT_HOST), ...psql],
+    insert: (row) => `insert into ${table} values ('${row}') returning *;`,
+    fatal: /^ERROR/,
+  };
+}
+
 export interface PostgresServers extends Servers {
   readonly files: PostgresFiles;
   ask(host: string, statement: string, database?: string): string;
@@ -65,6 +80,7 @@ function install(all: readonly string[], network: TestNetwork): PostgresServers 
       ...hosts.map((host) => psqlOn(network, host, [host])),
       psqlOn(network, CLIENT_HOST, hosts),
     ],
+    patientClient: (address) => patientPsql(network, address),
     keys: (host) => ask(host, 'select id from shop.request', 'shop').split('\n'),
     position: (master) => ask(master, 'select pg_current_wal_flush_lsn()'),
     haveReplayed(master, standbys, position) {

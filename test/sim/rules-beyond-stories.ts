@@ -56,6 +56,12 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   },
   {
     database: 'PostgreSQL',
+    why: 'The story of this rule has a server with a session.',
+    rules: ['later-than-needed-without-a-session'],
+    test: 'postgresql/core/sessionless-rules.test.ts',
+  },
+  {
+    database: 'PostgreSQL',
     why: 'The simulator has no backups.',
     rules: [
       'remove-a-backup-whose-server-ends',

@@ -152,7 +152,7 @@ here('clients that know one address only come to the primary as well', async (t)
   t.timeout(600_000);
   const { guests } = desk;
   await desk.typeLines(new MarkedPage('guides/applications.md').lines('address'));
-  const proxy = recommendedProxy('sql').replace(/(\w):5432/g, '$1.acme.test:5432');
+  const proxy = recommendedProxy('sql').replace(/ ([abc]):(?=\d)/g, ' $1.acme.test:');
   await guests
     .guest(DESK)
     .type(`apt-get install -y --no-install-recommends haproxy postgresql-client &&

@@ -51,6 +51,7 @@ test('the shortest file gets every default', (t) => {
       demoteGrace: 1_000,
       drift: 0.03,
       status: 10_000,
+      suspendFor: 60_000,
       initialPromotion: 10_000,
       forgetAfter: 1_800_000,
     },
@@ -80,7 +81,7 @@ elector: { listen: "10.0.0.3:1", stateDirectory: /s, socket: /e.sock }
 runner: { mode: passive, priority: -4, servicesDirectory: /x, workingDirectory: /w,
           stateDirectory: /r, socket: /r.sock, fence: ./fence }
 timing: { preset: default, heartbeat: 100ms, leaderLease: 0.9s, masterLease: 1800 ms, demoteGrace: 2s,
-          drift: 2.5%, status: 1m, initialPromotion: 0s, forgetAfter: 1h }
+          drift: 2.5%, status: 1m, initialPromotion: 0s, forgetAfter: 1h, suspendFor: 0s }
 services: { startTimeout: 1s, stopTimeout: 2s, statusTimeout: 3s, promoteTimeout: 4s, demoteTimeout: 5s,
             failedTimeout: 6s }
 recovery: { attempts: 0, delay: 1s, factor: 1.5, reset: 2m, promotionHold: 3s }
@@ -105,6 +106,7 @@ tls: { ca: ca.pem, certificate: /c.pem, key: /k.pem }
     status: 60_000,
     initialPromotion: 0,
     forgetAfter: 3_600_000,
+    suspendFor: 0,
   });
   t.deepEqual(scriptTimeouts(config), {
     timeouts: {

@@ -217,7 +217,7 @@ timing: { masterLease: 800ms }
 
 test('aliases that multiply are refused instead of filling the memory', (t) => {
   const lines = ['x0: &x0 [a, a, a, a, a, a, a, a, a]'];
-  for (let i = 1; i < 9; i++) {
+  for (let i = 1; i < 4; i++) {
     lines.push(
       `x${i}: &x${i} [${Array(9)
         .fill(`*x${i - 1}`)
@@ -225,4 +225,13 @@ test('aliases that multiply are refused instead of filling the memory', (t) => {
     );
   }
   t.regex(problems(lines.join('\n')).join(), /^koi\.yaml: cannot be read: /);
+});
+
+test('a file that would take long to parse is refused before that', (t) => {
+  const keys = Array.from({ length: 1_000 }, (_, index) => `key${index}: 1`);
+  t.deepEqual(problems(keys.join('\n')), [
+    'koi.yaml: is too large: it has more than 6000 words and signs, enough for 800 settings. Is it the right file?',
+  ]);
+  t.notRegex(problems(keys.slice(0, 800).join('\n')).join(), /too large/);
+  t.regex(problems(`a: &a 1\nb: [${'*a, '.repeat(33)}]`).join(), /more than 32 aliases/);
 });

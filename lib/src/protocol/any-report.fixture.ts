@@ -95,6 +95,7 @@ const service = fc.record({
   replication: fc.option(replication, { nil: undefined }),
   pendingRestart: fc.constantFrom(undefined, 'max_connections'),
   onProbation: fc.constantFrom(true, undefined),
+  suspended: fc.constantFrom(true, undefined),
   disabled: fc.constantFrom(true, undefined),
   removed: fc.constantFrom(true, undefined),
   proxy: fc.constantFrom(true, undefined),
@@ -163,6 +164,8 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
   recovery: count,
   reconfigure: count,
   dataRound: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  resumableFrom: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  confirms: fc.constantFrom(true, undefined),
   bulletin: fc.option(
     fc.record({
       number: count,

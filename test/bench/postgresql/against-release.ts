@@ -9,7 +9,7 @@ import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.t
 import { koiWith } from './koi-postgres.ts';
 import type { PostgresManager } from './managed-postgres.ts';
 import { Trial } from './outage-trial.ts';
-import { PLAYS, type Play } from './postgresql.ts';
+import { type Case, PLAYS, type Play, SHORT_TROUBLES } from './postgresql.ts';
 
 /** koi's median in percent of the release's. The rest above 100 is for chance. */
 const SHARE_MAX = 110;
@@ -73,6 +73,21 @@ function playFigure({ fault, isLoaded }: Play): Figure {
         } finally {
           for (const { trial } of sides) await trial.close();
         }
+      }),
+  };
+}
+
+/** Only the release plays: koi's own results are those of `postgresql-koi`. */
+function troubleFigure([name, play]: readonly [string, Case]): Figure {
+  return {
+    name: `postgresql-release-${name}`,
+    rounds: 3,
+    measure: (rounds, note) =>
+      withBoth(async ([, released]) => {
+        const trial = await Trial.open(released);
+        const results = await play(trial, rounds, note).finally(() => trial.close());
+        const bound = Number.POSITIVE_INFINITY;
+        return results.map((one) => ({ ...one, what: `the last release: ${one.what}`, bound }));
       }),
   };
 }
@@ -141,4 +156,8 @@ const idleFigure: Figure = {
     }),
 };
 
-export const againstReleaseFigures: readonly Figure[] = [...PLAYS.map(playFigure), idleFigure];
+export const againstReleaseFigures: readonly Figure[] = [
+  ...PLAYS.map(playFigure),
+  ...Object.entries(SHORT_TROUBLES).map(troubleFigure),
+  idleFigure,
+];

@@ -77,6 +77,7 @@ export async function openKoi(network: TestNetwork, options: ClusterOptions): Pr
     untilReady: () =>
       until(followedPrimary, { limit: patience, every: 200, explain: () => koi.tell() }),
     stopManager: (host) => koi.host(host).signal('runner', 'SIGSTOP'),
+    stopInOrder: async (host) => void (await koi.host(host).stop('runner')),
     close: () => cluster.close(),
   };
 }

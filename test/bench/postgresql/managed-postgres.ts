@@ -15,6 +15,8 @@ export interface ManagedPostgres extends FaultyServers {
   sql(host: string, statement: string): string;
   /** Pauses the manager's daemons on a host with SIGSTOP, but not the server. */
   stopManager(host: string): void;
+  /** Ends the manager's daemon for the server with SIGTERM, as before a reboot. The host keeps its vote. */
+  stopInOrder(host: string): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -174,7 +174,7 @@ export class Trial {
     return performance.now() - start;
   }
 
-  async untilCalm(): Promise<Scene> {
+  async untilCalm(): Promise<Scene & { readonly servers: ManagedPostgres }> {
     const primary = await this.#servers.untilReady();
     await this.#untilReplayed(primary);
     await this.#writer.untilRow(({ host }) => host === primary);

@@ -4,9 +4,10 @@ import type { Duration } from '@koi/lib/base/time';
 import { FAULTS, type Fault, resultsOf } from '../database-faults.ts';
 import { type Figure, type Result, worst } from '../figure.ts';
 import { koiPostgres } from './koi-postgres.ts';
-import type { PostgresManager } from './managed-postgres.ts';
+import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import type { Outage, Trial } from './outage-trial.ts';
 import { ReusedTrial } from './reused-trial.ts';
+import { standbyStopCase, switchAwayCase } from './short-troubles.ts';
 
 /** koi's bound for an application with a list of hosts. */
 const APPLICATION_MAX: Duration = 10_000;
@@ -26,16 +27,31 @@ const LOADED_FAULTS = FAULTS.filter(({ name }) => name !== 'server-killed').map(
   what: `${fault.what}, under pgbench`,
 }));
 
+const PEERS_LOST: Fault = {
+  name: 'peers-lost',
+  what: 'the primary is cut off from its peers, but not from its clients',
+  bounds: [3_500, 5_000],
+  async begin({ network, primary }) {
+    for (const host of SERVER_HOSTS) if (host !== primary) network.dropBetween(primary, host);
+    return () => network.passAll();
+  },
+};
+
 export const PLAYS: readonly Play[] = [
-  ...FAULTS.map((fault) => ({ fault, isLoaded: false })),
+  ...[...FAULTS, PEERS_LOST].map((fault) => ({ fault, isLoaded: false })),
   ...LOADED_FAULTS.map((fault) => ({ fault, isLoaded: true })),
 ];
 
-type Case = (
+export type Case = (
   trial: Trial,
   rounds: number,
   note: (text: string) => void,
 ) => Promise<readonly Result[]>;
+
+export const SHORT_TROUBLES: Readonly<Record<string, Case>> = {
+  'switch-away': switchAwayCase,
+  'standby-stops': standbyStopCase,
+};
 
 function faultCase({ fault, isLoaded }: Play, { cycle }: PostgresManager): Case {
   // A cluster becomes ready at a fixed point of its manager's cycle, but real faults come at any point. So the
@@ -113,5 +129,9 @@ export function postgresFigures(manager: PostgresManager): readonly Figure[] {
     );
   // The shared database stays filled, so the idle cases come first.
   const paused = manager === koiPostgres ? [figure('paused', pausedCase)] : [];
-  return [...faults(false), figure('cut-off', cutOffCase), ...paused, ...faults(true)];
+  const troubles = Object.entries(SHORT_TROUBLES).map(([name, play]) => ({
+    ...figure(name, play),
+    rounds: 3,
+  }));
+  return [...faults(false), figure('cut-off', cutOffCase), ...troubles, ...paused, ...faults(true)];
 }

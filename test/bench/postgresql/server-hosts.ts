@@ -126,6 +126,12 @@ export class ServerHosts implements ManagedPostgres {
     for (const id of ids) signalProcess(id, 'SIGSTOP');
   }
 
+  async stopInOrder(host: string): Promise<void> {
+    const daemons = () => this.#host(host).processesLike(this.#manager.daemons);
+    for (const id of daemons()) signalProcess(id, 'SIGTERM');
+    await until(() => daemons().length === 0, { what: `${host} has stopped`, limit: patience });
+  }
+
   async close(): Promise<void> {
     for (const host of this.#hosts.values()) host.kill();
     rmSync(this.#folder, { recursive: true, force: true });

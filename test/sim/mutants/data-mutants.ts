@@ -241,7 +241,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     edits: [
       common('rules/promote-rules.ts')(
         'server.position.history <= needed.position.history',
-        'true',
+        'server.position.history > 0',
       ),
     ],
     story: 'an-unsealed-host-has-a-later-history',

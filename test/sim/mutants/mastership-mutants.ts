@@ -215,9 +215,9 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       orders(
-        `    const orders = this.#ordersFor(entry, charter);
+        `    const orders = this.#ordersFor(entry, charter, now);
     const lease = this.#lease(entry, charter, now);`,
-        `    const orders = this.#ordersFor(entry, charter);
+        `    const orders = this.#ordersFor(entry, charter, now);
     const lease = this.#lease(entry, replication.draft, now);`,
       ),
     ],

@@ -47,6 +47,7 @@ test('the results of several runs are added up', (t) => {
     '1000 commits confirmed in 0.02 cluster-hours; 6 power cuts of all hosts, in 0.02 of these hours',
     '14 acts of an administrator on a database; 8 single failures after READY',
     '6 pauses of a whole host with its database',
+    '4 suspended primaries have continued',
   ]);
 });
 

@@ -126,7 +126,7 @@ function eventCells(event: Event, wide: boolean): Row['cells'] {
 
 /** The summary of a failover or a switchover. */
 function failoverBlocks(failover: Failover): Page {
-  const { from, to, epoch, planned, gap, margin, group } = failover;
+  const { from, to, epoch, planned, resumed, gap, margin, group } = failover;
   const kind = planned ? 'switchover' : from === '' ? 'promotion' : 'failover';
   const origin = from === '' ? '' : ` from ${from}`;
   const destination = to === '' ? '' : ` to ${to} (epoch ${epoch})`;
@@ -136,7 +136,10 @@ function failoverBlocks(failover: Failover): Page {
       : span(`no master for ${writeAge(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
-  const title = span(`${groupPrefix(group)}${kind}${origin}${destination}`, 'heading');
+  const what = resumed
+    ? `interruption of ${to}, whose primary was only suspended (epoch ${epoch})`
+    : `${kind}${origin}${destination}`;
+  const title = span(`${groupPrefix(group)}${what}`, 'heading');
   return [line(title, ': ', lasted), tree(rows)];
 }
 

@@ -189,6 +189,7 @@ export function serviceRow(service: Service, wide: boolean, live = false): Row {
       span(action === '' ? '' : running, 'quiet'),
       span(failure || (service.disabled ? 'disabled' : ''), 'bad'),
       span(service.onProbation ? 'new' : '', 'quiet'),
+      span(service.suspended ? 'suspended' : '', 'warning'),
       span(pendingRestart && `needs a restart for ${pendingRestart}`, 'warning'),
     ],
     below: healthLines(service, live ? 'live' : detail),

@@ -124,6 +124,12 @@ const ROWS: readonly Row[] = [
     { ...PROMOTE, needed: { host: 'c', position: { ...AT, offset: 6_000n }, isLast: false } },
     step({ kind: 'fetch' }),
   ],
+  [
+    'declines with a later timeline than the needed one (D4)',
+    closed(),
+    { ...PROMOTE, needed: { host: 'c', position: { ...AT, history: 2 }, isLast: false } },
+    ends('declined'),
+  ],
   ['replays before the promotion', closed({ ...OPEN, replayed: 0n }), PROMOTE, { kind: 'wait' }],
   [
     'leaves its source before the promotion (D4)',

@@ -1,5 +1,5 @@
-// Decides whether a master whose primary is suspended may continue (S2 to S4). It then gets a new epoch like any master,
-// but nobody has to seal: that primary has every commit.
+// Decides whether a master whose primary is suspended may continue (S2 to S4). It then gets a new epoch like any
+// master, but nobody has to seal: that primary has every commit.
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { Report } from '@koi/lib/protocol/report';
 import { type Charter, promotionEpoch } from '../facts/charter.ts';

@@ -146,6 +146,8 @@ export interface FailoverView {
   readonly to: string | undefined;
   /** Whether an administrator wanted the change. Otherwise something failed. */
   readonly planned: boolean;
+  /** S2: the old master had only suspended its primary, and continues. */
+  readonly resumed?: true;
   readonly detectedAt: WallTime;
   /** When the old master was known to be down. Undefined if that is not known. */
   readonly demotedAt: WallTime | undefined;

@@ -136,6 +136,7 @@ export function failovers(
     draft.epoch = event.epoch;
     draft.to = event.subject;
     draft.decidedAt = event.at;
+    if (event.rule === 'resumed') draft.resumed = true;
     // The old master is known to be down before another one is chosen.
     if (draft.from !== undefined) draft.demotedAt ??= event.at;
     holder = event.subject;

@@ -28,7 +28,9 @@ export function createMetrics(source: MetricsSource): () => string {
   const view = () => source.core.cluster(source.clock.now());
   /** The changes of the master that are complete: both the old and the new master are known. */
   const completed = (seen: ClusterView) =>
-    failoversOf(seen).filter((one) => one.from !== undefined && one.promotedAt !== undefined);
+    failoversOf(seen).filter(
+      ({ from, promotedAt, resumed }) => from !== undefined && promotedAt !== undefined && !resumed,
+    );
   /** The epochs that began before this elector started. All service groups share one count of epochs. */
   const earlier = new Set(completed(view()).map(({ epoch }) => epoch));
   /** The later ones, and whether each change of the master was planned. */

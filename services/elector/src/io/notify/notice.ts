@@ -22,6 +22,8 @@ export interface Notice {
   readonly from?: string;
   readonly planned?: boolean;
   readonly gapSeconds?: number;
+  /** Only if the old master has continued with its suspended primary. */
+  readonly resumed?: true;
 }
 
 /** A complete change of the master. */
@@ -29,6 +31,7 @@ interface Change {
   readonly from: string;
   readonly planned: boolean;
   readonly gap: Duration;
+  readonly resumed: boolean;
 }
 
 /**
@@ -91,12 +94,14 @@ function failoverNotice(
   event: Decision,
   cluster: string,
 ): Notice {
-  const { from, planned, gap } = change;
+  const { from, planned, gap, resumed } = change;
+  const pause = `interruption: ${from} had lost its lease, and has continued with its suspended primary`;
   return {
-    ...notice('failover', sentence, event, cluster),
+    ...notice('failover', resumed ? pause : sentence, event, cluster),
     from,
     planned,
     gapSeconds: gap / 1_000,
+    ...(resumed && { resumed }),
   };
 }
 
@@ -109,5 +114,6 @@ function changeEndedBy(
     (one) => one.promotedAt === at && one.events.includes(number),
   );
   if (change?.from === undefined || change.gap === undefined) return undefined;
-  return { from: change.from, planned: change.planned, gap: change.gap };
+  const { from, planned, gap, resumed = false } = change;
+  return { from, planned, gap, resumed };
 }

@@ -74,6 +74,7 @@ const plainCharter: Arbitrary<Charter> = fc.record({
   master: maybeName,
   masterSession: maybeName,
   epoch: count,
+  promotedIn: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   stopped: fc.array(name),
   recovery: counters,
   reconfigure: counters,

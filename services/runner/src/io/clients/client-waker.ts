@@ -1,5 +1,5 @@
-// Carries out the decisions of `ClientWatch` for one group of services: the master tells the electors who is connected to
-// its virtual addresses, and the next one lets the agent's program `wake` send each of them a packet.
+// Carries out the decisions of `ClientWatch` for one group of services: the master tells the electors who is connected
+// to its virtual addresses, and the next one lets the agent's program `wake` send each of them a packet.
 import { execFile } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
