@@ -179,6 +179,11 @@ const LIMITS: readonly (readonly [file: string, name?: string])[] = [
   ['lib/src/services/services-folder.ts', 'SERVICES_MAX'],
   ['services/runner/src/io/resident/agent-connection.ts'],
   ['services/runner/src/io/script/script-output.ts', 'LINE_MAX'],
+  ['services/runner/src/io/script/script-report-files.ts'],
+  ['lib/src/config/config-file.ts'],
+  ['lib/src/config/config-source.ts'],
+  ['lib/src/tls/tls-files.ts', 'TLS_FILE_BYTES_MAX'],
+  ['lib/src/protocol/client-list.ts'],
 ];
 
 function boundsTable(): string {

@@ -82,9 +82,19 @@ test('all addresses are added and removed, and each script reports the real stat
   t.is(service.run('status').code, 90);
   network.run('a', 'ip', 'address', 'del', addresses[0], 'dev', 'eth0');
   t.deepEqual(service.runPromoted('status'), {
-    code: 1,
-    said: 'eth0 has 192.0.2.21/24 2001:db8::20/128 but not 192.0.2.20/32',
+    code: 90,
+    said: 'another program has removed 192.0.2.20/32 from eth0: koi has added that again',
   });
+  t.deepEqual(held('a'), bare);
+  network.run('a', 'ip', 'address', 'del', addresses[0], 'dev', 'eth0');
+  network.run('b', 'ip', 'address', 'add', addresses[0], 'dev', 'eth0');
+  const taken = service.runPromoted('status');
+  network.run('b', 'ip', 'address', 'del', addresses[0], 'dev', 'eth0');
+  t.is(taken.code, 1);
+  t.regex(
+    taken.said,
+    /^eth0 has 192.0.2.21\/24 2001:db8::20\/128 but not 192.0.2.20\/32: .*192.0.2.20/,
+  );
   for (const _ of [1, 2]) t.deepEqual(service.runPromoted('demote'), { code: 0, said: '' });
   t.deepEqual(held('a'), []);
   t.deepEqual(held('a', ['192.0.2.1', '2001:db8::1']), ['192.0.2.1', '2001:db8::1']);

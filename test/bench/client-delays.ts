@@ -12,8 +12,8 @@ import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** A client that nobody wakes may need its timeout of 5 s, of which the failover takes half. */
 const BOUNDS: Readonly<Record<Way, Duration>> = {
-  proxy: 1_000,
-  address: 500,
+  proxy: 500,
+  address: 1_000,
   timeouts: 3_000,
   list: 10_000,
 };

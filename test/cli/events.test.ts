@@ -111,6 +111,7 @@ test('summaries distinguish switchovers and unfinished failovers', async (t) => 
   const failovers = [
     { ...FAILOVER, planned: true, margin: '' },
     { ...begun, epoch: 3n },
+    { ...FAILOVER, to: 'a', resumed: true },
   ];
   const { address } = await startFake(t, { failovers });
   const { out } = await koiAdmin(['events', '--failovers', '--elector', address]);
@@ -118,6 +119,7 @@ test('summaries distinguish switchovers and unfinished failovers', async (t) => 
   t.deepEqual(heads, [
     'switchover from a to b (epoch 2): no master for 2.7 s',
     'failover from a to b (epoch 3): not over yet',
+    'interruption of a, whose primary was only suspended (epoch 2): no master for 2.7 s',
   ]);
   t.regex(out, /asked {5}22:14:20.005 {10}requested by an administrator\n/);
 });

@@ -1,12 +1,15 @@
 // Tests the agent `virtual-ip` on three hosts with their own network and a neighbour: the address is on one
 // host at most, whichever hosts or daemons fail, and the neighbour follows it without asking.
 
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
-import { writeAgentService } from '../agents/agent-service.ts';
+import { writeAgentFolder } from '../cluster/agent-folder.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { missingNetwork, TestNetwork } from '../cluster/test-network.ts';
 
@@ -15,7 +18,12 @@ const addresses = ['192.0.2.10', '2001:db8::10'] as const;
 /** On this port every host answers with its name. */
 const port = 8_080;
 
+/** On this one it accepts connections, and never answers. */
+const silentPort = 8_081;
+
 const lookEvery = 20;
+/** Several times as long as the master needs to list a new connection. */
+const listedWithin = 3_000;
 
 const test = skipIfMissing(anyTest.serial, missingNetwork());
 
@@ -30,7 +38,8 @@ anyTest.before('start', async () => {
     network.run('neighbour', 'sh', '-c', `echo 3600000 >${setting}`);
   }
   for (const host of hosts) {
-    const program = `require('net').createServer((s) => s.end('${host}')).listen(${port}, '::')`;
+    const program = `net.createServer((s) => s.end('${host}')).listen(${port}, '::');
+      net.createServer((s) => s.on('error', () => {})).listen(${silentPort}, '::')`;
     network.start(host, process.execPath, '-e', program);
   }
   cluster = await TestCluster.start({
@@ -38,7 +47,7 @@ anyTest.before('start', async () => {
     web: false,
     addServices: (_, services) => {
       const settings = { interface: 'eth0', addresses: ['192.0.2.10/32', '2001:db8::10/128'] };
-      writeAgentService(join(services, '50-virtual-ip'), 'virtual-ip', settings);
+      writeAgentFolder(services, 'virtual-ip', settings);
     },
   });
 });
@@ -147,20 +156,41 @@ test('a master that is cut off removes the address in time', async (t) => {
   await untilFollowed(t, master);
 });
 
-test('the host loses its power', async (t) => {
-  const { cluster, master } = await settle();
+/** A client that waits for an answer, and so sends nothing. It ends when its connection does. */
+async function waitingClient(address: string): Promise<ChildProcess> {
+  const call = `exec 3<>/dev/tcp/${address}/${silentPort} && echo connected && exec cat <&3 2>/dev/null`;
+  const client = network.start('neighbour', 'bash', '--norc', '-c', call);
+  if (client.stdout !== null) await once(client.stdout, 'data');
+  return client;
+}
+
+test('the host loses its power: the next one wakes the clients', async (t) => {
+  const { cluster, master, others } = await settle();
+  const clients = await Promise.all(addresses.map(waitingClient));
+  await sleep(listedWithin);
   network.unplug(master);
   cluster.host(master).kill();
   network.blackOut(master);
   await untilFollowed(t, master);
+  const areWoken = () => clients.every(({ exitCode }) => exitCode === 1);
+  await until(areWoken, { what: 'the clients have their error', every: lookEvery, explain });
+  t.regex(
+    others.flatMap((host) => cluster.host(host).lines('runner')).join(),
+    /wakes 2 connections/,
+  );
   network.boot(master);
   cluster.host(master).start();
   await settle();
 });
 
-test('if one of its addresses is removed by hand, a host has failed', async (t) => {
-  const { master } = await settle();
+test('an address that another program has removed is put back', async (t) => {
+  const { cluster, master } = await settle();
+  const { epoch } = await cluster.untilSettled();
   const [address] = addresses;
+  const before = network.changes.length;
   network.run(master, 'ip', 'address', 'del', `${address}/32`, 'dev', 'eth0');
-  await untilFollowed(t, master);
+  const isBack = () =>
+    network.changes.slice(before).some((one) => one.address === address && one.present);
+  await until(isBack, { what: 'the address is back', every: lookEvery, explain });
+  t.is((await cluster.untilSettled()).epoch, epoch);
 });

@@ -1,5 +1,7 @@
 // Tests links over loopback sockets: the first messages, silence, refusals, losses, and a clean stop.
 
+import { once } from 'node:events';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import type { StringValueSchema } from '@bufbuild/protobuf/wkt';
 import test, { type ExecutionContext } from 'ava';
 import { until } from '../base/until.fixture.ts';
@@ -231,4 +233,28 @@ test('if a CA is removed all streams are closed, even if peers refuse the new on
   tls.change('newer');
   await until(() => second.events.includes('lost'));
   t.false(second.events.some((event) => event.startsWith('trouble: it was not heard')));
+});
+
+test('the time of an attempt that gets no answer counts as the wait before the next one', async (t) => {
+  const HOUR = 3_600_000;
+  let attempts = 0;
+  const server = createTcpServer((socket) => {
+    attempts += 1;
+    socket.destroy();
+  }).listen(0, '127.0.0.1');
+  t.teardown(() => server.close());
+  await once(server, 'listening');
+  const link = new Link({
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    clock: { ...clock, now: () => clock.now() + Math.min(attempts, 2) * HOUR },
+    reconnect: { silenceMax: SILENCE_MAX, attemptMax: 5_000, waitMin: HOUR, waitMax: HOUR },
+    method: EchoService.method.converse,
+    onOpen: () => {},
+    onMessage: () => {},
+    onLost: () => {},
+    onTrouble: () => {},
+  });
+  link.start();
+  t.teardown(() => link.stop(0));
+  await t.notThrowsAsync(until(() => attempts >= 2));
 });

@@ -1,6 +1,7 @@
 // Tests that the failover metric counts correctly with several service groups, and that a client gets its answer only
 // when this elector can know whether the host is master.
 import test from 'ava';
+import type { ReportedEntry } from '../../core/choice/roster.ts';
 import type { Decision } from '../../core/facts/charter.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { emptyView } from '../admin/admin-stage.fixture.ts';
@@ -103,3 +104,25 @@ for (const [path, host] of [
     t.deepEqual(steps, [{ kind: 'master-asked', host }, host, host]);
   });
 }
+
+test('a resumed primary counts as no failover', async (t) => {
+  let view: ClusterView = { ...emptyView, master: 'c' };
+  const answer = answersOf({ cluster: () => view });
+  const resumed = (one: Decision): Decision =>
+    one.rule === 'only-one' ? { ...one, rule: 'resumed' } : one;
+  view = { ...view, decisions: failover(10).map(resumed) };
+  const { text } = await answer({ path: '/metrics', parameters: [] });
+  t.regex(text, /^koi_failovers_total\{.*planned="false"\} 0$/m);
+});
+
+test('with `gone`, the status is 410 only while another host reports that it is master', async (t) => {
+  const statusWith = async (name: string | undefined, parameters: [string, string][]) => {
+    const reported = () => (name === undefined ? undefined : ({ name } as ReportedEntry));
+    const publicRolesOf = () => ({ master: () => undefined, reported, of: () => 'none' as const });
+    return (await answersOf({ publicRolesOf })({ path: '/hosts/b/primary', parameters })).status;
+  };
+  t.is(await statusWith('c', [['gone', '']]), 410);
+  t.is(await statusWith('c', []), 503);
+  t.is(await statusWith('b', [['gone', '']]), 503);
+  t.is(await statusWith(undefined, [['gone', '']]), 503);
+});

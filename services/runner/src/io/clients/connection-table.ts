@@ -18,13 +18,10 @@ export function acceptedConnections(): string {
 }
 
 /** The tables may have a million rows, so they are read in pieces, between which the lease is renewed. */
-export async function clientsOf(
-  addresses: readonly string[],
-  tables = TABLES,
-): Promise<ClientList> {
+export async function clientsOf(addresses: readonly string[]): Promise<ClientList> {
   const isOwn = isAmong(addresses);
   const list = new ClientList();
-  for (const table of tables.filter((file) => existsSync(file))) {
+  for (const table of TABLES.filter((file) => existsSync(file))) {
     const input = createReadStream(table, { highWaterMark: 16_384 });
     for await (const row of createInterface({ input })) {
       const { address, port, remoteAddress, remotePort, state } = socketIn(row);

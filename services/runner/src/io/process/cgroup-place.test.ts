@@ -97,7 +97,16 @@ withCgroups('the previous directory is kept while a process runs in its cgroups'
   });
   await until(() => readPopulated(last) === true);
   writeFileSync(join(stateDirectory, 'cgroup'), `${last}\n`);
+  // A trial would remove it.
+  mkdirSync(`${last}.trial`);
+  t.teardown(() => removeCgroup(`${last}.trial`));
   t.is(openCgroupPlace(stateDirectory), last);
+  t.true(existsSync(`${last}.trial`), 'a place with processes needs no trial');
+  t.not(
+    new CgroupTrees(last).entranceOf('web'),
+    entrance,
+    'the next koi-runner has a cgroup of its own',
+  );
 });
 
 test('each service name becomes a file name of its own', (t) => {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { ScriptReportFiles } from './script-report-files.ts';
+import { REPORT_BYTES_MAX, ScriptReportFiles } from './script-report-files.ts';
 
 test('a value that cannot be read is ignored, so that it does not replace the value in the cluster', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
@@ -37,4 +37,13 @@ test('the time until the next status is a number of milliseconds', (t) => {
   writeFileSync(file, '10000');
   t.deepEqual(reportFiles.take('web').report, { rest: 10_000 });
   t.deepEqual(reportFiles.take('web').report, {});
+});
+
+test('a file beyond the limit is not read, and that is reported', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'koi-reports-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const reportFiles = new ScriptReportFiles(directory);
+  writeFileSync(join(reportFiles.directoryOf('web'), 'health'), 'x'.repeat(REPORT_BYTES_MAX + 1));
+  t.is(reportFiles.take('web').problem, 'its report is ignored, being above 64 KiB: health');
+  t.falsy(reportFiles.take('web').problem);
 });
