@@ -2,8 +2,12 @@ summary: IP addresses that only the master has
 description: |
   koi adds the addresses to the interface when the host is promoted, and removes them when it is demoted, even if the
   configuration has changed in between. Either takes about 10 ms. Neighbours are informed by gratuitous ARP and
-  unsolicited neighbour advertisements, which are repeated a few times in the next four seconds. Clients of the old
-  master have to connect again.
+  unsolicited neighbour advertisements, which are repeated a few times in the next four seconds.
+
+  Clients of the old master have to connect again. So that they notice, the new master sends a packet into each of their
+  TCP connections, which then gets a reset. That works for up to 8,192 connections, if they are older than a second.
+
+  If another program removes an address from the master, koi adds it again at the next status.
 
   A former master that wakes from a pause has the addresses until koi removes them, and can mislead neighbours meanwhile.
   So the master announces an address again within a second if another host uses it or a neighbour searches for it, and

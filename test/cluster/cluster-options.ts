@@ -45,6 +45,8 @@ export interface ClusterOptions {
 /** A network in which each host has its own address. */
 export interface HostNetwork {
   addressOf(host: string): string;
+  /** Absent: the electors are listed by their addresses. */
+  nameOf?(host: string): string;
   /** The command that enters a host's network. */
   enter(host: string): readonly string[];
 }

@@ -10,9 +10,10 @@ import { KoiError } from '@koi/lib/rpc/errors';
 import { Status } from 'nice-grpc';
 import type { Settings } from '../agents/trial-service.ts';
 import { writeAgentFolder } from '../cluster/agent-folder.ts';
-import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import type { ClusterOptions, HostNetwork } from '../cluster/cluster-options.ts';
 import { atEarlyEnd } from '../cluster/early-end.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
+import { NamedNetwork } from '../cluster/named-network.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 import { type Confirmation, writesAtOnce } from './confirmations.ts';
@@ -35,6 +36,8 @@ export interface DatabaseOptions<Own extends Servers = Servers> extends ClusterO
   /** Whether the hosts also have the service whose log shows two masters. Default: yes. */
   readonly store?: boolean;
   readonly hasOwnMounts?: boolean;
+  /** Whether the electors are listed by names. */
+  readonly hasNames?: boolean;
   /** A directory of each host's server that also has one path on all hosts, next to their directories. */
   readonly ownDisk?: string | undefined;
   /** One that the caller closes. Default: a new one. */
@@ -54,6 +57,8 @@ export class DatabaseCluster<Own extends Servers = Servers> {
   network!: TestNetwork;
   servers!: Own;
   koi!: TestCluster;
+  /** Only with `hasNames`. */
+  names: NamedNetwork | undefined;
   readonly #options: DatabaseOptions<Own>;
   #clients: readonly string[] = [];
   #cancelEarlyEnd: (() => void) | undefined;
@@ -72,12 +77,15 @@ export class DatabaseCluster<Own extends Servers = Servers> {
     this.network = options.network ?? (await TestNetwork.open([...hosts, CLIENT_HOST]));
     this.servers = this.database.install(runners, this.network);
     for (const host of runners) options.furnish?.(host, this.servers);
+    const network: HostNetwork = {
+      addressOf: (host) => this.network.addressOf(host),
+      enter: (host) => [...this.network.enter(host), ...this.#mountsOf(host)],
+    };
+    if (options.hasNames)
+      this.names = new NamedNetwork(network, hosts, join(this.servers.files.folder, 'names'));
     this.koi = await TestCluster.start({
       ...options,
-      network: {
-        addressOf: (host) => this.network.addressOf(host),
-        enter: (host) => [...this.network.enter(host), ...this.#mountsOf(host)],
-      },
+      network: this.names ?? network,
       web: false,
       runners: false,
       addServices: (host, services, folder) => {

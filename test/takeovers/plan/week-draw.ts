@@ -20,6 +20,9 @@ const OPERATIONS = [
   'switchover',
   'switchover-after-import',
   'upgrade',
+  'upgrade-without-names',
+  'switch-away',
+  'standbys-stop',
 ] as const;
 
 export const PIECE_NAMES = [...JOBS, ...OPERATIONS] as const;

@@ -51,6 +51,11 @@ test('a switchover explains nothing on the third host, and a restart only with P
   );
 });
 
+test("neither an outage nor the standbys' stop explains an ended session of the primary", (t) => {
+  t.is(explainedBy({ name: 'switch-away' }), 'master-change a, alarm');
+  t.notRegex(explainedBy({ name: 'standbys-stop' }), / a\b|full-copy|master-change/);
+});
+
 test('a switchover explains only one election', (t) => {
   const harmAt = (epoch: bigint) =>
     judgeWork(

@@ -92,7 +92,13 @@ function explains(
       // MySQL logs rows, so its standbys search a table without a key for seconds. A takeover would wait for that.
       return database === 'mysql' && kind === 'alarm' && SLOW_REPLAY.test(text);
     case 'upgrade':
+    case 'upgrade-without-names':
       return kind === 'alarm' && ABSENT_DAEMON.test(text);
+    case 'switch-away':
+      // A suspended primary continues in a new epoch.
+      return kind === 'alarm' || (kind === 'master-change' && host === primary);
+    case 'standbys-stop':
+      return kind === 'alarm' || (host !== primary && (hitsClient || kind === 'restart'));
     default:
       return false;
   }

@@ -22,6 +22,7 @@ type Purpose = 'week' | 'bench';
 const FOR_BUSY_MACHINES: DatabaseOptions = {
   times: { preset: 'patient' },
   tls: false,
+  hasNames: true,
   lookEvery: 300,
 };
 

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { PRESETS } from '@koi/lib/config/timing-rules';
 import type { PieceName } from '../plan/week-draw.ts';
 import type { Session } from '../site/server-access.ts';
 import { type AgedDatabase, CLERK, type Job, type Scene } from './aged-site.ts';
@@ -11,6 +12,9 @@ const SLOW_LINK = '16mbit';
 
 /** The agent looks each second, so it sees a state that lasts this long. */
 const heldFor: Duration = 2_000;
+
+/** A commit that waits until koi misses a standby takes longer. */
+const commitMax: Duration = 1_500;
 
 /** More than any of the servers admits. */
 const POOL_MAX = 200;
@@ -92,6 +96,31 @@ async function upgrade({ site, primary }: Scene): Promise<void> {
   }
 }
 
+async function upgradeWithoutNames(scene: Scene): Promise<void> {
+  scene.site.names?.setNames(false);
+  await upgrade(scene).finally(() => scene.site.names?.setNames(true));
+}
+
+/** Longer than the lease, except for Redis, which is not suspended. */
+async function stopSwitch({ site }: Scene): Promise<void> {
+  const { masterLease, demoteGrace } = PRESETS.patient;
+  const restore = site.network.stopSwitch();
+  await sleep(site.database.agent === 'redis' ? heldFor : masterLease + 2 * demoteGrace);
+  restore();
+}
+
+/** The second one is the only standby when it stops. */
+async function stopStandbys({ site, primary }: Scene): Promise<void> {
+  const since = performance.now();
+  const standbys = site.koi.others(primary);
+  for (const host of standbys) await site.koi.host(host).stop('runner');
+  await site.writer.untilWrites();
+  const rows = site.writer.confirmed.filter(({ at }) => at > since);
+  const longest = Math.max(...rows.map(({ at, sentAt }) => at - sentAt));
+  for (const host of standbys) site.koi.host(host).startDaemon('runner');
+  if (longest > commitMax) throw new Error(`a commit has waited for ${Math.round(longest)} ms`);
+}
+
 export function workOf({ jobs, dump }: AgedDatabase): Readonly<Record<PieceName, Job>> {
   return {
     ...jobs,
@@ -107,5 +136,8 @@ export function workOf({ jobs, dump }: AgedDatabase): Readonly<Record<PieceName,
     switchover: switchOver,
     'switchover-after-import': (scene) => importAtOnce(scene).then(() => switchOver(scene)),
     upgrade,
+    'upgrade-without-names': upgradeWithoutNames,
+    'switch-away': stopSwitch,
+    'standbys-stop': stopStandbys,
   };
 }
