@@ -127,7 +127,8 @@ koi_tell_pending() { # max_connections
 # takes it back.
 #
 # Reports a named check, and how many milliseconds ago it was tried. A host with a failed check does not count as ready.
-koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy
+# A hyphen in place of that number says that there is no recent result.
+koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy; what it prevents
   koi_is_name koi_tell_check disk-takes-writes "${1:-}" || return 1
   case ${2:-} in
     passed | warning | failed) ;;
@@ -136,8 +137,9 @@ koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cau
       return 1
       ;;
   esac
-  koi_is_number koi_tell_check milliseconds "${3:-}" || return 1
-  koi_tell_health koi_tell_check "check $1 $2 $3 ${4:-}"
+  [ "${3:-}" = - ] || koi_is_number koi_tell_check milliseconds "${3:-}" || return 1
+  koi_tell_health koi_tell_check "check $1 $2 $3 ${4:-}" || return
+  [ -z "${5:-}" ] || [ "$2" = passed ] || koi_tell_health koi_tell_check "prevents $1 $5"
 }
 
 # On the master: reports how many bytes a standby does not have on disk yet, and how many it has not replayed yet.

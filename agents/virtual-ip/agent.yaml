@@ -23,11 +23,14 @@ description: |
   If you change the list, the master adds and removes these addresses, and leaves the others alone. If it cannot have
   one of the new ones, it changes nothing, and its check `addresses` fails.
 
+  If the other services of the group are koi's databases, one of them must listen on the address. Otherwise the check
+  `has-listener` fails.
+
   An address must not be a host's own: koi neither adds nor removes such an address, and reports it. When koi removes
   one of its addresses, the others of the interface stay, whether `promote_secondaries` is set or not.
 
   A host cannot become master if its interface is missing, has no carrier, or has no IPv6 for such an address: its check
-  `interface` fails. A master that loses its carrier fails. Before a host takes an address, it asks the network for 0.1 s
+  `interface` fails. A master fails if its carrier stays away for a lease. Before a host takes an address, it asks the network for 0.1 s
   whether it is in use. If somebody outside of the cluster has the address, the host declines to be master, and reports
   who has it.
 

@@ -188,7 +188,7 @@ test('no script waits for an API that hangs, and no call outlives its role', asy
   const { code, health } = host.status(host.asMaster);
   t.is(code, 90);
   t.regex(health, /^check provider-routes failed 0 the provider has not confirmed yet/m);
-  t.regex(health, /^check provider failed 0 has not been tried yet/m);
+  t.regex(health, /^check provider failed - has not been tried yet/m);
   const checking = await host.untilHung('check');
   t.is(host.status(host.asMaster).code, 90);
   t.is(host.calls('take', 'check').length, 2);
@@ -367,7 +367,7 @@ test('a passed check stops counting if the next one is a minute late', async (t)
   t.regex(reportIfDue(65_000), /^check serves-same-clients passed /m);
   t.regex(
     reportIfDue(81_000),
-    /^check serves-same-clients failed \d+ has not been tried lately: let status run/m,
+    /^check serves-same-clients failed - has not been tried lately: let status run/m,
   );
 });
 
@@ -377,6 +377,8 @@ test("T5: a standby only checks, and reports the provider's time for a takeover"
   host.write('before', 'sleep 0.3');
   t.true(timeIn((await host.untilReport(/^check serves-same-clients passed /m, {})).health) >= 300);
   t.is(timeIn(host.status({ KOI_VALUE: 'b 45000' }).health), 45_050);
+  t.is(timeIn(host.status({ KOI_VALUE: 'b 46000 45000' }).health), 45_050);
+  t.true(timeIn(host.status({ KOI_VALUE: 'b 9 45000' }).health) < 45_000, 'one slow move');
   t.true(timeIn(host.status({ KOI_VALUE: 'b 1+45000' }).health) < 45_000);
   t.is(host.calls('check', 'take', 'owner').length, 1);
   const kept = join(host.service.tell, 'value');
@@ -384,7 +386,7 @@ test("T5: a standby only checks, and reports the provider's time for a takeover"
   await host.untilReport(/^check provider-routes passed /m, { ...host.asMaster, KOI_VALUE: 'a 9' });
   t.false(existsSync(kept), 'the address was here before');
   host.status({ ...host.asMaster, KOI_VALUE: 'b 45000' });
-  t.true(Number(textOf(kept).replace(/^a /, '')) >= 300, textOf(kept));
+  t.true(Number(textOf(kept).replace(/^a 45000 /, '')) >= 300, textOf(kept));
 });
 
 test("the program's output is data, and shows no secret", async (t) => {

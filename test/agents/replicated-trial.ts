@@ -8,7 +8,6 @@ import { inspect } from 'node:util';
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import { type Look, until } from '@koi/lib/base/until.fixture';
-import { UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
 import { reportIn } from '../../services/runner/src/io/reports/report-texts.ts';
 import { wordsFor } from '../../services/runner/src/io/script/script-plan.ts';
@@ -273,7 +272,7 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   /** Runs a host's status until a check has been tried with this result; returns its text. */
   async untilCheck(host: Host, name: string, result: CheckResult, hosts = [host]): Promise<string> {
     const check = () => this.health(host).checks.find((one) => one.name === name);
-    const isSo = () => check()?.result === result && !check()?.text.includes(UNTRIED_CHECK_TEXT);
+    const isSo = () => check()?.result === result && !check()?.untried;
     await this.until(`${name} of ${host} has the result ${result}`, isSo, hosts);
     return check()?.text ?? '';
   }

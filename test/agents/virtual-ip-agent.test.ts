@@ -1,6 +1,7 @@
 // Tests the agent `virtual-ip` on a network of its own: addresses appear and disappear with the role, neighbours
 // learn of it without asking, and an address that another host uses is never taken.
 
+import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
@@ -213,6 +214,32 @@ test('a host without a carrier is not chosen, and a master that loses it has fai
   network.setCarrier('b', true);
   t.is(lost.code, 1);
   t.regex(lost.said, /^eth0 has .* and no carrier: nobody can reach it here$/);
+});
+
+test('a database that does not listen on the addresses fails a check', async (t) => {
+  const service = open(t, 'b');
+  const ports = { '192.0.2.2': 5_001, '0.0.0.0': 5_002, '::': 5_003 };
+  for (const [host, port] of Object.entries(ports)) {
+    const server = network.start(
+      'b',
+      process.execPath,
+      '-e',
+      `net.createServer().listen(${port}, '${host}', console.log)`,
+    );
+    t.teardown(() => void server.kill());
+    if (server.stdout !== null) await once(server.stdout, 'data');
+  }
+  const checksWith = (list: string) => checked(service, { KOI_SERVER_PORTS: list }).checks;
+  t.regex(
+    checksWith('5001'),
+    /^check has-listener failed 0 no server listens on 192.0.2.20 .*\nprevents has-listener serving/,
+  );
+  t.regex(
+    checksWith('5001 5002'),
+    /^check has-listener warning 0 no server listens on 2001:db8::20,/,
+  );
+  t.regex(checksWith('5003'), /^check has-listener passed/);
+  t.is(checksWith('5004'), '', 'the server is down');
 });
 
 test('T5: a standby names an interface that could not take the addresses', (t) => {

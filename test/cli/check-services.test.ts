@@ -58,6 +58,19 @@ test('a password file that another user can replace is named', async (t) => {
   t.notRegex(linked.err, /is empty/);
 });
 
+test('a number that is no priority is named', async (t) => {
+  const host = new HostDirectory(t);
+  const script = '#!/bin/sh\n';
+  host.write('services', {
+    '100-web': script,
+    '20_mail': script,
+    '30-dns': script,
+    '389ds': script,
+  });
+  const { err } = await check(host);
+  t.deepEqual(err.match(/\S+(?= has no place in the order)/g), ['100-web', '20_mail']);
+});
+
 test('--services checks another directory instead of the live one', async (t) => {
   const host = new HostDirectory(t);
   host.write('.', { 'services/10-cache/koi-service.yaml': REDIS, 'next/20-web': '#!/bin/sh\n' });

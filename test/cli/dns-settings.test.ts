@@ -57,6 +57,19 @@ for (const [setting, value] of [
   });
 }
 
+const KEY_TEXT = 'key "koi" { algorithm hmac-md5; secret "c2Vj//mV0"; };\n';
+
+for (const [title, key, code] of [
+  ['with comments', `# from ddns-confgen\n${KEY_TEXT}// the end`, 0],
+  ['with the rest of ddns-confgen', `${KEY_TEXT}update-policy { grant koi zonesub ANY; };`, 1],
+  ['with a second key', KEY_TEXT.repeat(2), 1],
+  ['with the long name of MD5', KEY_TEXT.replace('hmac-md5', 'HMAC-MD5.SIG-ALG.REG.INT'), 1],
+] as const) {
+  test.serial(`dns: a key ${title} is ${code === 0 ? 'accepted' : 'refused'}`, async (t) => {
+    t.is((await check(t, 'ttl', '5s', key)).exit, code);
+  });
+}
+
 test.serial('dns: a key in another form is refused, and not quoted', async (t) => {
   const { exit, err } = await check(t, 'ttl', '5s', 'hmac-sha256:koi:c2VjcmV0\n');
   t.is(exit, 1);

@@ -162,6 +162,7 @@ class Fake {
         this.looks.push(`failures of ${runner}`);
         return { failures: this.#answers.failures ?? [] };
       },
+      testNotifications: async () => ({}),
       explain: async ({ runner, epoch }) => {
         this.looks.push(`why ${runner} ${epoch}`);
         return this.#answers.explanation ?? {};

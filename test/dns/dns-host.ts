@@ -67,10 +67,7 @@ export class DnsHost {
 
   /** The exit code, the result and the text of the check, once a round has ended. */
   async verdict(): Promise<string> {
-    const reports = await untilText(
-      () => this.status(),
-      /check \S+ \w+ \d+ (?!has not been tried)/,
-    );
+    const reports = await untilText(() => this.status(), /check \S+ \w+ \d+ /);
     return reports.replace(/check \S+ (\w+) \d+(.*)\n[\s\S]*/, '$1$2').trim();
   }
 

@@ -27,7 +27,7 @@ test.serial('a promote script learns whether its lease holds', async (t) => {
 
 test.serial('a failed check blocks the verdict, and the metrics have all reports', async (t) => {
   const { master, standby, seen } = await reporting.makeTrouble();
-  t.deepEqual(seen.blocked, [`the master ${master}: base: check disk has failed: ${REMEDY}`]);
+  t.deepEqual(seen.blocked, [`base on ${master} fails the check disk: ${REMEDY}`]);
   const metrics = await reporting.metricsOf(master);
   t.regex(metrics, /^koi_failover_possible\{.*\} 0$/m);
   t.regex(metrics, /^koi_check_result\{.*service="base",check="disk",result="failed"\} 1$/m);
@@ -64,7 +64,7 @@ test.serial('READY has the time that the standbys report, up to the limit', asyn
   t.regex(await reporting.metricsOf(master), /^koi_takeover_seconds\{.*\} [\d.]+$/m);
   tell(600_000);
   const { blocked } = await cluster.until('it is too slow', (seen) => seen.blocked.length > 0);
-  t.regex(blocked.join(), /a takeover would take about 10 min, .*: base: replays/);
+  t.regex(blocked.join(), /a takeover would take about 10 min, .* is base: replays/);
   for (const host of cluster.others(master)) reporting.setReports(host);
   await cluster.until('all have taken it back', (seen) =>
     seen.runners.every(({ services }) => services.every((one) => one.takeover === undefined)),

@@ -166,7 +166,12 @@ async function waitingClient(address: string): Promise<ChildProcess> {
 
 test('the host loses its power: the next one wakes the clients', async (t) => {
   const { cluster, master, others } = await settle();
-  const clients = await Promise.all(addresses.map(waitingClient));
+  // As ufw does. Some wrong sequence numbers pass by chance, so there are several clients.
+  const chain = 'add table inet own; add chain inet own in { type filter hook input priority 0; }';
+  network.run('neighbour', '/usr/sbin/nft', `${chain}; add rule inet own in ct state invalid drop`);
+  const clients = await Promise.all(
+    addresses.flatMap((one) => [one, one, one, one]).map(waitingClient),
+  );
   await sleep(listedWithin);
   network.unplug(master);
   cluster.host(master).kill();
@@ -176,7 +181,7 @@ test('the host loses its power: the next one wakes the clients', async (t) => {
   await until(areWoken, { what: 'the clients have their error', every: lookEvery, explain });
   t.regex(
     others.flatMap((host) => cluster.host(host).lines('runner')).join(),
-    /wakes 2 connections/,
+    /wakes 8 connections/,
   );
   network.boot(master);
   cluster.host(master).start();

@@ -99,6 +99,7 @@ test.serial('the methods that read', async (t) => {
   const since = new Date(Date.now() + 3_600_000).toISOString();
   t.is((await answered(t, 'ListEvents', { since }))['events'], undefined);
   await answered(t, 'ListFailures', { runner: master });
+  await answered(t, 'TestNotifications');
   const why = await answered(t, 'Explain');
   t.like(why, { master, epoch: '1', elector: leads });
   t.true(Array.isArray(why['candidates']) && why['candidates'].length === 3);

@@ -1,8 +1,11 @@
 // Tests notifications of a real cluster: to web servers, also when electors die or restart, and with the example that
 // sends mail.
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpsServer } from 'node:https';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,6 +13,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { openReceiver } from '../../services/elector/src/io/notify/receiver.fixture.ts';
 import { decodeRecord, RECORD_FILE } from '../../services/elector/src/io/record-file.ts';
+import { koiAdmin } from '../cli/koi-admin.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 function fileOf(cluster: TestCluster, host: string, name: string): string {
@@ -41,7 +45,9 @@ test.serial(
       writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), notify }));
       cluster.host(host).signal('elector', 'SIGHUP');
     }
-    const kinds = () => people.notices.map(({ kind }) => kind);
+    // The failovers take about as long as an outage has to last.
+    const kinds = () =>
+      people.notices.map(({ kind }) => kind).filter((kind) => kind !== 'down' && kind !== 'up');
     // A leader that dies between a delivery and its commit takes that knowledge with it.
     const untilKept = (hosts = cluster.others()) =>
       people.until(() => {
@@ -90,6 +96,54 @@ test.serial(
     const numbers = all.notices.map(({ number }) => number);
     t.deepEqual(numbers, [...new Set(numbers)]);
     t.notRegex(JSON.stringify([all.notices, people.notices]), /undefined/);
+  },
+);
+
+test.serial(
+  'test-notify tries the way from each elector, which trusts the CAs of the system',
+  async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'koi-chat-'));
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    const [key = '', cert = ''] = ['key', 'cert'].map((name) => join(folder, name));
+    const subject = ['-subj', '/CN=chat', '-addext', 'subjectAltName=IP:127.0.0.1'];
+    await promisify(execFile)('openssl', [
+      'req',
+      '-x509',
+      '-newkey',
+      'ed25519',
+      '-nodes',
+      ...subject,
+      '-keyout',
+      key,
+      '-out',
+      cert,
+    ]);
+    const chat = createHttpsServer(
+      { key: readFileSync(key), cert: readFileSync(cert) },
+      (_, response) => response.end('thanks'),
+    );
+    t.teardown(() => void chat.close());
+    await once(chat.listen(0, '127.0.0.1'), 'listening');
+    const cluster = await TestCluster.start({
+      web: false,
+      tls: false,
+      webhook: `https://127.0.0.1:${(chat.address() as AddressInfo).port}/secret`,
+      environmentOf: (host) => ({
+        no_proxy: '127.0.0.1',
+        ...(host === 'a' && { SSL_CERT_FILE: cert }),
+      }),
+    });
+    t.teardown(() => cluster.close());
+    await cluster.untilSettled();
+    cluster.host('c').kill();
+    const { exit, out } = await koiAdmin(['test-notify', '--elector', cluster.address('b')]);
+    t.is(exit, 1);
+    t.regex(out, /^a +notify.webhook +delivered\n.*the web server answered 200: thanks$/m);
+    t.regex(
+      out,
+      /^b +notify.webhook +failed: the web server cannot be reached: self-signed certificate/m,
+    );
+    t.regex(out, /^c +notify +failed: its koi-elector cannot be reached$/m);
   },
 );
 

@@ -61,7 +61,7 @@ test('a host without a vote has metrics as soon as its port is free', async (t) 
   await once(squatter, 'listening');
   startRunner(cluster, `127.0.0.1:${port}`);
   const isNamed = (warning: string) =>
-    /^d: Prometheus gets no answer there: .*EADDRINUSE/.test(warning);
+    /^Prometheus gets no answer from d: .*EADDRINUSE/.test(warning);
   await cluster.until('d is named', ({ warnings }) => warnings.some(isNamed));
   squatter.close();
   await cluster.until('d listens, and could take over', ({ warnings, runners }) => {

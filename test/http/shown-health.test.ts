@@ -43,9 +43,9 @@ withBrowser(
     t.is(await page.locator('progress').getAttribute('value'), '1024');
     t.is(
       await page.innerText('#failover'),
-      `✗ Not protected: the check "disk" of base has failed on ${master}.`,
+      `✗ Not protected: base on ${master} fails the check disk: ${REMEDY}.`,
     );
-    t.true((await page.innerText('#reasons')).endsWith(`check disk has failed: ${REMEDY}`));
+    t.true((await page.innerText('#reasons')).endsWith(`fails the check disk: ${REMEDY}`));
     t.regex(
       await page.innerText('#hosts p.bad'),
       /^✗ check disk has failed \(tried \d+\.\d s ago\): remove <img/,

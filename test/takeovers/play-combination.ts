@@ -9,8 +9,10 @@ import {
   type Claim,
   firstWriteAfter,
   isNamed,
+  isTakeover,
   type Observation,
   outageBound,
+  TAKEOVER_LIMIT,
 } from './plan/takeover-judge.ts';
 import { ConditionScene } from './site/condition-scene.ts';
 import { claimOf } from './site/koi-claims.ts';
@@ -24,7 +26,7 @@ const conditionMax: Duration = 30_000;
 /** The run waits this much longer than koi may take, to tell a slow takeover from one that never comes. */
 const beyondBound: Duration = 20_000;
 
-/** If koi was not READY, nothing is promised. The failure still lasts until koi has tried a takeover. */
+/** If koi was not READY, nothing is promised. A failure lasts at least until koi has tried a takeover. */
 const unpromisedMax: Duration = 6_000;
 
 /** The failure of a standby lasts until koi has noticed it, although the client may write all the time. */
@@ -96,10 +98,13 @@ async function afterNotice(site: TakeoverSite, combination: Combination): Promis
 async function untilServed(
   { client }: TakeoverSite,
   { failure }: Combination,
-  { isReady, time = 0 }: Claim,
+  { isReady, time = 0, warnsOfOutage }: Claim,
   { failedAt, primary }: Struck & Pick<Roles, 'primary'>,
 ): Promise<void> {
-  const patience = isReady ? outageBound(failure, time) + beyondBound : unpromisedMax;
+  const takesOver = isTakeover(failure, { isDeclined: false });
+  const unpromised = takesOver ? TAKEOVER_LIMIT : unpromisedMax;
+  const isPromised = isReady && (takesOver || !warnsOfOutage);
+  const patience = isPromised ? outageBound(failure, time) + beyondBound : unpromised;
   if (failure.startsWith('standby')) await sleep(standbyAway);
   const since = failure.startsWith('standby') ? performance.now() : failedAt;
   await waitFor(patience, () =>

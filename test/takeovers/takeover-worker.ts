@@ -5,7 +5,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { KEPT_LOGS } from '@koi/lib/base/kept-logs.fixture';
 import { newLogDirectory } from '../failure-logs.ts';
 import { TRIED_DATABASES } from './databases/tried-databases.ts';
-import { type Fault, judge, outageOf } from './plan/takeover-judge.ts';
+import { type Fault, isFalseAlarm, judge, outageOf } from './plan/takeover-judge.ts';
 import type { Result } from './plan/takeover-summary.ts';
 import { playCombination } from './play-combination.ts';
 import { keepTemporaryFilesInMemory } from './site/memory-disks.ts';
@@ -46,7 +46,14 @@ async function outcomeOf({ combination, judgesTimes }: Order): Promise<Outcome> 
   const { seen, commands } = await playCombination(site, combination);
   const faults = judge(combination, seen).filter(({ kind }) => judgesTimes || kind !== 'late');
   const outage = outageOf(combination.failure, seen);
-  return { claim: seen.claim, outage, isDeclined: seen.isDeclined, commands, faults };
+  return {
+    claim: seen.claim,
+    outage,
+    isDeclined: seen.isDeclined,
+    isFalseAlarm: isFalseAlarm(combination, seen),
+    commands,
+    faults,
+  };
 }
 
 function notPlayed(error: unknown): Outcome {

@@ -66,10 +66,11 @@ function reasonOf(error: unknown): string {
   return code === 'EISDIR' ? 'it is a directory' : message;
 }
 
-/** Checks the content of a file. Throws a `ConfigError` with every problem. */
+/** Checks the content of a file. Throws a `ConfigError` with every problem. `hint` follows an unknown key. */
 export function checkedContent<Output>(
   source: ConfigSource,
   schema: v.GenericSchema<unknown, Output>,
+  hint = '',
 ): Output {
   // An empty file counts as an empty section, so that the missing keys are named.
   const result = v.safeParse(schema, source.content ?? {});
@@ -77,7 +78,10 @@ export function checkedContent<Output>(
   const problems = result.issues.map(({ type, message, path = [] }) => {
     const steps = path.map(({ key }) => (typeof key === 'number' ? key : String(key)));
     if (type === 'never')
-      return source.atKey(steps, describeUnknown(String(steps.at(-1)), message));
+      return source.atKey(
+        steps,
+        describeUnknown(String(steps.at(-1)), message, steps.length === 1 ? hint : ''),
+      );
     const isKey = path.at(-1)?.origin === 'key';
     return isKey ? source.atKey(steps, message) : source.atValue(steps, message);
   });
@@ -85,7 +89,7 @@ export function checkedContent<Output>(
 }
 
 /** The message about an unknown key. `known`: the keys of its section. */
-function describeUnknown(key: string, known: string): string {
+function describeUnknown(key: string, known: string, hint: string): string {
   const near = nearest(key, known.split(', '));
-  return `is not a known key: ${near === undefined ? `there are ${known}` : `did you mean "${near}"?`}`;
+  return `is not a known key: ${near === undefined ? `there are ${known}${hint}` : `did you mean "${near}"?`}`;
 }

@@ -170,7 +170,12 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
     fc.record({
       number: count,
       members: fc.array(
-        fc.record({ name, address, healthyStandby: fc.constantFrom(true, undefined) }),
+        fc.record({
+          name,
+          address,
+          healthyStandby: fc.constantFrom(true, undefined),
+          healthyIn: fc.constantFrom(['db'], undefined),
+        }),
       ),
       values,
       inSync: fc.array(anyInSyncSet, { maxLength: 2 }),

@@ -10,6 +10,8 @@ export interface Member {
   readonly address: string;
   /** Only for a master with a failed check: this runner could take over, and none of its checks has failed. */
   readonly healthyStandby?: boolean | undefined;
+  /** The same for a runner that shares some of the master's troubles: the services in which it does better. */
+  readonly healthyIn?: readonly string[] | undefined;
 }
 
 /** A text that a service on the master has stored for all hosts; it survives failovers. */

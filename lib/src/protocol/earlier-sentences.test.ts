@@ -2,6 +2,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ReportSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import test from 'ava';
+import { withMeaning } from './earlier-sentences.ts';
 import { reportOf } from './report.fixture.ts';
 import type { LostLease } from './report.ts';
 import { reportFromWire, reportToWire } from './wire-report.ts';
@@ -41,4 +42,16 @@ test('the fields count, whatever the sentence says', (t) => {
     received('epoch 9: 1 ms before anybody else could be promoted', lostLease),
     lostLease,
   );
+});
+
+test('the name and the text of a check stand in for its fields', (t) => {
+  const check = {
+    name: 'disk-takes-writes',
+    result: 'failed',
+    text: 'has not been tried yet',
+  } as const;
+  t.deepEqual(withMeaning(check), { ...check, untried: true, prevents: 'serving' });
+  t.is(withMeaning({ ...check, prevents: 'move' }).prevents, 'move');
+  const other = { ...check, name: 'disk', text: 'it is full' };
+  t.deepEqual(withMeaning(other), other);
 });

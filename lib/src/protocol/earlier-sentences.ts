@@ -1,8 +1,9 @@
 // Reads facts from the sentences of earlier releases, which have no fields for them. Their runners send such sentences,
 // and their electors drop the fields from every report that they relay and from every timeline that they store. So
-// today's sentences keep this wording. Only the translation from protobuf uses this file: the cores see the fields.
+// today's sentences keep this wording. Only the readers of messages and reports use this file: cores see the fields.
 import type { Duration } from '../base/time.ts';
 import type { LostLease } from './report.ts';
+import type { Check, Prevented } from './service-health.ts';
 
 const UNITS: Readonly<Record<string, Duration>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
 
@@ -35,4 +36,23 @@ export function choiceReasonIn(text: string, chosen: string, epoch: number): str
   const opening = `${chosen} is promoted (epoch ${epoch}): `;
   const at = text.indexOf(opening);
   return at < 0 ? text : text.slice(at + opening.length);
+}
+
+/** Users' scripts may rely on these names too. */
+const PREVENTED_BY_NAME: ReadonlyMap<string, Prevented> = new Map([
+  ['disk-takes-writes', 'serving'],
+  ['serves-same-clients', 'some-clients'],
+  ['configuration-starts', 'restart'],
+]);
+
+/** Adds what a check's name and text mean, unless its fields say so. One that has passed needs neither. */
+export function withMeaning({ untried, prevents, ...check }: Check): Check {
+  if (check.result === 'passed') return check;
+  const prevented = prevents ?? PREVENTED_BY_NAME.get(check.name);
+  const isUntried = untried || check.text.startsWith('has not been tried');
+  return {
+    ...check,
+    ...(isUntried && { untried: true }),
+    ...(prevented && { prevents: prevented }),
+  };
 }

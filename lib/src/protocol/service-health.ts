@@ -7,6 +7,10 @@ import type { Duration } from '../base/time.ts';
 export const CHECK_RESULTS = ['failed', 'warning', 'passed'] as const;
 export type CheckResult = (typeof CHECK_RESULTS)[number];
 
+/** What a check prevents while it does not pass: see `Prevents` in service.proto. */
+export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore'] as const;
+export type Prevented = (typeof PREVENTED)[number];
+
 /** Also for rules. koi_is_name in koi-service.sh accepts the same names. */
 export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
 
@@ -24,6 +28,9 @@ export interface Check {
   readonly text: string;
   /** How long ago it was tried. Absent in the service of a report, whose readings have it. */
   readonly age?: Duration | undefined;
+  /** It has not passed only for lack of a recent result. */
+  readonly untried?: boolean | undefined;
+  readonly prevents?: Prevented | undefined;
 }
 
 /** How far a standby is behind, as the master sees it. */

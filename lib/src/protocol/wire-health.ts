@@ -2,30 +2,44 @@
 import {
   type Check as WireCheck,
   CheckResult as WireCheckResult,
+  Prevents as WirePrevents,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import * as w from '../rpc/wire-table.ts';
 import { enumCodec } from '../rpc/wire-value.ts';
+import { withMeaning } from './earlier-sentences.ts';
 import {
   CHECK_NAME_PATTERN,
   CHECKS_MAX,
   type Check,
   type CheckResult,
   LAGS_MAX,
+  type Prevented,
   type Readings,
 } from './service-health.ts';
 
 export const checkResult = enumCodec<CheckResult, WireCheckResult>(WireCheckResult);
+
+const prevented = enumCodec<Prevented, WirePrevents>(WirePrevents);
+
+/** A value of a later release counts as none. */
+export const prevents = {
+  toWire: (value: Prevented | undefined) =>
+    value ? prevented.toWire(value) : WirePrevents.UNSPECIFIED,
+  fromWire: prevented.find,
+};
 
 const check = w.message('check', {
   name: w.checked((name) => CHECK_NAME_PATTERN.test(name), 'is not the name of a check'),
   result: checkResult,
   text: w.text,
   age: w.maybe(w.duration),
+  untried: w.rareFlag,
+  prevents,
 });
 
 export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>>(
-  check,
+  { ...check, fromWire: (wire) => withMeaning(check.fromWire(wire)) },
   CHECKS_MAX,
 );
 

@@ -58,6 +58,12 @@ export const rareDuration = {
   fromWire: durationFromWire,
 };
 
+/** A flag that is absent in the core unless it is set. */
+export const rareFlag = {
+  toWire: (value: boolean | undefined) => value === true,
+  fromWire: (wire: boolean): boolean | undefined => wire || undefined,
+};
+
 export const maybeName = {
   toWire: (value: string | undefined) => value ?? '',
   fromWire: optionalName,

@@ -19,6 +19,8 @@ import { partInSuspension } from './suspending-agents.ts';
 
 const OBJECTIONS_TOLD_MAX = 3;
 
+const PRIORITY_FORM = 'a priority has one or two digits and a hyphen, as in 90-web';
+
 /** Another host's promotion may have to wait for these scripts. */
 const WAY_DOWN: readonly Action[] = ['demote', 'stop'];
 
@@ -66,6 +68,10 @@ export async function readEntry(
     if (objection === '') {
       const found = await stat(path);
       const name = parseName(entry);
+      if (/^(\d{3,}-|\d+_)./.test(entry))
+        reading.problems.push(
+          `${escapeControlCharacters(entry)} has no place in the order of the services: ${PRIORITY_FORM}`,
+        );
       if (found.isDirectory()) return { ...name, ...(await readDirectory(path, reading)) };
       if (found.isFile() && (found.mode & 0o111) !== 0) {
         await access(path, constants.X_OK);

@@ -162,6 +162,12 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
     '1:1: statsu: is not a known key: did you mean "status"?',
   ],
   [
+    'a setting without its agent',
+    'unit: web\n',
+    '1:1: unit: is not a known key: there are agent, status, start, stop, promote, demote, failed, before-demote, ' +
+      'master-changed, before-switchover, master-promoted. For the settings of an agent, name it: agent: NAME',
+  ],
+  [
     'a misspelt setting, and so a missing one',
     'agent: proxy\nunti: x\n',
     '1:1: unit: is missing or empty: write a value, like proxy.service',

@@ -109,7 +109,8 @@ export async function parseServiceFile(
     return [setting.name, setting.required ? v.optional(schema, '') : v.optional(schema)] as const;
   });
   const schema = section({ ...Object.fromEntries(own), ...COMMON });
-  const content: Readonly<Record<string, unknown>> = checkedContent(source, schema);
+  const hint = agent === undefined ? '. For the settings of an agent, name it: agent: NAME' : '';
+  const content: Readonly<Record<string, unknown>> = checkedContent(source, schema, hint);
   const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
   const found: typeof content = isOpen ? { ...content, cluster: await usualCluster() } : content;
   const variables = Object.fromEntries(

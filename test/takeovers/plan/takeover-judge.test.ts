@@ -4,6 +4,7 @@ import type { Combination, FailureName } from './combination.ts';
 import {
   BOOT_ALLOWANCE,
   type FaultKind,
+  isFalseAlarm,
   judge,
   type Observation,
   type Write,
@@ -222,4 +223,17 @@ test('a boot, the failure of a standby and a declined switchover count as no tak
 test('a failed combination names the command that repeats it', (t) => {
   const text = describeResult({ ...RESULT, faults: [{ kind: 'late', text: 'slow' }] });
   t.regex(text, /^FAILED 8 .*\n +late: slow\n +again: .* --database postgresql --seed 3 --only 8$/);
+});
+
+test('an alarm is false if the takeover is in time and loses nothing', (t) => {
+  const isFalse = (seen: Partial<Observation>, part: Partial<Combination> = {}) =>
+    isFalseAlarm(
+      { ...COMBINATION, ...part },
+      { ...SEEN, liftedAt: 60_000, ...blocked('a report'), ...nextAt(3_000), ...seen },
+    );
+  t.true(isFalse({}));
+  t.false(isFalse({ claim: READY }));
+  t.false(isFalse(nextAt(14_000)));
+  t.false(isFalse({ lost: [write('a', -10)] }));
+  t.false(isFalse({}, { failure: 'standby-killed' }));
 });

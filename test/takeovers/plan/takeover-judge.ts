@@ -8,6 +8,9 @@ import { type Combination, conditionsOf, type FailureName } from './combination.
  */
 export const BOOT_ALLOWANCE: Duration = 20_000;
 
+/** The default of timing.takeoverLimit. */
+export const TAKEOVER_LIMIT: Duration = 13_000;
+
 /** A client that waits for longer counts as stopped. */
 const UNNOTICED_PAUSE: Duration = 1_000;
 
@@ -31,6 +34,8 @@ export interface Claim {
   readonly time: Duration | undefined;
   /** Why it is not READY. */
   readonly reasons: readonly string[];
+  /** Whether it has warned that the master may not serve its clients. */
+  readonly warnsOfOutage?: boolean;
 }
 
 export interface Observation {
@@ -110,6 +115,20 @@ function longestPause({ writes, failedAt }: Observation, end: Instant): Duration
   return Math.max(...moments.map((at, index) => at - (moments[index - 1] ?? at)));
 }
 
+/** Whether another server has to take the writes. */
+export function isTakeover(
+  failure: FailureName,
+  { isDeclined }: Pick<Observation, 'isDeclined'>,
+): boolean {
+  return failure.startsWith('primary') || (failure === 'switchover' && !isDeclined);
+}
+
+/** Whether koi was BLOCKED, although the takeover then lost nothing, and was within koi's limit. */
+export function isFalseAlarm({ failure }: Combination, seen: Observation): boolean {
+  if (seen.claim.isReady || !isTakeover(failure, seen) || seen.lost.length > 0) return false;
+  return (outageOf(failure, seen) ?? NEVER) <= TAKEOVER_LIMIT;
+}
+
 export function isNamed(combination: Combination, { reasons }: Claim): boolean {
   return conditionsOf(combination).some(({ words }) => reasons.some((one) => words.test(one)));
 }
@@ -136,7 +155,9 @@ function judgeClaim(combination: Combination, seen: Observation): readonly Fault
     return fault('unnamed', `koi was not READY, and named no condition: ${reasons.join('; ')}`);
   }
   if (time === undefined) return fault('no-time', 'koi was READY, and gave no time');
-  if (seen.isDeclined) return [];
+  // Only a takeover ends that outage.
+  if (seen.isDeclined || (seen.claim.warnsOfOutage && !isTakeover(combination.failure, seen)))
+    return [];
   const outage = outageOf(combination.failure, seen);
   const said = `koi was READY with ${describeDuration(time)}`;
   if (outage === undefined) {

@@ -7,7 +7,7 @@ import {
   FAILURE_NAMES,
   type FailureName,
 } from './combination.ts';
-import type { Claim, Fault } from './takeover-judge.ts';
+import { type Claim, type Fault, isTakeover } from './takeover-judge.ts';
 
 export interface Result {
   readonly combination: Combination;
@@ -15,6 +15,7 @@ export interface Result {
   readonly claim: Claim | undefined;
   readonly outage: Duration | undefined;
   readonly isDeclined: boolean;
+  readonly isFalseAlarm?: boolean;
   /** The commands that koi has named, and the run has typed. */
   readonly commands: readonly string[];
   readonly faults: readonly Fault[];
@@ -34,6 +35,8 @@ export interface Counts {
   readonly inTime: number;
   /** Those of them that ended more than that before koi's time. */
   readonly early: number;
+  /** Those for which koi was BLOCKED, and whose takeover was fine. */
+  readonly falseAlarms: number;
 }
 
 export function countsOf(results: readonly Result[]): Counts {
@@ -45,14 +48,18 @@ export function countsOf(results: readonly Result[]): Counts {
     takeovers: errors.length,
     inTime: errors.filter((error) => error <= 1).length,
     early: errors.filter((error) => error < -1).length,
+    falseAlarms: results.filter(({ isFalseAlarm }) => isFalseAlarm).length,
   };
 }
 
 /** By how many tolerances a takeover was late. Empty without a takeover, and for a boot, which koi does not time. */
 function errorOfEstimate({ combination, claim, outage, isDeclined }: Result): readonly number[] {
-  const { failure } = combination;
-  const isTakeover = failure.startsWith('primary') || (failure === 'switchover' && !isDeclined);
-  if (!isTakeover || !claim?.isReady || claim.time === undefined) return [];
+  if (
+    !isTakeover(combination.failure, { isDeclined }) ||
+    !claim?.isReady ||
+    claim.time === undefined
+  )
+    return [];
   return [((outage ?? Number.POSITIVE_INFINITY) - claim.time) / Math.max(1_000, claim.time / 3)];
 }
 
@@ -66,10 +73,19 @@ export function countsByFailure(
 }
 
 export function tableOf(results: readonly Result[]): string {
-  const heading = ['failure', 'played', 'failed', 'READY', 'takeovers', 'in time', 'early'];
+  const heading = [
+    'failure',
+    'played',
+    'failed',
+    'READY',
+    'takeovers',
+    'in time',
+    'early',
+    'in vain',
+  ];
   const rows = [...countsByFailure(results)].map(([name, counts]) => {
-    const { played, failed, ready, takeovers, inTime, early } = counts;
-    return [name, ...[played, failed, ready, takeovers, inTime, early].map(String)];
+    const { played, failed, ready, takeovers, inTime, early, falseAlarms } = counts;
+    return [name, ...[played, failed, ready, takeovers, inTime, early, falseAlarms].map(String)];
   });
   const pad = (cell: string, column: number) =>
     column === 0 ? cell.padEnd(18) : cell.padStart(10);
@@ -83,6 +99,7 @@ export function describeResult(result: Result): string {
   const story = `${describeCombination(combination)}: ${describeCourse(result)}`;
   return [
     `${verdict} ${combination.number} (${describeDuration(took)}) ${story}`,
+    ...(result.isFalseAlarm ? [`BLOCKED in vain: ${result.claim?.reasons.join('; ')}`] : []),
     ...commands.map((command) => `typed: ${command}`),
     ...faults.map(({ kind, text }) => `${kind}: ${text}`),
     ...(faults.length === 0 ? [] : [`again: ${commandFor(combination)}`]),

@@ -1,13 +1,20 @@
 // Reads koi's claims: whether it is READY, why not, and which commands would help.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, Prevents } from '@koi/gen/koi/cluster/v1/service_pb';
 import { durationFromWire } from '@koi/lib/rpc/wire-value';
 import type { Claim } from '../plan/takeover-judge.ts';
 
 export function claimOf(view: Cluster): Claim {
   const isReady = view.blocked.length === 0;
   const time = view.takeover && durationFromWire(view.takeover, 'takeover');
-  return { isReady, time, reasons: isReady ? [] : complaintsOf(view) };
+  const warnsOfOutage = view.runners
+    .filter(({ name }) => name === view.master)
+    .flatMap(({ services }) => services.flatMap(({ checks }) => checks))
+    .some(
+      ({ result, prevents, untried }) =>
+        result === CheckResult.FAILED && prevents === Prevents.SERVING && !untried,
+    );
+  return { isReady, time, reasons: isReady ? [] : complaintsOf(view), warnsOfOutage };
 }
 
 /** All that `koi-admin get-cluster` shows to be wrong, without the warnings, which leave koi READY. */

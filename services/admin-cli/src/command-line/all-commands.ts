@@ -108,6 +108,11 @@ function addQueries(program: AdminCommand): void {
     .examples('check-config', 'check-config ./koi.yaml', 'check-config --services ./services')
     .asks(() => import('../commands/check-config.ts'));
   program
+    .command('test-notify')
+    .description('send a test notification from every host that votes, and print the answers')
+    .examples('test-notify', 'test-notify -o json')
+    .asks(() => import('../commands/test-notify.ts'));
+  program
     .command('agents')
     .description('list the agents for services, or describe one with its settings')
     .argument('[agent]', 'describe only this agent')

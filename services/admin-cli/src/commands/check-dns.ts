@@ -18,6 +18,10 @@ interface Mistake {
 const LABEL = /^[a-z0-9_][a-z0-9_-]{0,62}$/;
 /** The marker's name is five characters longer, and may have 253. */
 const NAME_LENGTH_MAX = 248;
+const KEY_CLAUSES = [
+  /\balgorithm\s+"?hmac-(md5|sha(1|224|256|384|512))(-\d+)?"?\s*;/i,
+  /\bsecret\s+"?[\w+/=\s]+"?\s*;/i,
+];
 const TTL_MAX = 86_400_000;
 const INTERVAL_MIN = 1_000;
 
@@ -76,9 +80,11 @@ function keyMistakes(path: string): readonly Mistake[] {
     const text = `${path} starts with a byte-order mark, which nsupdate refuses: remove it`;
     return [{ setting: 'key-file', text }];
   }
-  const parts = [/\bkey\s+\S+\s*\{/, /\balgorithm\s+"?hmac-/i, /\bsecret\s+"?[\w+/=\s]+"?\s*;/];
-  if (content.trim() === '' || parts.every((part) => part.test(content))) return [];
-  const text = `${path} is not a TSIG key: write it as tsig-keygen prints it, see guides/dns.md`;
+  const bare = content.replaceAll(/("[^"]*")|(?:#|\/\/).*|\/\*[\s\S]*?\*\//g, '$1').trim();
+  const [, clauses = ''] = /^key\s+(?:"[^"]+"|\S+)\s*\{([^{}]*)\}\s*;$/i.exec(bare) ?? [];
+  if (content.trim() === '' || KEY_CLAUSES.every((clause) => clause.test(clauses))) return [];
+  const wanted = 'nothing but one key, with an algorithm such as hmac-sha256';
+  const text = `${path} is not a TSIG key: write it as tsig-keygen prints it, see guides/dns.md. dig takes ${wanted}`;
   return [{ setting: 'key-file', text }];
 }
 

@@ -4,7 +4,7 @@ import type { ReportSchema, ResultSchema } from '@koi/gen/koi/agent/v1/agent_ser
 import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Instant } from '@koi/lib/base/time';
 import { ending } from '@koi/lib/protocol/wire-agent';
-import { checkResult } from '@koi/lib/protocol/wire-health';
+import { checkResult, prevents } from '@koi/lib/protocol/wire-health';
 import { commitPolicy, readReplica } from '@koi/lib/protocol/wire-report';
 import { durationToWire, optional } from '@koi/lib/rpc/wire-value';
 import type { End, Reports } from '../core/facts/move.ts';
@@ -30,10 +30,10 @@ function reportOf(
 ): MessageInitShape<typeof ReportSchema> {
   const { checks = [], lags = [], progress, takeover, replicas } = reports;
   return {
-    checks: checks.map(({ name, result, triedAt, text }) => ({
-      name,
+    checks: checks.map(({ result, triedAt, ...check }) => ({
+      ...check,
+      prevents: prevents.toWire(check.prevents),
       result: checkResult.toWire(result),
-      text,
       age: durationToWire(Math.max(0, Math.round(now - triedAt))),
     })),
     lags: lags.map(({ host, unflushed, unreplayed }) => ({

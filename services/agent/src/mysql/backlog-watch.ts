@@ -20,13 +20,15 @@ const standstillMin: Duration = 1_000;
 
 export class BacklogWatch {
   readonly #instance: MysqlInstance;
-  #still: { readonly executed: string; readonly since: Instant } | undefined;
+  #still:
+    | { readonly executed: string; readonly since: Instant; readonly wasBlocked?: boolean }
+    | undefined;
 
   constructor(instance: MysqlInstance) {
     this.#instance = instance;
   }
 
-  async measure(look: Look): Promise<Pick<Standby, 'backlogBytes' | 'work'>> {
+  async measure(look: Look): Promise<Pick<Standby, 'backlogBytes' | 'work' | 'isReplayBlocked'>> {
     const instance = this.#instance;
     const { channel } = look;
     const before = this.#still;
@@ -41,14 +43,16 @@ export class BacklogWatch {
     const { executed } = instance.progressOf(look);
     this.#still = before?.executed === executed ? before : { executed, since: now() };
     const lasted = now() - this.#still.since;
-    if (lasted < standstillMin) return { backlogBytes };
+    if (lasted < standstillMin && !this.#still.wasBlocked) return { backlogBytes };
     const session = await instance.looks.get();
     const threads = (await connectionsOf(session)).filter(isSystem);
     const own = (await writersOf(session)).filter(({ id }) => threads.some((one) => one.id === id));
     const isBlocked = threads.some(waitsForLock) || own.some(({ state }) => state === 'LOCK WAIT');
     const rows = own.reduce((sum, one) => sum + one.rows, 0n);
     // An idle standby's two places may differ. That time is no part of the next transaction.
-    if (isBlocked || (!isComplete && rows === 0n)) this.#still = undefined;
-    return { backlogBytes, work: workOf({ lasted, isComplete, rows, isBlocked, threads }) };
+    if (isBlocked) this.#still = { executed, since: now(), wasBlocked: true };
+    else if (!isComplete && rows === 0n) this.#still = undefined;
+    const work = workOf({ lasted, isComplete, rows, isBlocked, threads });
+    return { backlogBytes, work, isReplayBlocked: isBlocked };
   }
 }

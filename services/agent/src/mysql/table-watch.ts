@@ -4,10 +4,15 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { becomesTrue, now } from '../io/waiting.ts';
-import { compareTables, type TableIds, type TablePairs } from './core/missed-changes.ts';
+import {
+  compareTables,
+  mayDefineTable,
+  type TableIds,
+  type TablePairs,
+} from './core/missed-changes.ts';
 import type { MysqlInstance } from './server/mysql-instance.ts';
 import { type MysqlSession, Text } from './server/mysql-session.ts';
-import { lookAt } from './server/server-look.ts';
+import { connectionsOf, lookAt } from './server/server-look.ts';
 
 const pauseMin: Duration = 3_000;
 const pauseMax: Duration = 600_000;
@@ -86,6 +91,10 @@ export class TableWatch {
   async #missedBy(hosts: readonly string[], own: MysqlSession): Promise<readonly string[]> {
     const instance = this.#instance;
     const before = await this.#tablesOf(own);
+    if ((await connectionsOf(own)).some(mayDefineTable)) {
+      this.#roundsDue = ROUNDS;
+      return this.#missed[1].filter((one) => this.#missed[0].includes(one));
+    }
     const { logged } = await lookAt(own, instance.dialect);
     const missed: string[][] = [];
     for (const host of hosts) {

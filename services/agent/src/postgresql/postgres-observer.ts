@@ -177,7 +177,12 @@ export class PostgresObserver {
     const answered = { server: postmaster.id, look, details: this.#details };
     const work = this.#replay.workAfter(look);
     if (look.isStandby) {
-      const server = { ...(await standbyOf(instance, answered, this.#probes)), work };
+      const { isReplayBlocked } = look;
+      const server = {
+        ...(await standbyOf(instance, answered, this.#probes)),
+        work,
+        isReplayBlocked,
+      };
       const keepsUp = server.isReceiving && server.replayed >= server.position.offset;
       return { look, server, recovering: keepsUp ? undefined : postmaster.id };
     }

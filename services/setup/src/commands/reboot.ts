@@ -3,6 +3,7 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { checks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
   groupsIn,
@@ -19,9 +20,6 @@ import type { RebootMark, Step } from '../hosts/host-work.ts';
 import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
-
-/** The check by which a service says that it would not start again. */
-const STARTS_AGAIN = 'configuration-starts';
 
 export const prepare: Prepare<SurveyOptions> = async (executor, session, names, options) => {
   const seen = await survey(session, executor, options);
@@ -121,8 +119,8 @@ function requireSafe(
   );
   for (const { name, services } of runners) {
     const check = services
-      .flatMap(({ checks }) => checks)
-      .find((one) => one.name === STARTS_AGAIN && one.text !== '');
+      .flatMap((service) => checks.fromWire(service.checks, 'checks'))
+      .find(({ prevents }) => prevents === 'restart');
     if (check !== undefined)
       throw refused(`a service on ${name} would not start again: ${check.text}`);
   }

@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/service.proto.
  */
 export const file_koi_cluster_v1_service: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSKDBQoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIEioKCHRha2VvdmVyGBQgASgLMhgua29pLmNsdXN0ZXIudjEuVGFrZW92ZXISKQoFcnVsZXMYFSADKAsyGi5rb2kuY2x1c3Rlci52MS5TY3JpcHRSdWxlEhEKCXN1c3BlbmRlZBgWIAEoCEILCglfcHJpb3JpdHlCCgoIX2RpZ2VzdHMicgoIVGFrZW92ZXISKgoHYmFja2xvZxgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIsCglwcm9tb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDAoEdGV4dBgDIAEoCSIqCgpTY3JpcHRSdWxlEg4KBmFjdGlvbhgBIAEoCRIMCgRydWxlGAIgASgJIngKBUNoZWNrEgwKBG5hbWUYASABKAkSKwoGcmVzdWx0GAIgASgOMhsua29pLmNsdXN0ZXIudjEuQ2hlY2tSZXN1bHQSDAoEdGV4dBgDIAEoCRImCgNhZ2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iTgoDTGFnEgwKBGhvc3QYASABKAkSDQoFYnl0ZXMYAiABKAQSGQoMcmVwbGF5X2J5dGVzGAMgASgESACIAQFCDwoNX3JlcGxheV9ieXRlcyJqCghQcm9ncmVzcxIMCgR0ZXh0GAEgASgJEhcKCmRvbmVfYnl0ZXMYAiABKARIAIgBARIYCgt0b3RhbF9ieXRlcxgDIAEoBEgBiAEBQg0KC19kb25lX2J5dGVzQg4KDF90b3RhbF9ieXRlcyKHAgoLUmVwbGljYXRpb24SDgoGc2VhbGVkGAEgASgEEhAKCGluX2ZvcmNlGAIgASgEEi0KB2NvbW1pdHMYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSEAoIcmVwbGljYXMYBCADKAkSDQoFZW5kZWQYBSABKAQSEAoIcG9zaXRpb24YBiABKAkSFAoMYWNjZXB0c19sb3NzGAcgASgIEg8KB2R1cmFibGUYCCABKAkSFQoNZHVyYWJsZV9lcG9jaBgJIAEoBBI2CgxyZWFkX3JlcGxpY2EYCiABKA4yIC5rb2kuY2x1c3Rlci52MS5SZWFkUmVwbGljYVN0YXRlIicKCURhdGFQb2ludBIMCgRkYXRhGAEgASgJEgwKBGhvc3QYAiABKAkizQEKCUluU3luY1NldBIPCgdzZXJ2aWNlGAEgASgJEg4KBm51bWJlchgCIAEoBBIPCgdtZW1iZXJzGAMgAygJEgwKBG5leHQYBCADKAkSLQoHY29tbWl0cxgFIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIpCgZuZWVkZWQYBiABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQSJgoDZW5kGAcgASgLMhkua29pLmNsdXN0ZXIudjEuRGF0YVBvaW50IioKCUtlcHRWYWx1ZRIPCgdzZXJ2aWNlGAEgASgJEgwKBHRleHQYAiABKAkqpQIKDFNlcnZpY2VTdGF0ZRIdChlTRVJWSUNFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUU0VSVklDRV9TVEFURV9GQUlMRUQQARIZChVTRVJWSUNFX1NUQVRFX0ZBSUxJTkcQAhIZChVTRVJWSUNFX1NUQVRFX1NUT1BQRUQQAxIaChZTRVJWSUNFX1NUQVRFX1NUT1BQSU5HEAQSGgoWU0VSVklDRV9TVEFURV9TVEFSVElORxAFEhkKFVNFUlZJQ0VfU1RBVEVfU1RBUlRFRBAGEhoKFlNFUlZJQ0VfU1RBVEVfREVNT1RJTkcQBxIbChdTRVJWSUNFX1NUQVRFX1BST01PVElORxAIEhoKFlNFUlZJQ0VfU1RBVEVfUFJPTU9URUQQCSp3CgtDaGVja1Jlc3VsdBIcChhDSEVDS19SRVNVTFRfVU5TUEVDSUZJRUQQABIXChNDSEVDS19SRVNVTFRfUEFTU0VEEAESGAoUQ0hFQ0tfUkVTVUxUX1dBUk5JTkcQAhIXChNDSEVDS19SRVNVTFRfRkFJTEVEEAMqewoMQ29tbWl0UG9saWN5Eh0KGUNPTU1JVF9QT0xJQ1lfVU5TUEVDSUZJRUQQABIbChdDT01NSVRfUE9MSUNZX0FWQUlMQUJMRRABEhgKFENPTU1JVF9QT0xJQ1lfU1RSSUNUEAISFQoRQ09NTUlUX1BPTElDWV9PRkYQAyq1AQoQUmVhZFJlcGxpY2FTdGF0ZRIiCh5SRUFEX1JFUExJQ0FfU1RBVEVfVU5TUEVDSUZJRUQQABIeChpSRUFEX1JFUExJQ0FfU1RBVEVfVU5SRUFEWRABEh4KGlJFQURfUkVQTElDQV9TVEFURV9TRVJWSU5HEAISHgoaUkVBRF9SRVBMSUNBX1NUQVRFX0RFTEFZRUQQAxIdChlSRUFEX1JFUExJQ0FfU1RBVEVfUEFVU0VEEARiBnByb3RvMw", [file_google_protobuf_duration]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSKDBQoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIEioKCHRha2VvdmVyGBQgASgLMhgua29pLmNsdXN0ZXIudjEuVGFrZW92ZXISKQoFcnVsZXMYFSADKAsyGi5rb2kuY2x1c3Rlci52MS5TY3JpcHRSdWxlEhEKCXN1c3BlbmRlZBgWIAEoCEILCglfcHJpb3JpdHlCCgoIX2RpZ2VzdHMicgoIVGFrZW92ZXISKgoHYmFja2xvZxgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIsCglwcm9tb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDAoEdGV4dBgDIAEoCSIqCgpTY3JpcHRSdWxlEg4KBmFjdGlvbhgBIAEoCRIMCgRydWxlGAIgASgJIrUBCgVDaGVjaxIMCgRuYW1lGAEgASgJEisKBnJlc3VsdBgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkNoZWNrUmVzdWx0EgwKBHRleHQYAyABKAkSJgoDYWdlGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB3VudHJpZWQYBSABKAgSKgoIcHJldmVudHMYBiABKA4yGC5rb2kuY2x1c3Rlci52MS5QcmV2ZW50cyJOCgNMYWcSDAoEaG9zdBgBIAEoCRINCgVieXRlcxgCIAEoBBIZCgxyZXBsYXlfYnl0ZXMYAyABKARIAIgBAUIPCg1fcmVwbGF5X2J5dGVzImoKCFByb2dyZXNzEgwKBHRleHQYASABKAkSFwoKZG9uZV9ieXRlcxgCIAEoBEgAiAEBEhgKC3RvdGFsX2J5dGVzGAMgASgESAGIAQFCDQoLX2RvbmVfYnl0ZXNCDgoMX3RvdGFsX2J5dGVzIocCCgtSZXBsaWNhdGlvbhIOCgZzZWFsZWQYASABKAQSEAoIaW5fZm9yY2UYAiABKAQSLQoHY29tbWl0cxgDIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIQCghyZXBsaWNhcxgEIAMoCRINCgVlbmRlZBgFIAEoBBIQCghwb3NpdGlvbhgGIAEoCRIUCgxhY2NlcHRzX2xvc3MYByABKAgSDwoHZHVyYWJsZRgIIAEoCRIVCg1kdXJhYmxlX2Vwb2NoGAkgASgEEjYKDHJlYWRfcmVwbGljYRgKIAEoDjIgLmtvaS5jbHVzdGVyLnYxLlJlYWRSZXBsaWNhU3RhdGUiJwoJRGF0YVBvaW50EgwKBGRhdGEYASABKAkSDAoEaG9zdBgCIAEoCSLNAQoJSW5TeW5jU2V0Eg8KB3NlcnZpY2UYASABKAkSDgoGbnVtYmVyGAIgASgEEg8KB21lbWJlcnMYAyADKAkSDAoEbmV4dBgEIAMoCRItCgdjb21taXRzGAUgASgOMhwua29pLmNsdXN0ZXIudjEuQ29tbWl0UG9saWN5EikKBm5lZWRlZBgGIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkRhdGFQb2ludBImCgNlbmQYByABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQiKgoJS2VwdFZhbHVlEg8KB3NlcnZpY2UYASABKAkSDAoEdGV4dBgCIAEoCSqlAgoMU2VydmljZVN0YXRlEh0KGVNFUlZJQ0VfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRTRVJWSUNFX1NUQVRFX0ZBSUxFRBABEhkKFVNFUlZJQ0VfU1RBVEVfRkFJTElORxACEhkKFVNFUlZJQ0VfU1RBVEVfU1RPUFBFRBADEhoKFlNFUlZJQ0VfU1RBVEVfU1RPUFBJTkcQBBIaChZTRVJWSUNFX1NUQVRFX1NUQVJUSU5HEAUSGQoVU0VSVklDRV9TVEFURV9TVEFSVEVEEAYSGgoWU0VSVklDRV9TVEFURV9ERU1PVElORxAHEhsKF1NFUlZJQ0VfU1RBVEVfUFJPTU9USU5HEAgSGgoWU0VSVklDRV9TVEFURV9QUk9NT1RFRBAJKncKC0NoZWNrUmVzdWx0EhwKGENIRUNLX1JFU1VMVF9VTlNQRUNJRklFRBAAEhcKE0NIRUNLX1JFU1VMVF9QQVNTRUQQARIYChRDSEVDS19SRVNVTFRfV0FSTklORxACEhcKE0NIRUNLX1JFU1VMVF9GQUlMRUQQAyqUAQoIUHJldmVudHMSGAoUUFJFVkVOVFNfVU5TUEVDSUZJRUQQABIUChBQUkVWRU5UU19TRVJWSU5HEAESGQoVUFJFVkVOVFNfU09NRV9DTElFTlRTEAISEQoNUFJFVkVOVFNfTU9WRRADEhQKEFBSRVZFTlRTX1JFU1RBUlQQBBIUChBQUkVWRU5UU19SRVNUT1JFEAUqewoMQ29tbWl0UG9saWN5Eh0KGUNPTU1JVF9QT0xJQ1lfVU5TUEVDSUZJRUQQABIbChdDT01NSVRfUE9MSUNZX0FWQUlMQUJMRRABEhgKFENPTU1JVF9QT0xJQ1lfU1RSSUNUEAISFQoRQ09NTUlUX1BPTElDWV9PRkYQAyq1AQoQUmVhZFJlcGxpY2FTdGF0ZRIiCh5SRUFEX1JFUExJQ0FfU1RBVEVfVU5TUEVDSUZJRUQQABIeChpSRUFEX1JFUExJQ0FfU1RBVEVfVU5SRUFEWRABEh4KGlJFQURfUkVQTElDQV9TVEFURV9TRVJWSU5HEAISHgoaUkVBRF9SRVBMSUNBX1NUQVRFX0RFTEFZRUQQAxIdChlSRUFEX1JFUExJQ0FfU1RBVEVfUEFVU0VEEARiBnByb3RvMw", [file_google_protobuf_duration]);
 
 /**
  * One service of one runner. The runner reports it, and electors add its latest readings (koi.runner.v1.Readings).
@@ -287,6 +287,20 @@ export type Check = Message<"koi.cluster.v1.Check"> & {
    * @generated from field: google.protobuf.Duration age = 4;
    */
   age?: Duration | undefined;
+
+  /**
+   * Whether it has not passed only for lack of a recent result. Such a check refuses no command.
+   *
+   * @generated from field: bool untried = 5;
+   */
+  untried: boolean;
+
+  /**
+   * What else it prevents while it does not pass.
+   *
+   * @generated from field: koi.cluster.v1.Prevents prevents = 6;
+   */
+  prevents: Prevents;
 };
 
 /**
@@ -710,6 +724,70 @@ export const CheckResultSchema: GenEnum<CheckResult> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_service, 1);
 
 /**
+ * What a check prevents while it does not pass.
+ *
+ * @generated from enum koi.cluster.v1.Prevents
+ */
+export const Prevents = {
+  /**
+   * If it has failed: a takeover without loss or delay. If it only warns: nothing.
+   *
+   * @generated from enum value: PREVENTS_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * If it has failed: that this host serves clients. On a standby that refuses a switchover. On the master it is an outage,
+   * which does not stand in the way of a takeover.
+   *
+   * @generated from enum value: PREVENTS_SERVING = 1;
+   */
+  SERVING: 1,
+
+  /**
+   * If it has failed: that this standby serves all clients that the master serves. That refuses a switchover, unless the master's
+   * service waits for a restart.
+   *
+   * @generated from enum value: PREVENTS_SOME_CLIENTS = 2;
+   */
+  SOME_CLIENTS: 2,
+
+  /**
+   * If it has failed: that the master's name or address moves to another host. That refuses every switchover.
+   *
+   * @generated from enum value: PREVENTS_MOVE = 3;
+   */
+  MOVE: 3,
+
+  /**
+   * The next start of the service. That refuses a restart.
+   *
+   * @generated from enum value: PREVENTS_RESTART = 4;
+   */
+  RESTART: 4,
+
+  /**
+   * A restore of the latest data from backups. People are notified.
+   *
+   * @generated from enum value: PREVENTS_RESTORE = 5;
+   */
+  RESTORE: 5,
+} as const;
+
+/**
+ * What a check prevents while it does not pass.
+ *
+ * @generated from enum koi.cluster.v1.Prevents
+ */
+export type Prevents = (typeof Prevents)[keyof typeof Prevents] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.Prevents.
+ */
+export const PreventsSchema: GenEnum<Prevents> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_service, 2);
+
+/**
  * Whether a primary waits for its replicas before it confirms a commit.
  *
  * @generated from enum koi.cluster.v1.CommitPolicy
@@ -755,7 +833,7 @@ export type CommitPolicy = (typeof CommitPolicy)[keyof typeof CommitPolicy] | Un
  * Describes the enum koi.cluster.v1.CommitPolicy.
  */
 export const CommitPolicySchema: GenEnum<CommitPolicy> = /*@__PURE__*/
-  enumDesc(file_koi_cluster_v1_service, 2);
+  enumDesc(file_koi_cluster_v1_service, 3);
 
 /**
  * What a read replica does. Such a host follows the master, but commits do not wait for it, and it is not chosen (rule D10).
@@ -810,5 +888,5 @@ export type ReadReplicaState = (typeof ReadReplicaState)[keyof typeof ReadReplic
  * Describes the enum koi.cluster.v1.ReadReplicaState.
  */
 export const ReadReplicaStateSchema: GenEnum<ReadReplicaState> = /*@__PURE__*/
-  enumDesc(file_koi_cluster_v1_service, 3);
+  enumDesc(file_koi_cluster_v1_service, 4);
 

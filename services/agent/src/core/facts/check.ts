@@ -1,5 +1,6 @@
 // What a database tries and judges for READY (A4), and what it reports of a repair.
 import type { Instant } from '@koi/lib/base/time';
+import type { Prevented } from '@koi/lib/protocol/service-health';
 
 /** The last result of something that is tried again and again. */
 export interface Probe {
@@ -32,6 +33,8 @@ export interface Check {
   readonly triedAt: Instant;
   /** The cause and its remedy. */
   readonly text: string;
+  readonly untried?: true;
+  readonly prevents?: Prevented;
 }
 
 /** It has passed unless there is a `failure`. */
@@ -40,12 +43,14 @@ export function checkOf(
   severity: 'warning' | 'failed',
   failure: string | undefined,
   triedAt: Instant,
+  prevents?: Prevented,
 ): Check {
   return {
     name,
     result: failure === undefined ? 'passed' : severity,
     triedAt,
     text: failure ?? '',
+    ...(failure !== undefined && prevents && { prevents }),
   };
 }
 

@@ -15,6 +15,6 @@ export function gistOf({ ending, reports = {} }: End): string {
     reports.readReplica,
     reports.progress?.activity,
     takeover && Math.round((takeover.backlog + takeover.promotion) / 1_000),
-    checks.map(({ name, result }) => `${name} ${result}`),
+    checks.map(({ name, result, untried }) => `${name} ${result} ${untried}`),
   ]);
 }

@@ -1,6 +1,6 @@
 // READY is a list of checks that have passed lately (A4). Each database has a table of them.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { UNTRIED_CHECK_TEXT } from '@koi/lib/protocol/report';
+import type { Prevented } from '@koi/lib/protocol/service-health';
 import { inSyncOf } from '../earlier/stored-value.ts';
 import { type Check, checkOf, type Probe, type Probes } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
@@ -16,6 +16,9 @@ interface Result {
   readonly triedAt?: Instant;
   /** The cause and its remedy. */
   readonly failure: string | undefined;
+  readonly untried?: true;
+  /** This failure does not concern a takeover, although others of the check do. */
+  readonly isWarning?: boolean;
 }
 
 /** A check that follows from the facts of this look. */
@@ -34,6 +37,7 @@ export type CheckRule<Facts> = (ByFacts<Facts> | ByResult<Facts>) & {
   readonly name: string;
   /** Its failure does not concern a takeover. */
   readonly isWarning?: true | ((facts: Facts) => boolean);
+  readonly prevents?: Prevented;
 };
 
 function resultBy<Facts>(rule: CheckRule<Facts>, facts: Facts): Result | undefined {
@@ -49,13 +53,16 @@ export function checksBy<Facts>(
   return rules.flatMap((rule) => {
     const result = resultBy(rule, facts);
     if (result === undefined) return [];
-    const isWarning = rule.isWarning === true || rule.isWarning?.(facts);
-    return checkOf(
+    const { failure, triedAt = now, untried } = result;
+    const isWarning = result.isWarning || rule.isWarning === true || rule.isWarning?.(facts);
+    const check = checkOf(
       rule.name,
       isWarning ? 'warning' : 'failed',
-      result.failure,
-      result.triedAt ?? now,
+      failure,
+      triedAt,
+      rule.prevents,
     );
+    return { ...check, ...(untried && { untried }) };
   });
 }
 
@@ -63,26 +70,22 @@ export function resultOf(
   probe: Probe | undefined,
   now: Instant,
   explain: (why: string) => string,
-): Required<Result> {
-  if (probe === undefined) return { triedAt: now, failure: `${UNTRIED_CHECK_TEXT} yet` };
+): Result & { readonly triedAt: Instant } {
+  if (probe === undefined)
+    return { triedAt: now, failure: 'has not been tried yet', untried: true };
   const { triedAt, failure } = probe;
   if (failure !== undefined) return { triedAt, failure: explain(failure.why) };
-  return {
-    triedAt,
-    failure: now - triedAt > probeAgeMax ? `${UNTRIED_CHECK_TEXT} lately` : undefined,
-  };
+  if (now - triedAt <= probeAgeMax) return { triedAt, failure: undefined };
+  return { triedAt, failure: 'has not been tried lately', untried: true };
 }
 
 export function clientResult({ client }: Pick<Probes, 'client'>, now: Instant): Result {
   return resultOf(client, now, (why) => `a new connection fails: ${why}`);
 }
 
-/** No takeover needs a new connection to the master. */
-export function isFullMaster(situation: {
-  readonly invocation: Invocation;
-  readonly probes: Pick<Probes, 'client'>;
-}): boolean {
-  return situation.invocation.isPromoted && situation.probes.client?.failure?.isFull === true;
+/** Whether clients use all connections of this host's server. */
+export function isFull({ probes }: { readonly probes: Pick<Probes, 'client'> }): boolean {
+  return probes.client?.failure?.isFull === true;
 }
 
 /** The hosts that this one may have to follow, or to fetch commits from. */
@@ -102,8 +105,11 @@ export function loginResult(situation: {
     const probe = probes.logins.get(host);
     if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
     if (probe?.failure?.isFull && host === invocation.master?.name) return [];
-    return [resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`)];
+    // A takeover needs only the logins from one standby to another.
+    const isWarning = invocation.isPromoted || host === invocation.master?.name;
+    return [{ ...resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`), isWarning }];
   });
+  const failed = results.filter(({ failure }) => failure !== undefined);
   const oldest = results.toSorted((one, other) => one.triedAt - other.triedAt)[0];
-  return results.find(({ failure }) => failure !== undefined) ?? oldest;
+  return failed.find(({ isWarning }) => !isWarning) ?? failed[0] ?? oldest;
 }

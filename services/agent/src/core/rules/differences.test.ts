@@ -60,14 +60,7 @@ const GAPS: readonly (readonly [string, Partial<Comparison>, readonly string[]])
   ['that is still to come does not delay READY', { madeAt: undefined }, []],
   ['with a primary that is long dead does not fail', { madeAt: -900_000 }, []],
   ['that has just failed warns', { failure: 'why', uncomparedFor: 59_000 }, [WARNS]],
-  [
-    'that has failed for a minute ends READY',
-    { ...OVERDUE, failure: 'why' },
-    [
-      `serves-same-clients failed ${CANNOT}: why. Remove the cause, or add comparison to the setting differs`,
-      WARNS,
-    ],
-  ],
+  ['that has failed for a minute only warns, too', { ...OVERDUE, failure: 'why' }, [WARNS]],
   ['with an earlier release does not pass', { excuse: 'why' }, []],
   ['with an earlier release warns after a minute', { ...OVERDUE, excuse: 'why' }, [WARNS]],
 ];
@@ -78,13 +71,8 @@ for (const [title, comparison, expected] of GAPS) {
   });
 }
 
-test('T5: a comparison that never ends fails, too', (t) => {
-  t.regex(shown([], {}, OVERDUE)[0] ?? '', /^serves-same-clients failed .*: no attempt has had/);
-});
-
-test('T5: a missing comparison only warns on a read replica, and if it is intended', (t) => {
-  for (const intentions of [{ isReadReplica: true }, { differs: ['comparison'] }])
-    t.deepEqual(shown([], intentions, { ...OVERDUE, failure: 'why' }), [WARNS]);
+test('T5: a comparison that never ends warns', (t) => {
+  t.regex(shown([], {}, OVERDUE).join(), /^same-settings warning .*: no attempt has had/);
 });
 
 test('T5: a known difference stays known without a new comparison', (t) => {

@@ -1,6 +1,5 @@
 // T5: how a standby differs from its primary, as two checks. Each database finds its own differences.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { CLIENT_CHECKS } from '@koi/lib/protocol/report';
 import type { Check } from '../facts/check.ts';
 
 export interface Difference {
@@ -33,7 +32,7 @@ export interface Intentions {
   readonly isReadReplica: boolean;
 }
 
-export const SERVES_CLIENTS = CLIENT_CHECKS.sameClients;
+export const SERVES_CLIENTS = 'serves-same-clients';
 export const SAME_SETTINGS = 'same-settings';
 
 /** The remedy for whatever the primary's configuration files have. */
@@ -42,9 +41,6 @@ export const COPY_CONFIG = 'Type koi-setup copy-config';
 /** The same for a server that cannot reload. A value that was only set at run time is in no file. */
 export const COPY_AND_RESTART =
   "Once the primary's files have it, type koi-setup copy-config and koi-admin restart";
-
-/** With this word in the setting `differs`, a missing comparison is only a warning. */
-const COMPARISON = 'comparison';
 
 const NO_RESULT = 'no attempt has had a result for a minute, as the other checks may explain';
 
@@ -112,7 +108,7 @@ function describe([first, ...others]: readonly Difference[]): string | undefined
   return names.length === 0 ? text : `${text}. Further differences: ${listed(names, NAMES_MAX)}`;
 }
 
-/** A known difference fails at once. A missing comparison never passes, and fails when it is overdue. */
+/** A known difference fails at once. A missing comparison never passes, but only warns: it predicts nothing. */
 export function differenceChecks(
   comparison: Comparison,
   { differs, isReadReplica }: Intentions,
@@ -126,24 +122,19 @@ export function differenceChecks(
   const isCurrent =
     (failure ?? excuse) === undefined && madeAt !== undefined && now - madeAt <= currentMax;
   const isMissing = !isCurrent && isOverdue(comparison);
-  const isExcused = isReadReplica || intended.has(COMPARISON) || excuse !== undefined;
   const gap = `koi cannot compare standby and primary: ${failure ?? excuse ?? NO_RESULT}`;
-  const fault =
-    describe(grave) ??
-    (isMissing && !isExcused
-      ? `${gap}. Remove the cause, or add ${COMPARISON} to the setting differs`
-      : undefined);
   const warnings = [
     (failure !== undefined || isMissing) && gap,
     describe(isReadReplica ? [...grave, ...slight] : slight),
   ];
   const check = (name: string, result: Check['result'], text = ''): readonly Check[] => {
     const triedAt = madeAt ?? now;
-    if (text !== '') return [{ name, result, triedAt, text }];
+    const meaning = result === 'failed' && ({ prevents: 'some-clients' } as const);
+    if (text !== '') return [{ name, result, triedAt, text, ...meaning }];
     return isCurrent ? [{ name, result: 'passed', triedAt, text }] : [];
   };
   return [
-    ...(isReadReplica ? [] : check(SERVES_CLIENTS, 'failed', fault)),
+    ...(isReadReplica ? [] : check(SERVES_CLIENTS, 'failed', describe(grave))),
     ...check(SAME_SETTINGS, 'warning', warnings.filter(Boolean).join('. ')),
   ];
 }

@@ -579,6 +579,23 @@ test('a replay that stands still fails its check', (t) => {
   const stuck = standby({ replayed: 4_000n });
   t.false(failedChecks(stuck, { before: [0, 1_000], now: 30_000 }).includes('replays'));
   t.true(failedChecks(stuck, { before: [0, 1_000], now: 61_000 }).includes('replays'));
+  const blocked = standby({ replayed: 4_000n, isReplayBlocked: true });
+  t.false(
+    failedChecks(blocked, { before: [0, 1_000], now: 61_000 }).includes('replays'),
+    'a takeover ends a query',
+  );
+});
+
+test('only a login to another standby is needed for a takeover', (t) => {
+  const refusedBy = (host: string) => {
+    const { probes } = standby();
+    const failure = { kind: 'refused', why: '', since: 0 } as const;
+    return failedChecks({
+      ...standby(),
+      probes: { ...probes, logins: new Map([...probes.logins, [host, { triedAt: 0, failure }]]) },
+    });
+  };
+  t.deepEqual([refusedBy('a'), refusedBy('c')], [[], ['logs-in-to-peers']]);
 });
 
 test('the last primary lets the next one go first, with a wait that is long enough to move the clock', (t) => {

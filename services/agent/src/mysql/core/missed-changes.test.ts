@@ -5,6 +5,7 @@ import {
   type Filtering,
   isImport,
   mayBeImporting,
+  mayDefineTable,
   nextFiltering,
 } from './missed-changes.ts';
 import { ANCHOR_START } from './mysql-gtids.ts';
@@ -82,3 +83,15 @@ for (const [title, name, ids, isMissed] of [
     t.deepEqual(missed, isMissed ? [name] : []);
   });
 }
+
+test('no tables are compared while a statement may create or rebuild one', (t) => {
+  const defines = (info: string) => mayDefineTable({ info });
+  t.true(
+    [
+      'CREATE OR REPLACE\nTABLE t SELECT 1',
+      '/*!40000 ALTER TABLE t */',
+      `/* ${'x'.repeat(97)}`,
+    ].every(defines),
+  );
+  t.false(['', 'select created from t', '/* x */ insert into t values (1)'].some(defines));
+});

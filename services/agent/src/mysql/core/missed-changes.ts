@@ -54,8 +54,23 @@ export function nextFiltering(before: Filtering, hasFilters: boolean, executed: 
   return { kind: hasFilters ? 'set' : 'none', executed };
 }
 
+/** The characters of a statement in SHOW PROCESSLIST. */
+const SHOWN_MAX = 100;
+
 /** InnoDB's own tables have other names on each host, and koi changes the system's tables without the log. */
 const NOT_COMPARED = /^(mysql|sys)\/|^[^/]*$|\/(fts_[0-9a-f]{16}|#sql)|#tmp/i;
+
+/**
+ * InnoDB lists a table while its statement still runs, and the log gets it only at the end. The server shows only the
+ * start of a statement, so one counts that has nothing but a comment there.
+ */
+export function mayDefineTable({ info }: { readonly info: string }): boolean {
+  const statement = /\b(create|alter|rename|truncate|optimize|repair)\b.*\btable\b/is;
+  return (
+    statement.test(info) ||
+    (info.length >= SHOWN_MAX && /^\s*(\/\*|--|#|set\s+statement\b)/i.test(info))
+  );
+}
 
 /** InnoDB's id for each table. It changes when the table is created again or rebuilt. */
 export type TableIds = ReadonlyMap<string, string>;

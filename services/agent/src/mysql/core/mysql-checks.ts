@@ -50,6 +50,7 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   { name: 'has-password', failure: ({ passwordFault }) => passwordFault },
   {
     name: 'is-online',
+    prevents: 'serving',
     failure: ({ isOffline }) =>
       isOffline
         ? 'offline_mode keeps clients and the other hosts out: turn it off, and use koi-admin stop'

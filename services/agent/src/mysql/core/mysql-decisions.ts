@@ -56,6 +56,7 @@ const MYSQL_FAMILY: Dbms = {
   inSyncMax: 3,
   numbersByEpoch: true,
   stepsAwaitReplay: true,
+  promotionEndsSessions: true,
   historyName: 'history',
   logName: 'a binary log',
   keepingSetting: 'binlog_expire_logs_seconds',

@@ -17,8 +17,9 @@ for (const [title, facts, results] of [
   [
     'a primary that refuses a query',
     { isPrimary: true, queryError: 'Too many open files' },
-    'passed failed',
+    'passed warning',
   ],
+  ['a standby that refuses a query', { isPrimary: false, queryError: 'Too many' }, 'passed failed'],
 ] as const) {
   test(`the resources of ${title}: ${results}`, (t) => {
     const checks = resourceChecks(

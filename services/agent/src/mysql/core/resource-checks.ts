@@ -22,6 +22,8 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
   },
   {
     name: 'answers-all-queries',
+    // A promotion needs those queries.
+    isWarning: ({ isPrimary }) => isPrimary,
     failure: ({ queryError }) =>
       queryError && `the server works, but koi cannot check it: ${queryError}. Remove that cause`,
   },

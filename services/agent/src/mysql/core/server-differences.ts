@@ -74,7 +74,10 @@ const OF_TABLES = ['STORAGE ENGINE', 'ENCRYPTION', 'KEYRING', 'DATA TYPE', 'FTPA
 function ofVariables(servers: Servers): readonly Difference[] {
   const { own, primary, primaryName } = servers;
   return Object.entries(VARIABLES).flatMap(([name, turnsAway]) => {
-    const [here = '', there = ''] = [own.values.get(name), primary.values.get(name)];
+    // The server lists the modes for which TRADITIONAL stands, in its own order.
+    const [here = '', there = ''] = [own, primary].map(({ values }) =>
+      without(values.get(name) ?? '', 'TRADITIONAL'),
+    );
     if (here === there) return [];
     const [shownHere, shownThere] =
       name === 'sql_mode' ? [without(here, there), without(there, here)] : [here, there];

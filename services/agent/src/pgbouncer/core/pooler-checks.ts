@@ -30,6 +30,7 @@ const CHECKS: readonly CheckRule<Facts>[] = [
   {
     name: 'configuration-starts',
     isWarning: true,
+    prevents: 'restart',
     failure: ({ refusal }) => refusal && `${refusal}; the previous configuration stays in force`,
   },
   {
@@ -65,7 +66,7 @@ export function poolerChecksOf(
     pooler.kind === 'silent'
       ? `PgBouncer does not answer: ${pooler.why}`
       : `PgBouncer does not run: ${refusal ?? pooler.failedStart?.why ?? 'it has ended'}`;
-  return [checkOf('answers', 'failed', failure, now)];
+  return [checkOf('answers', 'failed', failure, now, 'serving')];
 }
 
 export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | undefined {

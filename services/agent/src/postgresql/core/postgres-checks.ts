@@ -87,6 +87,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   {
     name: 'configuration-starts',
     isWarning: true,
+    prevents: 'restart',
     applies: ({ configuration }) => configuration.loads,
     failure: ({ configuration, tlsFault }) => {
       const mistake =
@@ -157,6 +158,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   {
     name: 'archives',
     isWarning: true,
+    prevents: 'restore',
     applies: ({ isStandby, configuration, refusedFile }) =>
       refusedFile !== undefined ||
       (!isStandby && serverValue(configuration, 'archive_mode') !== 'off'),

@@ -45,6 +45,7 @@ const Look = v.object({
   isDelaying: v.boolean(),
   /** The replay has WAL left, and waits neither for a query nor for the rest of a record. */
   isReplaying: v.boolean(),
+  isReplayBlocked: v.boolean(),
   receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
   /** A standby has replayed all WAL that it could find. */
   looksForMore: v.boolean(),
@@ -89,6 +90,9 @@ export const LOOK: Question<Look> = {
       'isReplaying', case when standby and pg_last_wal_replay_lsn() < pg_last_wal_receive_lsn() then
         exists (select from pg_stat_activity where backend_type = 'startup'
           and coalesce(wait_event_type, 'IO') in ('IO', 'LWLock')) else false end,
+      'isReplayBlocked', case when standby and pg_last_wal_replay_lsn() < pg_last_wal_receive_lsn() then
+        exists (select from pg_stat_activity where backend_type = 'startup'
+          and (wait_event_type in ('Lock', 'BufferPin') or wait_event ~ '^RecoveryConflict')) else false end,
       'loadedAt', extract(epoch from pg_conf_load_time())::text,
       'file', current_setting('config_file'),
       'names', current_setting('synchronous_standby_names'),

@@ -1,7 +1,9 @@
 // Tests the health checks that a status of Redis reports.
 import test from 'ava';
+import { decideRedis, REDIS_DECISIONS } from './redis-decisions.ts';
 import {
   FOLLOWER,
+  INVOCATION,
   MASTER,
   play,
   READ_REPLICA,
@@ -35,7 +37,38 @@ test('writes that only one side has fail a check', (t) => {
   t.is(failedWith({}, { keys, offset: 501n }), '');
   t.is(failedWith({}, { keys, replicationId: 'two' }), '');
   t.regex(failedWith({ failedWrites: 3n }), /^has-all-writes: 3 of the master's writes /);
-  t.regex(failedWith({ isWritableReplica: true, config: undefined }), /^refuses-writes: /);
+  t.is(
+    failedWith({ isWritableReplica: true, config: undefined }),
+    '',
+    'nothing is written there yet',
+  );
+});
+
+test('a master whose best replica is five seconds behind fails a check', (t) => {
+  const resultsWith = (replicated: (second: number) => number) => {
+    let memory = REDIS_DECISIONS.noMemory;
+    return Array.from({ length: 12 }, (_, second) => {
+      const replicas = [{ ...FOLLOWER, offset: BigInt(replicated(second)) }];
+      const server = { ...WRITABLE, offset: BigInt(100 * second), replicas };
+      const decision = decideRedis(
+        { ...SNAPSHOT, server },
+        { ...INVOCATION, ...MASTER, state: 'master' },
+        memory,
+        1_000 * second,
+      );
+      memory = decision.memory;
+      const { checks = [] } = (decision.move.kind === 'end' && decision.move.reports) || {};
+      return checks.find(({ name }) => name === 'replicas-keep-up')?.result[0];
+    }).join('');
+  };
+  t.is(
+    resultsWith((second) => Math.max(0, 100 * second - 300)),
+    'pppppppppppp',
+  );
+  t.is(
+    resultsWith((second) => (second < 11 ? 30 * second : 1_100)),
+    'ppppppppfffp',
+  );
 });
 
 test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {

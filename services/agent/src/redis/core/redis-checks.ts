@@ -6,7 +6,7 @@ import {
   type CheckRule,
   checksBy,
   clientResult,
-  isFullMaster,
+  isFull,
   loginResult,
   resultOf,
 } from '../../core/rules/check-table.ts';
@@ -15,6 +15,7 @@ import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
 import { followersOf, masterToFollow, type RedisSituation } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
+import { lagResult } from './replica-lag.ts';
 import { whyKeepsData } from './replica-rules.ts';
 import { whyOutdated } from './restarted-data.ts';
 
@@ -25,7 +26,9 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   { name: 'answers', failure: () => undefined },
   {
     name: 'accepts-clients',
-    isWarning: isFullMaster,
+    prevents: 'serving',
+    // A takeover disconnects the readers of a full replica.
+    isWarning: isFull,
     result: ({ probes, now }) => clientResult(probes, now),
   },
   {
@@ -41,6 +44,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   { name: 'logs-in-to-peers', result: loginResult },
   {
     name: 'saves',
+    prevents: 'serving',
     failure: ({ server: { refusal } }) => refusal && `the server refuses writes: ${refusal}`,
   },
   {
@@ -60,6 +64,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   },
   {
     name: 'refuses-writes',
+    isWarning: true,
     result: ({ server: { source, isWritableReplica } }) => {
       const text = 'clients can write to this replica: type CONFIG SET replica-read-only yes there';
       return source && { failure: isWritableReplica ? text : undefined };
@@ -108,6 +113,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       return { failure: left < minReplicasToWrite ? text : undefined };
     },
   },
+  { name: 'replicas-keep-up', result: lagResult },
   { name: 'newest-data', failure: whyOutdated },
   {
     name: 'takes-new-password',
@@ -161,7 +167,9 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
   const { server, now, probes, settings, invocation } = situation;
   if (server.kind === 'stopped') return [];
   if (server.kind === 'silent')
-    return [checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now)];
+    return [
+      checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now, 'serving'),
+    ];
   const own = checksBy(REDIS_CHECKS, { ...situation, server }, now);
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
   return probes.comparison

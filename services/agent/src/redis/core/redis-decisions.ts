@@ -22,6 +22,7 @@ import { REDIS_DEMOTE_RULES, REDIS_FAILED_RULES, REDIS_STOP_RULES } from './redi
 import { laggardsAfter, REDIS_BEFORE_DEMOTE_RULES } from './redis-switchover-rules.ts';
 import { redisValueIn } from './redis-value.ts';
 import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
+import { samplesOf } from './replica-lag.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
 
 const TABLES: Tables<RedisSituation, RedisStep> = {
@@ -67,6 +68,7 @@ export function decideRedis(
       answer?.isLinked && answer.unapplied > 0n && answer.hasBlockedClients
         ? steady(before.stuckOffset, answer.offset, now)
         : undefined,
+    samples: samplesOf(snapshot, before.samples, now),
     laggards: laggardsAfter(invocation, before, now),
   };
   const situation: RedisSituation = {
@@ -116,6 +118,7 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     failedBeforeLink: 0n,
     keyAccesses: undefined,
     stuckOffset: undefined,
+    samples: [],
     laggards: undefined,
   },
   decide: decideRedis,

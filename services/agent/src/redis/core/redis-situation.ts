@@ -24,6 +24,12 @@ export interface SteadyValue {
   readonly since: Instant;
 }
 
+/** An offset of the master, and when it was first seen. */
+export interface Sample {
+  readonly offset: bigint;
+  readonly at: Instant;
+}
+
 export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly withoutSetSince: Instant | undefined;
   /** When the server's present silence was first seen. */
@@ -38,6 +44,7 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly keyAccesses: SteadyValue | undefined;
   /** Its offset, while it has received more than that. */
   readonly stuckOffset: SteadyValue | undefined;
+  readonly samples: readonly Sample[];
   /** The replicas that were too slow in the last `before-demote`. */
   readonly laggards: { readonly hosts: readonly string[]; readonly at: Instant } | undefined;
 }

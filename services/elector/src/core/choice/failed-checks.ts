@@ -1,7 +1,7 @@
 // Finds the checks of a runner's services that have failed. They never make a runner unelectable: a host that may not
 // work is better than none.
 import type { Report } from '@koi/lib/protocol/report';
-import { type Check, describeCheck } from '@koi/lib/protocol/service-health';
+import type { Check, Prevented } from '@koi/lib/protocol/service-health';
 
 export type FailedCheck = Check & { readonly service: string };
 
@@ -9,19 +9,36 @@ export function hasFailedCheck({ services }: Report): boolean {
   return services.some(({ checks }) => checks?.some(({ result }) => result === 'failed'));
 }
 
-export function failedChecks({ services }: Report): readonly FailedCheck[] {
+function openChecks({ services }: Pick<Report, 'services'>): readonly FailedCheck[] {
   return services.flatMap(({ name: service, checks = [] }) =>
-    checks.filter(({ result }) => result === 'failed').map((check) => ({ ...check, service })),
+    checks.filter(({ result }) => result !== 'passed').map((check) => ({ ...check, service })),
+  );
+}
+
+export function failedChecks(report: Pick<Report, 'services'>): readonly FailedCheck[] {
+  return openChecks(report).filter(({ result }) => result === 'failed');
+}
+
+/** The checks that were tried, and prevent this. A warning can only prevent what no takeover needs. */
+export function checksAgainst(
+  what: Prevented,
+  report: Pick<Report, 'services'> | undefined,
+): readonly FailedCheck[] {
+  const find = what === 'restart' || what === 'restore' ? openChecks : failedChecks;
+  return find(report ?? { services: [] }).filter(
+    ({ prevents, untried }) => prevents === what && !untried,
   );
 }
 
 /** The first check with its text, and the names of the others. Undefined if there is none. */
-export function describeFailedChecks([first, ...others]: readonly FailedCheck[]):
-  | string
-  | undefined {
+export function describeFailedChecks(
+  host: string,
+  [first, ...others]: readonly FailedCheck[],
+): string | undefined {
   if (first === undefined) return undefined;
+  const { service, name, text, untried } = first;
   const more = others.length === 0 ? '' : ` (also failed: ${namesOf(others)})`;
-  return `${first.service}: ${describeCheck(first)}${more}`;
+  return `${service} on ${host} ${untried ? 'awaits' : 'fails'} the check ${name}${text && `: ${text}`}${more}`;
 }
 
 export function namesOf(checks: readonly Check[]): string {

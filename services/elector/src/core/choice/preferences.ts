@@ -54,9 +54,11 @@ export const PREFERENCES: readonly Preference[] = [
   },
   {
     name: 'no-failed-check',
-    reason: () => 'none of its checks has failed',
+    reason: (report) =>
+      hasFailedCheck(report) ? 'fewer of its checks have failed' : 'none of its checks has failed',
     behind: (report) => `it has failed checks (${namesOf(failedChecks(report))})`,
-    compare: (a, b) => Number(hasFailedCheck(b.report)) - Number(hasFailedCheck(a.report)),
+    // A check that fails on all hosts must not hide another one.
+    compare: (a, b) => failedChecks(b.report).length - failedChecks(a.report).length,
   },
   {
     // After the data: a host with less would first have to fetch the rest from the slow one (D4), or lose it.

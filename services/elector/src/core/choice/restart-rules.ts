@@ -9,13 +9,10 @@ import {
 } from '@koi/lib/protocol/report';
 import { commandFor } from '../facts/charter.ts';
 import { describeState, rejectionOf } from './eligibility.ts';
-import { hasFailedCheck } from './failed-checks.ts';
+import { checksAgainst, hasFailedCheck } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
 import { electable, prefer, withoutDrawbacks } from './rules.ts';
 import { objectionTo } from './successor-objection.ts';
-
-/** The check by which a service says that it would not start again. */
-const STARTS_AGAIN = 'configuration-starts';
 
 const UP: readonly ServiceState[] = ['started', 'promoting', 'promoted', 'demoting'];
 
@@ -78,11 +75,8 @@ export function reasonToSkip(host: string, scope: Scope): string | undefined {
 function whyItStaysDown(host: string, input: RuleInput): string | undefined {
   if (isPausedReplica(host, input))
     return `a restart would resume the paused replay on ${host}: resume it first, or leave the host out`;
-  for (const { name, checks = [] } of heardReport(host, input)?.services ?? []) {
-    const check = checks.find((one) => one.name === STARTS_AGAIN);
-    if (check !== undefined) return `${name} on ${host} would not start again: ${check.text}`;
-  }
-  return undefined;
+  const [check] = checksAgainst('restart', heardReport(host, input));
+  return check && `${check.service} on ${host} would not start again: ${check.text}`;
 }
 
 function describeLastHost(master: string, input: RuleInput): string {

@@ -38,7 +38,7 @@ export function slownessOf(runner: string, input: TakeoverInput): string | undef
   if (timeOf(parts, input) <= limit) return undefined;
   const time = describeEstimate(timeOf(all, input));
   const excess = `a takeover would take ${time}, and timing.takeoverLimit is ${describeDuration(limit)}`;
-  return `${excess}: ${describeCause(parts, waitOf(input), limit)}`;
+  return `${excess}. ${describeCause(parts, waitOf(input), limit)}`;
 }
 
 function limitOf({ takeoverLimit, times }: ElectorOptions): Duration {
@@ -101,11 +101,11 @@ function describeCause(parts: readonly Part[], wait: Duration, limit: Duration):
   const added = ({ backlog, promotion }: Part) => Math.max(0, backlog - wait) + promotion;
   const [largest] = parts.toSorted((a, b) => added(b) - added(a));
   if (largest === undefined || wait > limit)
-    return `the wait for the master's lease alone takes ${describeDuration(wait)}, so raise the limit`;
+    return `The wait for the master's lease alone takes ${describeDuration(wait)}, so raise the limit`;
   const { service, backlog, promotion, text } = largest;
   const plain =
     backlog - wait > promotion
       ? `its backlog takes ${describeEstimate(backlog)}`
       : `its promote script takes ${describeEstimate(promotion)}`;
-  return `${service.name}: ${text || plain}`;
+  return `The cause is ${service.name}: ${text || plain}`;
 }

@@ -1,7 +1,7 @@
 // The charter: the small document in which the electors keep who is master, what administrators ordered, and the
 // timeline. It survives any leader (C1 to C4). A charter is never changed in place.
 import { groupOption } from '@koi/lib/base/group-name';
-import type { WallTime } from '@koi/lib/base/time';
+import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
 import type { LostLease } from '@koi/lib/protocol/report';
@@ -44,6 +44,8 @@ export interface Decision {
   readonly group?: string;
   /** If a master was chosen: why, as in "it has the highest priority (2)". */
   readonly choiceReason?: string;
+  /** For `not-heard` and `lease-lost`: for how long the runner had been silent, or demoted. */
+  readonly silence?: Duration;
   /** For `lease-lost`. */
   readonly lostLease?: LostLease;
   /** For `in-sync`: the service whose hosts have changed. */

@@ -5,6 +5,7 @@ import type { Report } from '@koi/lib/protocol/report';
 import type { HostCondition } from './host-condition.ts';
 import type { Body, Message, RunnerSession } from './message.ts';
 import type { ChangeableOptions } from './options.ts';
+import type { ChangeRule } from './rule-names.ts';
 
 export type Command =
   /**
@@ -37,9 +38,9 @@ export type Command =
 export interface ProtectionChange {
   /** Absent for the services in no group. */
   readonly group?: string | undefined;
-  readonly rule: 'protected' | 'unprotected';
+  readonly rule: ChangeRule;
   readonly text: string;
-  /** The number of the group's last event about its protection. 0: there is none. */
+  /** The number of the group's last event of the same topic. 0: there is none. */
   readonly follows: number;
 }
 

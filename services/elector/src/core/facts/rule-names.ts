@@ -36,6 +36,11 @@ export const CHANGE = {
   /** koi has been READY for a while, or has not. Recorded only if `notify.people` is set. */
   protected: 'protected',
   unprotected: 'unprotected',
+  /** The same for an outage of the services, and for an archive that is stuck. */
+  down: 'down',
+  up: 'up',
+  archiveStuck: 'archive-stuck',
+  archiveWorks: 'archive-works',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];

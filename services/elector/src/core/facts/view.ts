@@ -156,8 +156,8 @@ export interface FailoverView {
   /** When all services of the new master were promoted. Undefined if they are not yet. */
   readonly promotedAt: WallTime | undefined;
   /**
-   * The time without a master: from the detection or the demotion, whichever came first, to the promotion. The
-   * preparation of a switchover does not count.
+   * The time without a master: from the last sign of life, the detection or the demotion, whichever came first, to
+   * the promotion. The preparation of a switchover does not count.
    */
   readonly gap: Duration | undefined;
   /**

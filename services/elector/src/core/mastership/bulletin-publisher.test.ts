@@ -193,3 +193,20 @@ for (const [title, own, other, expected] of [
     t.deepEqual(healthyFor('r'), [...expected]);
   });
 }
+
+test('a service that fails on all hosts alike hides no healthy standby from the other services', (t) => {
+  const checks = [{ name: 'any', result: 'failed', text: '' } as const];
+  const failing = (...names: readonly string[]) => ({
+    services: ['address', 'name'].map((name) =>
+      serviceReportOf(name, { checks: names.includes(name) ? checks : [] }),
+    ),
+    bulletin: 0,
+  });
+  const driver = led();
+  attachAll(driver);
+  const r = { ...HOLDING, ...failing('address', 'name') };
+  reporting(driver, LED_AT + 50, LED_AT + 500, { r, s: failing('name') });
+  reporting(driver, LED_AT + 550, LED_AT + 550, { r });
+  const member = driver.assigned('r')?.bulletin?.members.find(({ name }) => name === 's');
+  t.like(member, { healthyStandby: undefined, healthyIn: ['address'] });
+});

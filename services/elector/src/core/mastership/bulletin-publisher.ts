@@ -1,7 +1,7 @@
 // Publishes the bulletin for the runners' services: the runners with their addresses, the in-sync sets, and the values
 // that the master's services have stored.
 import type { Instant } from '@koi/lib/base/time';
-import { type Bulletin, bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulletin';
+import { type Bulletin, bulletinOf, type Member, VALUES_MAX } from '@koi/lib/protocol/bulletin';
 import { isEstablished } from '@koi/lib/protocol/report';
 import { rejection } from '../choice/eligibility.ts';
 import { failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
@@ -25,11 +25,10 @@ export class BulletinPublisher {
     const { runners, values, inSync, master } = charter;
     if (report !== undefined && report.bulletin === undefined) return undefined;
     const { roster } = this.#dependencies;
-    const healthy = entry.name === master ? this.#healthyStandbys(entry, charter) : [];
     const members = runners.map((name) => ({
       name,
       address: roster.get(name)?.report?.address ?? '',
-      ...(healthy.includes(name) && { healthyStandby: true }),
+      ...(entry.name === master && this.#healthOf(name, entry, charter)),
     }));
     const tried = (report?.services ?? [])
       .filter(({ onProbation }) => onProbation)
@@ -44,21 +43,27 @@ export class BulletinPublisher {
   }
 
   /**
-   * The runners that would do better than a master with a failed check, at the time of its last report. By them a
+   * Whether a runner would do better than a master with a failed check, at the time of the master's last report. So a
    * service distinguishes a fault of its host from one of all hosts.
    */
-  #healthyStandbys({ report, heardAt }: RosterEntry, charter: Charter): readonly string[] {
-    if (report === undefined || !hasFailedCheck(report)) return [];
+  #healthOf(name: string, { report, heardAt }: RosterEntry, charter: Charter): Partial<Member> {
     const { roster, options } = this.#dependencies;
-    const troubled = failedChecks(report).map(({ service }) => service);
-    return charter.runners.filter((name) => {
-      const other = roster.get(name);
-      if (other?.report === undefined || hasFailedCheck(other.report)) return false;
-      // A host without the service has no failed check either.
-      const services = other.report.services.filter(isEstablished).map((one) => one.name);
-      if (!troubled.every((service) => services.includes(service))) return false;
-      return rejection(other, { charter, roster, options, now: heardAt }) === undefined;
-    });
+    const other = roster.get(name);
+    if (report === undefined || !hasFailedCheck(report) || other?.report === undefined) return {};
+    const [troubled = [], own = []] = [report, other.report].map((one) =>
+      failedChecks(one).map(({ service }) => service),
+    );
+    // A host without the service has no failed check either.
+    const services = other.report.services.filter(isEstablished).map((one) => one.name);
+    if (
+      !troubled.every((one) => services.includes(one)) ||
+      !own.every((one) => troubled.includes(one))
+    )
+      return {};
+    if (rejection(other, { charter, roster, options, now: heardAt }) !== undefined) return {};
+    if (own.length === 0) return { healthyStandby: true };
+    const healthyIn = [...new Set(troubled)].filter((one) => !own.includes(one));
+    return healthyIn.length === 0 ? {} : { healthyIn };
   }
 
   /** Stores the values that the master's services report. After the commit, every runner gets them. */

@@ -1,6 +1,7 @@
 // Tests the leader's part in rule M15 as far as the written stories do not.
 import type { Report, ServiceReport } from '@koi/lib/protocol/report';
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
+import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
 import type { Command } from '../facts/input.ts';
 import { needing, RunningCluster } from './running-cluster.fixture.ts';
@@ -73,20 +74,23 @@ test('M15: a rolling restart waits for a quick successor, and ends with the reas
   );
 });
 
-function failing(name: string, text = 'it is broken'): Partial<Report> {
-  return { services: [serviceReportOf('s1', { checks: [{ name, result: 'failed', text }] })] };
+function checkOf(meaning: Partial<Check> = {}): Check {
+  return { name: 'test', result: 'failed', text: 'it is broken', ...meaning };
+}
+
+function failing(meaning?: Partial<Check>): Partial<Report> {
+  return { services: [serviceReportOf('s1', { checks: [checkOf(meaning)] })] };
 }
 
 function masterWith(part: Partial<ServiceReport>): Partial<Report> {
   return { services: [serviceReportOf('s1', { state: 'promoted', ...part })] };
 }
 
-const FULL = failing('disk-takes-writes');
-const DIFFERENT = failing('serves-same-clients');
+const FULL = failing({ prevents: 'serving' });
+const DIFFERENT = failing({ prevents: 'some-clients' });
 const PENDING = masterWith({ pendingRestart: 'port' });
-const SICK = masterWith({
-  checks: [{ name: 'commits-flow', result: 'failed', text: 's is slow' }],
-});
+const SICK = masterWith({ checks: [checkOf({ prevents: 'serving' })] });
+const ROOTED = masterWith({ checks: [checkOf({ prevents: 'move' })] });
 
 for (const [title, runners, isRefused] of [
   ['a full disk', { s: FULL }, true],
@@ -95,8 +99,10 @@ for (const [title, runners, isRefused] of [
   ['a full disk while the master awaits a restart', { r: PENDING, s: FULL }, true],
   ['a difference while the master awaits a restart', { r: PENDING, s: DIFFERENT }, false],
   ['a full disk while no master serves', { r: { state: 'live' }, s: FULL }, false],
-  ['an untried disk', { s: failing('disk-takes-writes', 'has not been tried yet') }, false],
-  ['another failed check', { s: failing('logs-in-to-peers') }, false],
+  ['an untried disk', { s: failing({ prevents: 'serving', untried: true }) }, false],
+  ['no fault while the master cannot serve', { r: SICK, s: {} }, false],
+  ["no fault while the master's name cannot follow", { r: ROOTED, s: {} }, true],
+  ['another failed check', { s: failing() }, false],
 ] as const) {
   test(`M15: a successor with ${title} is ${isRefused ? 'promoted only by force' : 'accepted'}`, (t) => {
     const cluster = new RunningCluster(runners);
@@ -111,7 +117,7 @@ test('M15: the leader objects if the disk of the successor fills up meanwhile', 
   const cluster = new RunningCluster({ s: QUICK });
   order(cluster, { kind: 'promote', runner: 's' });
   cluster.run(200, { s: FULL });
-  const objection = 's1: check disk-takes-writes has failed: it is broken';
+  const objection = 's1 on s fails the check test: it is broken';
   t.like(cluster.driver.assigned('r')?.switchover, { objection });
 });
 
@@ -120,6 +126,6 @@ test('M15: a rolling restart waits for a successor that would serve, even with a
   order(cluster, { kind: 'restart', runners: ['r'] });
   cluster.run(1_000, { s: FULL, u: FULL });
   t.like(cluster.view, { target: undefined, restart: { step: 'begin' } });
-  cluster.run(200, { s: FULL, u: failing('logs-in-to-peers') });
+  cluster.run(200, { s: FULL, u: failing() });
   t.is(cluster.view.target, 'u');
 });

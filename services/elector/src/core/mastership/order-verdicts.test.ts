@@ -49,7 +49,9 @@ test('a rolling restart leaves out stopped hosts, and takes the master last', (t
 });
 
 const wouldNotStart = serviceReportOf('db', {
-  checks: [{ name: 'configuration-starts', result: 'warning', text: 'a wrong line' }],
+  checks: [
+    { name: 'configuration-starts', result: 'warning', text: 'a wrong line', prevents: 'restart' },
+  ],
 });
 
 const REFUSED: readonly (readonly [string, Runners, Partial<Charter>, RegExp])[] = [

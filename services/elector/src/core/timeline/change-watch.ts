@@ -118,7 +118,9 @@ export class ChangeWatch {
       ? this.#describePromotion(name, now)
       : this.#describeStage(name, stage, promotes, now);
     const rule = isPromoted ? CHANGE.promoted : stage;
-    this.#dependencies.timeline.note({ subject: name, rule, text }, now);
+    const isSilent = stage === CHANGE.notHeard && entry?.report !== undefined;
+    const silence = isSilent && { silence: Math.round(now - entry.heardAt) };
+    this.#dependencies.timeline.note({ subject: name, rule, text, ...silence }, now);
   }
 
   /** The runner's state. Undefined while it is changing or not known yet. */
@@ -147,7 +149,9 @@ export class ChangeWatch {
     for (const failure of fresh) {
       // Its failed check is recorded. The rule `failed` would say that the host has failed.
       if (services.some((one) => one.name === failure.service && one.onProbation)) continue;
-      this.#dependencies.timeline.note(failureNote(name, failure), now);
+      const silence = Math.max(0, Math.round(this.#dependencies.wallOffset() + now - failure.at));
+      const since = failure.lostLease && { silence };
+      this.#dependencies.timeline.note({ ...failureNote(name, failure), ...since }, now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
     }
   }
@@ -200,6 +204,8 @@ export class ChangeWatch {
         : `${name} reports that it is master in epoch ${report?.epoch}, which is over`;
     }
     if (report === undefined) return `${name} is ${stage}`;
+    if (report.services.some(({ suspended }) => suspended))
+      return `${name} has suspended its primary`;
     if (stage === CHANGE.live) return `${name} cannot take over: ${describeState(report)}`;
     return `${name} is ${stage === CHANGE.failed ? describeState(report) : stage}`;
   }

@@ -55,7 +55,7 @@ export class CheckWatch {
     if (fresh.length === 0 || recorded.size >= RECORDED_MAX) return undefined;
     for (const check of fresh) recorded.add(keyOf(check));
     this.#isFailing = true;
-    const text = `${this.#runner}: ${describeFailedChecks(fresh)}`;
+    const text = describeFailedChecks(this.#runner, fresh) ?? '';
     return { subject: this.#runner, rule: CHANGE.checkFailed, text };
   }
 }

@@ -381,3 +381,18 @@ test('the epochs and events of another group are no gap', (t) => {
   const own = IN_TURN.filter(({ subject }) => subject !== 'c');
   t.like(failovers(own, 'd', IN_TURN), [{ to: 'b' }, { from: 'b', to: 'd' }]);
 });
+
+test("an outage counts from the master's last sign of life, or from the end of its lease", (t) => {
+  const lostLease = { epoch: 1, margin: 0, late: false, summary: '' };
+  const silent: Line = [20_000, 'not-heard', 'b', 1];
+  for (const loss of [silent, [20_000, 'lease-lost', 'b', 1, lostLease]] as const) {
+    const events = listed([
+      ...BEGUN,
+      loss,
+      [21_000, 'only-one', 'c', 2],
+      [21_500, 'promoted', 'c', 2],
+    ]);
+    const dated = events.map((one) => (one.at === 20_000 ? { ...one, silence: 8_000 } : one));
+    t.is(failovers(dated, 'c').at(-1)?.gap, 9_500);
+  }
+});

@@ -32,6 +32,8 @@ type Draft = {
   readonly events: number[];
   /** M15: when the master of a switchover has ended its preparation, and stopped serving clients. */
   leftAt?: WallTime;
+  /** The last sign of life of a master that has fallen silent. */
+  heardAt?: WallTime;
 };
 
 /** The failovers of all groups of services, the oldest first. */
@@ -97,7 +99,8 @@ export function failovers(
       open.events.push(event.number);
     } else if (isHolder ? LOSSES.includes(rule) : rule === CHANGE.waiting && holder === undefined) {
       // A master reports that it is stopped when its host shuts down in order.
-      begin(event, rule === CHANGE.stopped);
+      const draft = begin(event, rule === CHANGE.stopped);
+      if (event.silence !== undefined) draft.heardAt ??= event.at - event.silence;
     }
   }
 
@@ -154,6 +157,9 @@ export function failovers(
     if (draft !== undefined) draft.events.push(event.number);
     else if (isOf(holder, epoch)) draft = begin(event, false);
     if (draft === undefined) return;
+    // After an outage of the whole network no leader has missed the master.
+    if (event.silence !== undefined && draft.promotedAt === undefined)
+      draft.heardAt ??= event.at - event.silence;
     draft.margin = lostLease.summary;
     draft.lostLease = lostLease;
   }
@@ -172,9 +178,9 @@ export function failovers(
       loseTrack();
     read(event);
   }
-  return found.map(({ leftAt, ...draft }) => {
+  return found.map(({ leftAt, heardAt, ...draft }) => {
     const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
-    const began = Math.min(leftAt ?? detectedAt, demotedAt);
+    const began = Math.min(leftAt ?? heardAt ?? detectedAt, demotedAt);
     const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
     return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
   });

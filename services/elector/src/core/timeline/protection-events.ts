@@ -1,26 +1,44 @@
-// The events that say whether a group of services is protected. They are in the timeline, because every leader
-// inherits it, even one of an earlier release. So each leader knows what people were told last.
+// The events that say whether a group of services is protected, is up, and has a working archive. They are in the
+// timeline, because every leader inherits it, even one of an earlier release. So each knows what people were told last.
 import type { Instant } from '@koi/lib/base/time';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Decision } from '../facts/charter.ts';
 import type { ProtectionChange } from '../facts/input.ts';
-import { CHANGE } from '../facts/rule-names.ts';
+import { CHANGE, type EventRule } from '../facts/rule-names.ts';
 import type { TimelineWriter } from './timeline-writer.ts';
 
+/** The two events of each topic that people hear of. */
+export const TOPICS = {
+  protection: { good: CHANGE.protected, bad: CHANGE.unprotected },
+  outage: { good: CHANGE.up, bad: CHANGE.down },
+  archive: { good: CHANGE.archiveWorks, bad: CHANGE.archiveStuck },
+} as const;
+
+export type Topic = (typeof TOPICS)[keyof typeof TOPICS];
+
+function topicOf(rule: EventRule): Topic | undefined {
+  return Object.values(TOPICS).find(({ good, bad }) => rule === good || rule === bad);
+}
+
 export function isAboutProtection({ rule }: Decision): boolean {
-  return rule === CHANGE.protected || rule === CHANGE.unprotected;
+  return topicOf(rule) === TOPICS.protection;
 }
 
-export function lastProtection(events: readonly Decision[], group: string | undefined) {
-  return events.findLast((event) => event.group === group && isAboutProtection(event));
+export function lastOf(topic: Topic, events: readonly Decision[], group: string | undefined) {
+  return events.findLast((event) => event.group === group && topicOf(event.rule) === topic);
 }
 
-/** Whether an event says the opposite of the one before. The first one of a group does not. */
-export function turnsProtection(event: Decision, events: readonly Decision[]): boolean {
-  if (!isAboutProtection(event)) return false;
+/** The rule of an event that says the opposite of the one before. A group's first protection is no news. */
+export function turnOf(
+  event: Decision,
+  events: readonly Decision[],
+): Topic['good' | 'bad'] | undefined {
+  const topic = topicOf(event.rule);
+  if (topic === undefined) return undefined;
   const earlier = events.filter(({ number }) => number < event.number);
-  const before = lastProtection(earlier, event.group);
-  return before !== undefined && before.rule !== event.rule;
+  const unknown = topic === TOPICS.protection ? event.rule : topic.good;
+  if ((lastOf(topic, earlier, event.group)?.rule ?? unknown) === event.rule) return undefined;
+  return event.rule === topic.good ? topic.good : topic.bad;
 }
 
 /** Commits the event, unless another one already waits for its commit. */
@@ -33,7 +51,9 @@ export function recordProtection(
   now: Instant,
 ): void {
   if (replication.committed === undefined || replication.full) return;
-  if ((lastProtection(replication.events, group)?.number ?? 0) !== follows) return;
+  const topic = topicOf(rule);
+  if (topic === undefined || (lastOf(topic, replication.events, group)?.number ?? 0) !== follows)
+    return;
   timeline.note({ subject: '', rule, text }, now);
   timeline.propose({}, undefined, now);
 }

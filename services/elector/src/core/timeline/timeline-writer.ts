@@ -108,7 +108,7 @@ export class TimelineWriter {
 
 /** The content of an event: its subject, its rule and its text. */
 export type EventNote = Pick<Decision, 'subject' | 'rule' | 'text'> &
-  Partial<Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service'>>;
+  Partial<Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service' | 'silence'>>;
 
 /** When the event happened, and under which leader. */
 export type EventContext = Pick<Decision, 'kind' | 'term' | 'epoch' | 'at' | 'group'>;

@@ -20,7 +20,7 @@ function having(result: CheckResult, names: readonly string[], data?: string): P
 }
 
 const FAILING = having('failed', ['disk']);
-const DISK = 'database: check disk has failed: repair the disk';
+const diskOn = (host: string) => `database on ${host} fails the check disk: repair the disk`;
 
 const IN_SYNC: InSyncSet = {
   service: 'database',
@@ -69,8 +69,21 @@ class Led {
 test('BLOCKED: checks of the master have failed', (t) => {
   const healthy = having('failed', []);
   t.deepEqual(new Led({ r: having('failed', ['disk', 'login']), s: healthy, u: healthy }).blocked, [
-    `the master r: ${DISK} (also failed: login)`,
+    `${diskOn('r')} (also failed: login)`,
   ]);
+});
+
+test('READY, with a warning: the master cannot serve, which a takeover would cure', (t) => {
+  const healthy = having('failed', []);
+  const checks = [
+    { name: 'disk', result: 'failed', text: 'repair the disk', prevents: 'serving' } as const,
+  ];
+  const services = healthy.services?.map((one) => ({ ...one, checks })) ?? [];
+  const { driver, now } = new Led({ r: { services }, s: healthy, u: healthy });
+  t.like(driver.core.cluster(now), {
+    blocked: [],
+    warnings: [`the master may not serve its clients, since ${diskOn('r')}`],
+  });
 });
 
 test('READY: warnings change no verdict', (t) => {
@@ -84,20 +97,22 @@ test('READY: one standby has a failed check, but the other could take over', (t)
 
 test('BLOCKED: each standby has a failed check or cannot be master', (t) => {
   t.deepEqual(new Led({ s: FAILING, u: { mode: 'passive' } }).blocked, [
-    `no other runner is ready to be master: s: ${DISK}; u: passive by configuration`,
+    diskOn('s'),
+    'u cannot take over: passive by configuration',
   ]);
 });
 
 test('BLOCKED: a host in sync has a failed check, as long as it is heard', (t) => {
   const cluster = new Led({ s: FAILING, u: {} }, { inSync: [IN_SYNC] });
-  t.deepEqual(cluster.blocked, [`a takeover may need s, which is in sync: ${DISK}`]);
+  t.deepEqual(cluster.blocked, [diskOn('s')]);
   cluster.run(2_000, { u: {} });
   t.notRegex(cluster.blocked.join(), /check/);
 });
 
 test('a failed check is named once', (t) => {
   t.deepEqual(new Led({ s: FAILING, u: FAILING }, { inSync: [IN_SYNC] }).blocked, [
-    `no other runner is ready to be master: s: ${DISK}; u: ${DISK}`,
+    diskOn('s'),
+    diskOn('u'),
   ]);
 });
 
@@ -112,6 +127,13 @@ test('a failed check counts after a target and the most data, and before the pri
   t.is(
     first({ s: having('failed', ['disk'], '2'), u: having('failed', [], '1') })[0],
     's most-data',
+  );
+  t.is(
+    first({
+      s: { ...having('failed', ['name', 'disk']), priority: 9 },
+      u: having('failed', ['name']),
+    })[0],
+    'u no-failed-check',
   );
   t.is(first({ s: FAILING, u: {} }, { target: 's' })[0], 's target');
   t.is(
@@ -129,8 +151,8 @@ test('the timeline has a check that fails again and again once, and the end when
   cluster.run(500, { s: having('failed', ['disk', 'login']) });
   cluster.run(CHECKS_CALM + EVENTS_LATEST + 200, { s: having('warning', ['disk']) });
   t.deepEqual(cluster.events, [
-    `check-failed: s: ${DISK}`,
-    'check-failed: s: database: check login has failed: repair the login',
+    `check-failed: ${diskOn('s')}`,
+    'check-failed: database on s fails the check login: repair the login',
     'checks-passed: s has had no failed check for 30.0 s',
   ]);
 });

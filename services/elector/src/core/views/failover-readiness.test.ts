@@ -73,22 +73,22 @@ const BLOCKED: readonly {
   {
     title: 'each other runner has its reason',
     charter: { runners: ['r', 's', 'u'], stopped: ['s'] },
-    says: /^no other runner can be master: s: stopped by an administrator; u: has not reported yet$/,
+    says: /^s cannot take over: stopped by an administrator; u cannot take over: has not reported yet$/,
   },
   {
     title: 'a new database is promoted, and its standby has no data yet',
     runners: { r: FIRST_PRIMARY, s: WITHOUT_DATA },
-    says: /^no other runner is ready .*: s: it cannot promote the new service database yet$/,
+    says: /^s cannot take over: it cannot promote the new service database yet$/,
   },
   {
     title: 'the first promotion of a new database is under way',
     runners: { r: { ...HOLDING, ...withNew({ state: 'promoting' }) }, s: WITHOUT_DATA },
-    says: /: s: it cannot promote the new service database yet$/,
+    says: /^s cannot take over: it cannot promote the new service database yet$/,
   },
   {
     title: 'a new database is promoted before its standby has loaded the service',
     runners: { r: FIRST_PRIMARY, s: {} },
-    says: /: s: it cannot promote the new service database yet$/,
+    says: /^s cannot take over: it cannot promote the new service database yet$/,
   },
   {
     title: 'the master has booted, and its lease is not over yet',
@@ -127,8 +127,8 @@ const BLOCKED: readonly {
 for (const { title, charter, runners, says } of BLOCKED) {
   test(`BLOCKED: ${title}`, (t) => {
     const found = blocked(ready(charter, runners));
-    t.is(found.length, 1, found.join('\n'));
-    t.regex(found[0] ?? '', says);
+    t.is(found.length, says.source.split('; u ').length, found.join('\n'));
+    t.regex(found.join('; '), says);
   });
 }
 

@@ -3,7 +3,7 @@
 
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
-import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
+import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
@@ -113,20 +113,23 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
     return [{ text: 'there is no other runner', short: unplanned('there is no standby') }];
   const reasons = others.flatMap((name) => {
     const rejection = rejectionOf(name, input);
-    const found =
-      rejection === undefined
-        ? (checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input))
-        : { text: rejection.reason, short: unelectable(name, input) };
-    return found === undefined ? [] : { ...found, text: `${name}: ${found.text}` };
+    if (rejection === undefined)
+      return (
+        checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input) ?? []
+      );
+    return {
+      text: `${name} cannot take over: ${rejection.reason}`,
+      short: unelectable(name, input),
+    };
   });
   if (reasons.length < others.length) return [];
-  const isAnyElectable = others.some((name) => rejectionOf(name, input) === undefined);
-  const lack = isAnyElectable
-    ? 'no other runner is ready to be master'
-    : 'no other runner can be master';
-  const short = mainOf(reasons.flatMap((reason) => reason.short ?? []));
-  const text = `${lack}: ${reasons.map((reason) => reason.text).join('; ')}`;
-  return [{ text, short: short ?? unplanned('there is no standby') }];
+  const short =
+    mainOf(reasons.flatMap((reason) => reason.short ?? [])) ?? unplanned('there is no standby');
+  // A host that is not meant to take over comes last.
+  const isBystander = (reason: (typeof reasons)[number]) => Number(reason.short === undefined);
+  return reasons
+    .toSorted((a, b) => isBystander(a) - isBystander(b))
+    .map(({ text }) => ({ text, short }));
 }
 
 /**
@@ -136,25 +139,24 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
 function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly Finding[] {
   const { runners, master, inSync = [] } = input.charter;
   return runners.flatMap((name) => {
-    // A service that has never worked on a standby has no data that a takeover could need.
-    const failure = checkFailureOf(name, input, name === master ? undefined : PROBATION_CHECK);
-    if (failure === undefined) return [];
-    if (name === master) return after(`the master ${name}`, failure);
+    // A takeover is the cure for a master that cannot serve.
+    if (name === master)
+      return checkFailureOf(name, input, ({ prevents }) => prevents !== 'serving') ?? [];
     if (areSuccessorsNamed && rejectionOf(name, input) === undefined) return [];
-    const isInSync = inSync.some(({ members, next }) => [...members, ...next].includes(name));
-    return isInSync ? after(`a takeover may need ${name}, which is in sync`, failure) : [];
+    if (!inSync.some(({ members, next }) => [...members, ...next].includes(name))) return [];
+    // A service that has never worked on a standby has no data that a takeover could need.
+    return checkFailureOf(name, input, (check) => check.name !== PROBATION_CHECK) ?? [];
   });
-}
-
-function after(introduction: string, { text, short }: Finding): Finding {
-  return { text: `${introduction}: ${text}`, short };
 }
 
 /** Why clients would wait too long for this host, or not find it. */
 function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
   const slowness = slownessOf(name, input);
   if (slowness !== undefined)
-    return { text: slowness, short: unplanned(`a takeover by ${name} would take too long`) };
+    return {
+      text: `on ${name}, ${slowness}`,
+      short: unplanned(`a takeover by ${name} would take too long`),
+    };
   if (rejectionOf(name, input) !== undefined) return undefined;
   const text = listenerFailureOf(name, input);
   if (text === undefined) return undefined;
@@ -165,13 +167,9 @@ function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
 function doubtFindings(input: ReadinessInput): readonly Finding[] {
   const { runners, master, inSync } = input.charter;
   const successor = likelySuccessor(input);
-  return runners.flatMap((name) => {
-    const doubt = name === master ? undefined : doubtAbout(name, input);
-    if (doubt === undefined) return [];
-    if (name === successor) return after(`${name} would be the next master`, doubt);
-    const isInSync = inSync.some(({ members }) => members.includes(name));
-    return isInSync ? after(`a takeover may need ${name}, which is in sync`, doubt) : [];
-  });
+  return runners
+    .filter((name) => name === successor || inSync.some(({ members }) => members.includes(name)))
+    .flatMap((name) => (name === master ? [] : (doubtAbout(name, input) ?? [])));
 }
 
 function lackOfSync(input: RuleInput): MainReason {
@@ -184,7 +182,10 @@ function lackOfSync(input: RuleInput): MainReason {
 function lackFinding(name: string, input: RuleInput): Finding | undefined {
   const text = lackOf(name, input);
   if (text === undefined) return undefined;
-  return { text, short: unplanned(`${name} cannot run all services of the master`) };
+  return {
+    text: `${name} cannot take over: ${text}`,
+    short: unplanned(`${name} cannot run all services of the master`),
+  };
 }
 
 function lackOf(name: string, input: RuleInput): string | undefined {
@@ -201,13 +202,16 @@ function lackOf(name: string, input: RuleInput): string | undefined {
 function checkFailureOf(
   name: string,
   { roster, now }: RuleInput,
-  except?: string,
+  counts = (_check: FailedCheck) => true,
 ): Finding | undefined {
   const entry = roster.get(name);
   if (!roster.fresh(entry, now)) return undefined;
-  const checks = failedChecks(entry.report).filter((check) => check.name !== except);
+  const checks = failedChecks(entry.report).filter(counts);
   return (
-    checks[0] && { text: describeFailedChecks(checks) ?? '', short: failedCheckOn(name, checks[0]) }
+    checks[0] && {
+      text: describeFailedChecks(name, checks) ?? '',
+      short: failedCheckOn(name, checks[0]),
+    }
   );
 }
 

@@ -2,7 +2,7 @@
 // disabled, have never worked or lack a third host, and clocks that are off.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
-import { describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
+import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import { differingSettings, lackedServices } from '../choice/service-differences.ts';
 import type { ViewSource } from './view-source.ts';
@@ -43,7 +43,10 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
             `${service} has never worked on ${name}: \`koi-admin why ${name}\` shows the cause`,
         ),
     );
+  const outage =
+    master && describeFailedChecks(master.name, checksAgainst('serving', master.report));
   return [
+    ...(outage === undefined ? [] : [`the master may not serve its clients, since ${outage}`]),
     ...differences,
     ...untried,
     ...disabledEverywhere(active),
@@ -68,7 +71,7 @@ function failedProxies(source: ViewSource): readonly string[] {
     .filter(({ report }) => report.mode === 'passive')
     .flatMap(({ name, report }) => {
       const services = report.services.filter(({ proxy }) => proxy);
-      const failure = describeFailedChecks(failedChecks({ ...report, services }));
+      const failure = describeFailedChecks(name, failedChecks({ services }));
       return failure === undefined
         ? []
         : `the clients of ${name} may not reach the master: ${failure}`;

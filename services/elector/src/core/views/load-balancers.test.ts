@@ -21,7 +21,7 @@ function viewWith(own: Told, told: Told, standby = 'b', report: Partial<Report> 
 
 const PUBLIC = { http: 'network' } as const;
 const UNBOUND = { ...PUBLIC, httpProblem: 'the address is not here' };
-const NO_ANSWER = 'b: load balancers get no answer there: the address is not here';
+const NO_ANSWER = 'load balancers get no answer from b: the address is not here';
 
 test('listeners that are alike, not set, or not reported cause no finding', (t) => {
   t.deepEqual(viewWith(PUBLIC, PUBLIC), ['', '']);
@@ -31,10 +31,7 @@ test('listeners that are alike, not set, or not reported cause no finding', (t) 
 });
 
 test("BLOCKED: the master answers load balancers, and the successor's port is not bound", (t) => {
-  t.deepEqual(viewWith(PUBLIC, UNBOUND), [
-    `no other runner is ready to be master: ${NO_ANSWER}`,
-    NO_ANSWER,
-  ]);
+  t.deepEqual(viewWith(PUBLIC, UNBOUND), [NO_ANSWER, NO_ANSWER]);
   t.deepEqual(viewWith({}, UNBOUND), ['', NO_ANSWER]);
 });
 
@@ -49,10 +46,10 @@ test('a host without a listener gets a warning, unless that is meant or it is pa
 test('a listener that is not open is named, whatever its host does', (t) => {
   t.is(viewWith({}, UNBOUND, 's')[1], NO_ANSWER, 'a witness');
   t.is(viewWith({}, UNBOUND, 'b', { mode: 'passive' })[1], NO_ANSWER);
-  t.is(viewWith(UNBOUND, {})[1], NO_ANSWER.replace('b', 'a'), 'the master');
+  t.is(viewWith(UNBOUND, {})[1], NO_ANSWER.replace('from b', 'from a'), 'the master');
   t.deepEqual(viewWith({}, {}, 's', { httpProblem: 'it is taken' }), [
     '',
-    's: Prometheus gets no answer there: it is taken',
+    'Prometheus gets no answer from s: it is taken',
   ]);
 });
 

@@ -18,11 +18,11 @@ export function listenerFailureOf(name: string, source: ViewSource): string | un
   // Too few electors are a reason of their own. Only a listener for other hosts makes this one more.
   const silence = isSilent && own.http === 'network' ? 'its koi-elector is not heard' : '';
   const cause = silence || own.httpProblem;
-  return cause === '' ? undefined : describeFailure(cause);
+  return cause === '' ? undefined : describeFailure(name, cause);
 }
 
-function describeFailure(cause: string): string {
-  return `load balancers get no answer there: ${cause}`;
+function describeFailure(host: string, cause: string): string {
+  return `load balancers get no answer from ${host}: ${cause}`;
 }
 
 export function listenerWarnings(source: ViewSource): readonly string[] {
@@ -35,13 +35,13 @@ function failedListeners({ roster, peers, options, now }: ViewSource): readonly 
     const peer = peers.find(name);
     const isSilent = peer !== undefined && !peers.heard(peer, now);
     const problem = peers.conditionOf(name)?.httpProblem;
-    return problem && !isSilent ? `${name}: ${describeFailure(problem)}` : [];
+    return problem && !isSilent ? describeFailure(name, problem) : [];
   });
   const ofRunners = roster
     .all()
     .filter((entry) => roster.heard(entry, now))
     .flatMap(({ name, report: { httpProblem } }) =>
-      httpProblem ? `${name}: Prometheus gets no answer there: ${httpProblem}` : [],
+      httpProblem ? `Prometheus gets no answer from ${name}: ${httpProblem}` : [],
     );
   return [...ofElectors, ...ofRunners];
 }

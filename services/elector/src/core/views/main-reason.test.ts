@@ -16,7 +16,12 @@ const BROKEN: Partial<Report> = {
 const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'planned'?])[] = [
   ['a dead standby', { p: PASSIVE }, { runners: ['p', 'r', 's'] }, 's does not answer'],
   ['a failed service', { p: PASSIVE, s: BROKEN }, {}, 'db has failed on s'],
-  ['a failed check', { p: PASSIVE, s: FULL }, {}, 'the check "disk" of db has failed on s'],
+  [
+    'a failed check',
+    { p: PASSIVE, s: FULL },
+    {},
+    'db on s fails the check disk: it is full: make room',
+  ],
   [
     'a slow standby',
     { p: PASSIVE, s: needing({ backlog: 60_000 }) },

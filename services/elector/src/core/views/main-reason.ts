@@ -1,8 +1,8 @@
-// Says in one short sentence why a host could not take over. The page and notifications show only this sentence
+// Says in one sentence why a host could not take over. The page and notifications show only this sentence
 // first, so it names one host and one cause.
 import { isEstablished } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
-import { type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
+import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import type { Rejection } from '../facts/charter.ts';
 import type { MainReason } from '../facts/view.ts';
@@ -28,8 +28,8 @@ export function planned(text: string): MainReason {
   return { text, planned: true };
 }
 
-export function failedCheckOn(host: string, { name, service }: FailedCheck): MainReason {
-  return unplanned(`the check "${name}" of ${service} has failed on ${host}`);
+export function failedCheckOn(host: string, check: FailedCheck): MainReason {
+  return unplanned(describeFailedChecks(host, [check]) ?? '');
 }
 
 /** Why a runner cannot be elected. Undefined if it can, or is not meant to. */

@@ -12,7 +12,8 @@ const WAIT = 2_678;
 
 const SLOW = needing({ backlog: 40_000, text: 'a report holds up the replay: end it' });
 const TOO_LONG =
-  'a takeover would take about 40 s, and timing.takeoverLimit is 13.0 s: s1: a report holds up the replay: end it';
+  'on s, a takeover would take about 40 s, and timing.takeoverLimit is 13.0 s. ' +
+  'The cause is s1: a report holds up the replay: end it';
 
 const IN_SYNC: InSyncSet = {
   service: 's1',
@@ -69,7 +70,7 @@ test("the time of a takeover includes an election if the leader is on the master
 
 test('BLOCKED above the limit, with the cause that the service names, and without a time', (t) => {
   t.like(new RunningCluster({ s: SLOW }).view, {
-    blocked: [`no other runner is ready to be master: s: ${TOO_LONG}`],
+    blocked: [TOO_LONG],
     takeover: undefined,
   });
 });
@@ -78,21 +79,24 @@ test('BLOCKED names the backlog that keeps a service from being promotable', (t)
   const services = SLOW.services?.map((one) => ({ ...one, promotable: false })) ?? [];
   const { blocked } = new RunningCluster({ s: { ...SLOW, services, state: 'live' } }).view;
   t.deepEqual(blocked, [
-    'no other runner can be master: s: s1 is not promotable: a report holds up the replay: end it',
+    's cannot take over: s1 is not promotable: a report holds up the replay: end it',
   ]);
 });
 
 test('a backlog counts however old its status is', (t) => {
   const readings = SLOW.readings?.map((one) => ({ ...one, statusAge: 600_000 })) ?? [];
   const { blocked } = new RunningCluster({ s: { ...SLOW, readings } }).view;
-  t.deepEqual(blocked, [`no other runner is ready to be master: s: ${TOO_LONG}`]);
+  t.deepEqual(blocked, [TOO_LONG]);
 });
 
 test('a limit that the user has set applies to everything', (t) => {
   const blocked = (s: Partial<Report>, takeoverLimit: number) =>
     new RunningCluster({ s }, {}, { takeoverLimit }).view.blocked.join();
   t.is(blocked(SLOW, 60_000), '');
-  t.regex(blocked(measured(4_000), 5_000), /5.0 s: s1: its promote script takes about 4 s$/);
+  t.regex(
+    blocked(measured(4_000), 5_000),
+    /5.0 s. The cause is s1: its promote script takes about 4 s$/,
+  );
   t.regex(blocked({}, 1_000), /lease alone takes 2.7 s, so raise the limit$/);
 });
 
@@ -107,12 +111,12 @@ test('a quick host is preferred to a higher priority, but not to more data', (t)
   const slow = (data: string) => ({ ...needing({ backlog: 40_000, data }), priority: 9 });
   t.like(new RunningCluster({ s: slow('1'), u: quick }).view, { blocked: [], successor: 'u' });
   const [reason = ''] = new RunningCluster({ s: slow('2'), u: quick }).view.blocked;
-  t.regex(reason, /^s would be the next master: .*: s1: its backlog takes about 40 s$/);
+  t.regex(reason, /^on s, .* is s1: its backlog takes about 40 s$/);
 });
 
 test('BLOCKED: a slow host is in sync, and may seal with the most data', (t) => {
   const cluster = new RunningCluster({ s: SLOW, u: needing({}) }, { inSync: [IN_SYNC] });
-  t.deepEqual(cluster.view.blocked, [`a takeover may need s, which is in sync: ${TOO_LONG}`]);
+  t.deepEqual(cluster.view.blocked, [TOO_LONG]);
 });
 
 test('READY with a warning: with `strict`, a takeover leaves two hosts no standby', (t) => {

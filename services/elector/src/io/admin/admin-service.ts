@@ -25,6 +25,7 @@ import { NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
 import { watchEvents } from './event-watch.ts';
 import { type AdminServiceOptions, createLeaderCalls } from './leader-call.ts';
+import { testNotifications } from './notification-test.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';
 
 export function createAdminService(options: AdminServiceOptions): Service<typeof AdminService> {
@@ -116,6 +117,8 @@ export function createAdminService(options: AdminServiceOptions): Service<typeof
       const answer = { ...found, forecasts: foretold, elector: self.name };
       return viewToWire(ExplainResponseSchema, answer);
     }),
+
+    testNotifications: (_request, context) => testNotifications(options, context),
 
     promoteRunner: order('promoteRunner', ({ runner, force, acceptLoss }) => {
       return { kind: 'promote', runner: named(runner), force, acceptLoss };

@@ -101,7 +101,13 @@ export async function serveAdmin(
     present: undefined,
   };
   const book = createOpenOrders((input) => react(input));
-  const times = { connect: WAIT_MAX, order: WAIT_MAX, look: WAIT_MAX, explain: WAIT_MAX };
+  const times = {
+    connect: WAIT_MAX,
+    order: WAIT_MAX,
+    look: WAIT_MAX,
+    explain: WAIT_MAX,
+    test: WAIT_MAX,
+  };
   const relay = createRelay({ name, addressOf: (elector) => addresses.get(elector), times });
   const changes = createChangeSignal();
   const server = createServer();

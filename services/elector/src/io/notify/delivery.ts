@@ -1,6 +1,10 @@
-// Delivers a notification to a program or a web server.
+// Delivers a notification to a program or a web server. Both take a process of their own: loading the system's CAs
+// would hold up the elector's loop.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import type { Duration } from '@koi/lib/base/time';
 import type { Receiver } from '@koi/lib/config/config';
 import type { Notice } from './notice.ts';
@@ -10,45 +14,77 @@ const RECEIVE_MAX: Duration = 10_000;
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Rejects with a reason if the delivery fails. */
-export async function deliver(notice: Notice, to: Receiver): Promise<void> {
-  const text = JSON.stringify(notice);
-  if (to.kind === 'program') return run(to.file, text, notice);
-  const response = await fetch(to.url, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: text,
-    redirect: 'error',
-    signal: AbortSignal.timeout(RECEIVE_MAX),
-  }).catch((error: Error) => {
-    // The message leaves out the URL, because it may contain a secret.
-    throw new Error(`the web server cannot be reached: ${error.cause ?? error.message}`);
-  });
-  await response.body?.cancel();
-  if (!response.ok) throw new Error(`the web server answered ${response.status}`);
+/** The variables by which curl finds a proxy and further CAs, and those of the example that sends mail. */
+const PASSED_ON =
+  /^((https?|all|no)_proxy|SSL_CERT_(FILE|DIR)|CURL_CA_BUNDLE|NODE_EXTRA_CA_CERTS|KOI_MAIL_\w+)$/i;
+
+/** So much of the end of a program's output is kept. */
+const OUTPUT_MAX = 600;
+const OUTPUT_WAIT: Duration = 100;
+
+export interface Delivery {
+  /** Why it has failed. Everybody may see this. */
+  readonly failure: string | undefined;
+  /** What the receiver has said. It is only for the log and for administrators. */
+  readonly answer: string;
 }
 
-async function run(file: string, text: string, notice: Notice): Promise<void> {
-  const environment = Object.entries(notice).map(([name, value]) => {
+export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
+  if (to.kind === 'webhook') return await post(notice, to.url);
+  const fields = Object.entries(notice).map(([name, value]) => {
     return [`KOI_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`, String(value)];
   });
+  const { end, output } = await run([to.file], notice, Object.fromEntries(fields));
+  return { failure: end === 0 ? undefined : `${to.file} ${describeEnd(end)}`, answer: output };
+}
+
+/** The URL goes by the standard input, since everybody can read a process's arguments. */
+async function post(notice: Notice, url: string): Promise<Delivery> {
+  const bundle = fileURLToPath(new URL('koi-post.js', import.meta.url));
+  const program = existsSync(bundle)
+    ? bundle
+    : fileURLToPath(new URL('../../post-main.ts', import.meta.url));
+  const { end, output } = await run(
+    [process.execPath, '--no-warnings', program],
+    { url, notice },
+    {},
+  );
+  const [first = '', ...rest] = output.split('\n');
+  if (end === 0) return { failure: undefined, answer: [first, ...rest].join(': ') };
+  return {
+    failure: end === 1 ? first : `the call of the web server ${describeEnd(end)}`,
+    answer: rest.join(' '),
+  };
+}
+
+function describeEnd(end: number | string): string {
+  return end === 'late' ? `did not end within ${RECEIVE_MAX / 1_000} s` : `ended with ${end}`;
+}
+
+async function run(command: readonly string[], input: object, fields: NodeJS.ProcessEnv) {
+  const inherited = Object.entries(process.env).filter(([name]) => PASSED_ON.test(name));
   // The program must not inherit the real-time priority of this elector.
-  const child = spawn('chrt', ['--other', '0', file], {
+  const child = spawn('chrt', ['--other', '0', ...command], {
     cwd: '/',
-    env: { PATH, ...Object.fromEntries(environment) },
+    env: { PATH, ...Object.fromEntries(inherited), ...fields },
     detached: true,
-    stdio: ['pipe', 'ignore', 'ignore'],
   });
-  child.stdin.on('error', () => {});
-  child.stdin.end(`${text}\n`);
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text) => {
+      output = `${output}${text}`.slice(-OUTPUT_MAX);
+    });
+  }
+  child.stdin.on('error', () => {}).end(`${JSON.stringify(input)}\n`);
+  let isLate = false;
   const late = setTimeout(() => {
+    isLate = true;
     // The whole process group, with everything that the program has started.
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
   }, RECEIVE_MAX);
-  try {
-    const [code, signal] = await once(child, 'exit');
-    if (code !== 0) throw new Error(`${file} ended with ${code ?? signal}`);
-  } finally {
-    clearTimeout(late);
-  }
+  const closed = once(child, 'close').catch(() => {});
+  const [code, signal] = await once(child, 'exit').finally(() => clearTimeout(late));
+  // A process that it has left in the background keeps the output open.
+  await Promise.race([closed, sleep(OUTPUT_WAIT)]);
+  return { end: isLate ? 'late' : ((code ?? signal) as number | string), output: output.trim() };
 }

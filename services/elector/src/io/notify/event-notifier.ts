@@ -31,6 +31,7 @@ export interface EventNotifierOptions {
 
 interface Letter {
   readonly notice: Notice;
+  readonly setting: string;
   readonly receiver: () => Receiver | undefined;
 }
 
@@ -82,11 +83,16 @@ export class EventNotifier {
       .filter(({ number }) => !sent.has(number))
       .map((event) => ({ ...event, letters: this.#lettersOf(event, events) }))
       .filter(({ letters }) => letters.length > 0);
+    /** The receivers for which an earlier notification has to wait. No later one may overtake it. */
+    const held = new Set<string>();
     for (const { number, letters, term: itsTerm } of open) {
       if (this.#sending.has(number)) continue;
-      if (others.sending.includes(number)) this.#freeAt.delete(number);
-      else if (itsTerm === term || this.#isHandedOver(number))
+      const isTaken = others.sending.includes(number);
+      if (isTaken) this.#freeAt.delete(number);
+      const isFree = !isTaken && (itsTerm === term || this.#isHandedOver(number));
+      if (isFree && !letters.some(({ setting }) => held.has(setting)))
         this.#send(number, letters).catch(this.#options.onFault);
+      else for (const { setting } of letters) held.add(setting);
     }
     const completed = Math.min(newest, ...open.map(({ number }) => number - 1));
     if ([...sent].some((number) => number <= completed)) keep(completed);
@@ -107,10 +113,12 @@ export class EventNotifier {
     const forPeople = notify()?.people && noticeForPeople(event, events, cluster);
     const notice = noticeOf(event, events, cluster);
     const forOthers = (notify()?.decisions ?? []).flatMap((_, index) =>
-      notice === undefined ? [] : { notice, receiver: () => notify()?.decisions[index] },
+      notice === undefined
+        ? []
+        : { notice, setting: `decisions ${index}`, receiver: () => notify()?.decisions[index] },
     );
     return forPeople
-      ? [{ notice: forPeople, receiver: () => notify()?.people }, ...forOthers]
+      ? [{ notice: forPeople, setting: 'people', receiver: () => notify()?.people }, ...forOthers]
       : forOthers;
   }
 
@@ -120,8 +128,8 @@ export class EventNotifier {
     const isOurs = () => core.events !== undefined && (core.notified ?? 0) < number;
     this.#sending.add(number);
     const outcomes = await Promise.all(
-      letters.map(({ notice, receiver }) =>
-        courier.send(notice, () => (isOurs() ? receiver() : undefined)),
+      letters.map(({ notice, setting, receiver }) =>
+        courier.send(notice, setting, () => (isOurs() ? receiver() : undefined)),
       ),
     );
     this.#sending.delete(number);

@@ -86,7 +86,7 @@ export class LeaderlessNotifier {
     const { self, clock, courier, people } = this.#options;
     const about = { number: 0, at: clock.wall(), epoch, subject: self.name, rule: kind };
     const isTrue = () => this.#hasLeader === (kind === 'protected');
-    return courier.send(notice(kind, sentence, about, self.cluster), () =>
+    return courier.send(notice(kind, sentence, about, self.cluster), 'people', () =>
       isTrue() ? people() : undefined,
     );
   }

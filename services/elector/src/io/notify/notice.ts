@@ -3,13 +3,13 @@ import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
-import { turnsProtection } from '../../core/timeline/protection-events.ts';
+import { type Topic, turnOf } from '../../core/timeline/protection-events.ts';
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
 export interface Notice {
   readonly text: string;
   readonly cluster: string;
-  readonly kind: 'decision' | 'failover' | 'unprotected' | 'protected' | 'no-leader';
+  readonly kind: 'decision' | 'failover' | 'no-leader' | 'test' | Topic['good' | 'bad'];
   /** The number of the event. Two notifications with the same number are duplicates. 0: there is no event. */
   readonly number: number;
   readonly time: string;
@@ -52,16 +52,14 @@ export function noticeOf(
   return failoverNotice(change, sentence, event, cluster);
 }
 
-/** The notification for people: a failover that nobody has ordered, and the loss and the return of the protection. */
+/** The notification for people: a failover that nobody has ordered, and each turn of a topic. */
 export function noticeForPeople(
   event: Decision,
   events: readonly Decision[],
   cluster: string,
 ): Notice | undefined {
-  if (turnsProtection(event, events)) {
-    const kind = event.rule === CHANGE.protected ? 'protected' : 'unprotected';
-    return notice(kind, event.text, event, cluster);
-  }
+  const turn = turnOf(event, events);
+  if (turn !== undefined) return notice(turn, event.text, event, cluster);
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
   const { from } = change;

@@ -10,6 +10,7 @@ import type { Identity } from '../wire/wire.ts';
 import { Courier } from './courier.ts';
 import { EventNotifier, type EventNotifierOptions } from './event-notifier.ts';
 import { LeaderlessNotifier } from './leaderless-notifier.ts';
+import { notice } from './notice.ts';
 import { ProtectionJudge } from './protection-judge.ts';
 
 /** READY also changes with time alone, so it is sampled. */
@@ -68,6 +69,14 @@ export function createNotifications(options: NotificationOptions) {
     cancelLook = clock.at(clock.now() + every, look, 'idle');
   }
 
+  function receivers() {
+    const people = notify?.people ? [{ setting: 'notify.people', to: notify.people }] : [];
+    return [
+      ...people,
+      ...(notify?.decisions ?? []).map((to) => ({ setting: `notify.${to.kind}`, to })),
+    ];
+  }
+
   function configure(changed: Notify | undefined): void {
     notify = changed;
     cancelLook();
@@ -82,8 +91,18 @@ export function createNotifications(options: NotificationOptions) {
     configure,
     failed: () => courier.failed,
     /** Shown by `koi-admin get-cluster`. */
-    warnings: () =>
-      courier.warnings([...(notify?.decisions ?? []), ...(notify?.people ? [notify.people] : [])]),
+    warnings: () => courier.warnings(receivers().map(({ to }) => to)),
+    /** Sends one message to each receiver, at once and only once. */
+    test() {
+      const about = { number: 0, at: clock.wall(), epoch: 0, subject: self.name, rule: 'test' };
+      const message = notice('test', `a test message from ${self.name}`, about, self.cluster);
+      return Promise.all(
+        receivers().map(async ({ setting, to }) => {
+          const { failure = '', answer } = await courier.attempt(message, to);
+          return { elector: self.name, setting, failure, answer };
+        }),
+      );
+    },
     /** Lets the charter learn what was sent, so that a restart repeats nothing. */
     async end(): Promise<void> {
       cancelLook();

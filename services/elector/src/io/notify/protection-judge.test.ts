@@ -1,5 +1,6 @@
 // Tests after which histories people hear that the protection is lost, or is back.
 import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
+import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
@@ -7,7 +8,13 @@ import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { leaderReportsReturn, ProtectionJudge } from './protection-judge.ts';
 
 const master = { name: 'a', state: 'master', reportAge: 0, stopped: false, rejected: '' } as const;
-const runners = [{ ...master, report: reportOf(1, { services: [serviceReportOf('db')] }) }];
+const runnersWith = (...checks: readonly Check[]) => [
+  {
+    ...master,
+    report: reportOf(1, { services: [serviceReportOf('db', { state: 'promoted', checks })] }),
+  },
+];
+const runners = runnersWith();
 
 type Part = Partial<ClusterView>;
 
@@ -16,6 +23,18 @@ const LOST: Part = { mainReason: { text: 'b does not answer', planned: false } }
 const PLANNED: Part = { mainReason: { text: 'maintenance is on', planned: true } };
 const NO_LEADER: Part = { ...LOST, leader: undefined };
 const EMPTY: Part = { runners: [] };
+const DOWN: Part = { ...LOST, master: undefined };
+const FULL: Part = {
+  runners: runnersWith({ name: 'disk', result: 'failed', text: 'it is full', prevents: 'serving' }),
+};
+const STUCK: Part = {
+  runners: runnersWith({
+    name: 'archives',
+    result: 'warning',
+    text: 'no room',
+    prevents: 'restore',
+  }),
+};
 const RESTART: Part = {
   ...LOST,
   restart: {
@@ -67,6 +86,7 @@ function eventOf(number: number, part: Partial<Decision>): Decision {
 const FIRST = 'protected: b can take over from a';
 const LOSS = 'no longer protected: b does not answer';
 const AGAIN = 'protected again: b can take over from a';
+const UP = 'up again: a serves as master';
 
 const repeated = (times: number, history: History) =>
   Array.from({ length: times }, () => history).flat();
@@ -121,6 +141,53 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     [],
   ],
   ['forgotten maintenance', [[1_000, PLANNED]], ['no longer protected: maintenance is on']],
+  [
+    'an outage after a loss',
+    [
+      [60, LOST],
+      [60, DOWN],
+      [60, LOST],
+    ],
+    [LOSS, 'down: nobody is master', UP],
+  ],
+  [
+    'an outage and its end',
+    [
+      [60, DOWN],
+      [60, READY],
+    ],
+    [LOSS, 'down: nobody is master', UP, AGAIN],
+  ],
+  [
+    'a failover',
+    [
+      [10, DOWN],
+      [60, READY],
+    ],
+    [],
+  ],
+  [
+    'a master that cannot serve',
+    [
+      [60, FULL],
+      [60, READY],
+    ],
+    ['down: db on a fails the check disk: it is full', UP],
+  ],
+  ['a demotion by an administrator', [[600, { ...DOWN, ...PLANNED, manual: true }]], []],
+  [
+    'a stuck archive',
+    [
+      [60, STUCK],
+      [60, { ...PLANNED, maintenance: true }],
+      [60, STUCK],
+      [60, READY],
+    ],
+    [
+      'the archive is stuck, so backups lack the latest data: db on a fails the check archives: no room',
+      'the archive works again',
+    ],
+  ],
   ['a rolling restart', [[600, RESTART]], []],
   [
     'an election',

@@ -1,5 +1,5 @@
-// Decides when a loss or a return of the protection has lasted long enough for people to hear of it. It has no clock
-// and no I/O. Every elector counts, so a new leader does not begin at zero.
+// Decides when a trouble, or its end, has lasted long enough for people to hear of it. It has no clock and no I/O.
+// Every elector counts, so a new leader does not begin at zero.
 import type { Duration } from '@koi/lib/base/time';
 import { CHANGES_MAX, type Decision } from '../../core/facts/charter.ts';
 import type { ProtectionChange } from '../../core/facts/input.ts';
@@ -7,17 +7,18 @@ import { CHANGE } from '../../core/facts/rule-names.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import {
   isAboutProtection,
-  lastProtection,
-  turnsProtection,
+  lastOf,
+  TOPICS,
+  type Topic,
+  turnOf,
 } from '../../core/timeline/protection-events.ts';
+import { archiveOf, outageOf, protectionOf, type Standing } from './topic-states.ts';
 
 /** Planned work is no news, unless somebody has forgotten to end it. */
 const PLANNED_MAX: Duration = 15 * 60_000;
 
 /** After so many later changes the last event is repeated, before the timeline forgets it. */
 const REPEAT_AFTER = CHANGES_MAX - 50;
-
-type State = 'good' | 'planned' | 'bad';
 
 /** Adds up the time in each state. Only a calm period starts the count again, so a flapping cluster is reported. */
 class Tally {
@@ -26,14 +27,14 @@ class Tally {
   #notGood: Duration = 0;
 
   /** Returns the state that has lasted long enough, if any. */
-  add(state: State, elapsed: Duration, after: Duration): 'good' | 'bad' | undefined {
+  add(state: Standing['state'], elapsed: Duration, after: Duration): 'good' | 'bad' | undefined {
     this.#good = state === 'good' ? this.#good + elapsed : 0;
     if (this.#good > after) {
       this.#bad = 0;
       this.#notGood = 0;
       return 'good';
     }
-    if (state === 'good') return undefined;
+    if (state === 'good' || state === 'unknown') return undefined;
     this.#notGood += elapsed;
     if (state === 'bad') this.#bad += elapsed;
     const isLong = state === 'bad' && this.#bad > after;
@@ -57,7 +58,8 @@ export interface Verdict {
 export class ProtectionJudge {
   readonly #name: string;
   readonly #leadership = new Tally();
-  readonly #groups = new Map<string | undefined, Tally>();
+  /** By topic and group. */
+  readonly #tallies = new Map<string, Tally>();
 
   constructor(name: string) {
     this.#name = name;
@@ -70,67 +72,81 @@ export class ProtectionJudge {
     const loss = maintenance ? 'planned' : 'bad';
     const leadership = this.#leadership.add(speaks ? loss : 'good', elapsed, after);
     if (leader === undefined) {
-      for (const tally of this.#groups.values()) tally.interrupt();
+      for (const tally of this.#tallies.values()) tally.interrupt();
       const isLeaderless = leadership === 'bad' && decisions.some(isAboutProtection);
       return { changes: [], isLeaderless, isCalm: false };
     }
-    const groups = [{ ...view, name: undefined }, ...(view.groups ?? [])].map((group) => {
-      const tally = this.#groups.get(group.name) ?? new Tally();
-      this.#groups.set(group.name, tally);
-      const last = lastProtection(decisions, group.name);
-      // A cluster without services is READY, too, but there is nothing to protect yet.
-      const state = last === undefined && !hasServices(group) ? 'bad' : stateOf(group);
-      return { group, last, lasting: tally.add(state, elapsed, after) };
+    const topics = [{ ...view, name: undefined }, ...(view.groups ?? [])].flatMap((group) => {
+      const isNew = lastOf(TOPICS.protection, decisions, group.name) === undefined;
+      const standings: [Topic, Standing][] = [[TOPICS.protection, protectionOf(group, isNew)]];
+      // A cluster that is still being set up has no outage.
+      if (!isNew) standings.push([TOPICS.outage, outageOf(group)]);
+      standings.push([TOPICS.archive, archiveOf(group)]);
+      return standings.map(([topic, { state, text }]) => {
+        const lasting = this.#tallyOf(topic, group.name).add(state, elapsed, after);
+        return {
+          group: group.name,
+          topic,
+          text,
+          lasting,
+          last: lastOf(topic, decisions, group.name),
+        };
+      });
     });
-    const changes = groups.flatMap(({ group, last, lasting }) => {
-      const change = changeOf(group, last, lasting) ?? repetitionOf(last, decisions);
+    const changes = topics.flatMap((one) => {
+      const change = changeOf(one) ?? repetitionOf(one, decisions);
       return change === undefined
         ? []
-        : { ...change, group: group.name, follows: last?.number ?? 0 };
+        : { ...change, group: one.group, follows: one.last?.number ?? 0 };
     });
-    const isCalm = groups.every(({ last, lasting }) => last === undefined || lasting === 'good');
-    return { changes: leader === this.#name ? changes : [], isLeaderless: false, isCalm };
+    const isCalm = topics
+      .filter(({ topic }) => topic === TOPICS.protection)
+      .every(({ last, lasting }) => last === undefined || lasting === 'good');
+    // The end of an outage comes before the return of the protection, and its start after the loss.
+    const rank = ({ rule }: Wording) => Number(rule === CHANGE.down) - Number(rule === CHANGE.up);
+    const ordered = changes.toSorted((one, other) => rank(one) - rank(other));
+    return { changes: leader === this.#name ? ordered : [], isLeaderless: false, isCalm };
   }
-}
 
-function hasServices({ runners, master }: ClusterView): boolean {
-  return runners.some(({ name, report }) => name === master && (report?.services.length ?? 0) > 0);
-}
-
-function stateOf({ mainReason, restart }: ClusterView): State {
-  if (mainReason === undefined) return 'good';
-  const restarts = restart !== undefined && restart.step !== 'over';
-  return mainReason.planned || restarts ? 'planned' : 'bad';
+  #tallyOf({ good }: Topic, group = ''): Tally {
+    const tally = this.#tallies.get(`${good} ${group}`) ?? new Tally();
+    this.#tallies.set(`${good} ${group}`, tally);
+    return tally;
+  }
 }
 
 type Wording = Pick<ProtectionChange, 'rule' | 'text'>;
 
-function changeOf(
-  view: ClusterView,
-  last: Decision | undefined,
-  lasting: State | undefined,
-): Wording | undefined {
-  if (lasting === 'bad' && last?.rule === CHANGE.protected)
-    return { rule: CHANGE.unprotected, text: `no longer protected: ${view.mainReason?.text}` };
-  if (lasting !== 'good' || last?.rule === CHANGE.protected) return undefined;
-  const { successor = 'another host', master } = view;
-  const again = last === undefined ? '' : ' again';
-  return {
-    rule: CHANGE.protected,
-    text: `protected${again}: ${successor} can take over from ${master}`,
-  };
+interface Judged {
+  readonly topic: Topic;
+  readonly text: string;
+  readonly lasting: 'good' | 'bad' | undefined;
+  readonly last: Decision | undefined;
 }
 
-function repetitionOf(
-  last: Decision | undefined,
-  events: readonly Decision[],
-): Wording | undefined {
+/** Without an event a group counts as unprotected, as up, and as having no stuck archive. */
+function changeOf({ topic, text, lasting, last }: Judged): Wording | undefined {
+  const known = last?.rule ?? (topic === TOPICS.protection ? topic.bad : topic.good);
+  return lasting === undefined || topic[lasting] === known
+    ? undefined
+    : { rule: topic[lasting], text };
+}
+
+const STILL = {
+  [CHANGE.protected]: 'still protected',
+  [CHANGE.unprotected]: 'still not protected',
+  [CHANGE.down]: 'still down',
+  [CHANGE.archiveStuck]: 'the archive is still stuck',
+  [CHANGE.up]: undefined,
+  [CHANGE.archiveWorks]: undefined,
+};
+
+function repetitionOf({ topic, last }: Judged, events: readonly Decision[]): Wording | undefined {
   if (last === undefined) return undefined;
   const later = events.filter(({ kind, number }) => kind === 'change' && number > last.number);
-  if (later.length < REPEAT_AFTER) return undefined;
-  return last.rule === CHANGE.protected
-    ? { rule: CHANGE.protected, text: 'still protected' }
-    : { rule: CHANGE.unprotected, text: 'still not protected' };
+  const rule = last.rule === topic.good ? topic.good : topic.bad;
+  const text = STILL[rule];
+  return later.length < REPEAT_AFTER || text === undefined ? undefined : { rule, text };
 }
 
 /** Whether a leader reports the return of the protection after this event, or has done so. */
@@ -140,7 +156,12 @@ export function leaderReportsReturn(
 ): boolean {
   const names = [undefined, ...groups.map(({ name }) => name)];
   return (
-    names.some((group) => lastProtection(decisions, group)?.rule === CHANGE.unprotected) ||
-    decisions.some((event) => event.number > since && turnsProtection(event, decisions))
+    names.some(
+      (group) => lastOf(TOPICS.protection, decisions, group)?.rule === CHANGE.unprotected,
+    ) ||
+    decisions.some(
+      (event) =>
+        event.number > since && isAboutProtection(event) && turnOf(event, decisions) !== undefined,
+    )
   );
 }

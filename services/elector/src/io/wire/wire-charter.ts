@@ -96,13 +96,16 @@ const details = w.message('event', {
   lostLease: lostLeaseCodec,
   service: w.maybe(w.text),
   choiceReason: w.maybe(w.text),
+  silence: w.maybe(w.duration),
 });
 
 /** An event from an earlier release has its details only in its text. */
 function withDetails(found: Decision, wire: Event): Decision {
-  const { lostLease, service, choiceReason } = details.fromWire(wire);
+  const { lostLease, service, choiceReason, silence } = details.fromWire(wire);
   const { rule, text, subject, epoch } = found;
-  if (rule === CHANGE.leaseLost) return { ...found, lostLease: lostLease ?? lostLeaseIn(text) };
+  const dated = silence === undefined ? found : { ...found, silence };
+  if (rule === CHANGE.notHeard) return dated;
+  if (rule === CHANGE.leaseLost) return { ...dated, lostLease: lostLease ?? lostLeaseIn(text) };
   if (rule === CHANGE.inSync) return { ...found, service: service ?? serviceIn(text) };
   if (!isChoice(found)) return found;
   return { ...found, choiceReason: choiceReason ?? choiceReasonIn(text, subject, epoch) };

@@ -44,7 +44,7 @@ export class LastHealth {
     this.#checks = [...fresh, ...kept].sort(worstFirst).slice(0, CHECKS_MAX);
     this.#notPassed = this.#checks
       .filter(({ result }) => result !== 'passed')
-      .map(({ name, result, text }) => ({ name, result, text }));
+      .map(({ triedAt: _, ...check }) => check);
     if (isComplete || this.version === 0) {
       this.#work = { ...work, lags: lags.slice(0, LAGS_MAX) };
       this.#statusAt = now;

@@ -36,6 +36,8 @@ export class ClientWaker {
   /** What the listing is of, and how many connections the host had accepted by then. */
   #listed = '';
   #readsAt: Instant = 0;
+  /** That of the running lease. */
+  #epoch = 0;
   /** The last epoch whose first round was logged. */
   #wokenIn = 0;
 
@@ -63,6 +65,7 @@ export class ClientWaker {
     );
     const addresses = promoted.flatMap((service) => service.addresses);
     const holding = { epoch: leaseEnded ? 0 : epoch, addresses };
+    this.#epoch = holding.epoch;
     const effects = this.#watch.step(holding, this.#clock.now());
     if (effects.includes('wake')) this.#wake(holding, promoted[0]?.agent ?? '');
     if (effects.includes('list')) this.#list(holding).catch(this.#warn('list its clients'));
@@ -90,7 +93,10 @@ export class ClientWaker {
     }
     const listing = this.#listing;
     if (listing?.epoch !== epoch) return;
-    await Promise.all(this.#keepers.map((keeper) => keeper.keep(listing)));
+    await this.#untilAny(
+      epoch,
+      this.#keepers.map((keeper) => keeper.keep(listing)),
+    );
   }
 
   /** The electors' lists may differ. None waits for another, and no connection is woken twice in a round. */
@@ -106,8 +112,18 @@ export class ClientWaker {
       this.#wokenIn = epoch;
       await sendPackets(agent, fresh);
     };
-    for (const keeper of this.#keepers)
-      keeper.listBefore(epoch).then(wake).catch(this.#warn('wake the clients of the last master'));
+    const warn = this.#warn('wake the clients of the last master');
+    const asked = this.#keepers.map((keeper) =>
+      keeper.listBefore(epoch).then((clients) => wake(clients).catch(warn)),
+    );
+    this.#untilAny(epoch, asked).catch(warn);
+  }
+
+  /** An elector that is away, and an outage that ends the lease, have their own warnings. */
+  async #untilAny(epoch: number, calls: readonly Promise<void>[]): Promise<void> {
+    await Promise.any(calls).catch(({ errors }: AggregateError) => {
+      if (epoch === this.#epoch) throw errors[0];
+    });
   }
 }
 

@@ -4,6 +4,7 @@ import { quoted } from '@koi/lib/base/escape-control-characters';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
+import { withMeaning } from '@koi/lib/protocol/earlier-sentences';
 import { COMMIT_POLICIES, READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import {
@@ -13,6 +14,7 @@ import {
   type CheckResult,
   type Health,
   type Lag,
+  PREVENTED,
   type Progress,
   type Takeover,
 } from '@koi/lib/protocol/service-health';
@@ -44,6 +46,7 @@ export type ReportEntry =
   | { readonly kind: 'read-replica'; readonly state: string }
   | { readonly kind: 'replicas'; readonly commits: string; readonly hosts: readonly string[] }
   | ({ readonly kind: 'check'; readonly result: string } & Omit<Check, 'result'>)
+  | { readonly kind: 'prevents'; readonly name: string; readonly what: string }
   | ({ readonly kind: 'lag' } & Lag)
   | ({ readonly kind: 'progress' } & Progress)
   | ({ readonly kind: 'takeover' } & Takeover)
@@ -60,6 +63,8 @@ interface Part {
   readonly others?: ScriptReport;
   readonly replication?: ScriptReplicationReport;
   readonly check?: Check;
+  /** Belongs to the check of this name before it. */
+  readonly meaning?: Pick<Check, 'name' | 'prevents'>;
   readonly lag?: Lag;
   readonly work?: Partial<Pick<Health, 'progress' | 'takeover'>>;
   /** What is left out, and why. */
@@ -94,6 +99,8 @@ function reportOf(parts: readonly Part[]): ScriptReport {
   let work: Part['work'];
   for (const part of parts) {
     if (part.check) checks.set(part.check.name, part.check);
+    const meant = checks.get(part.meaning?.name ?? '');
+    if (meant) checks.set(meant.name, { ...meant, ...part.meaning });
     if (part.lag) lags.set(part.lag.host, part.lag);
     if (part.others) others = { ...others, ...part.others };
     if (part.replication) replication = { ...replication, ...part.replication };
@@ -101,7 +108,7 @@ function reportOf(parts: readonly Part[]): ScriptReport {
   }
   const hasHealth = checks.size + lags.size > 0 || work !== undefined;
   const health = {
-    checks: [...checks.values()],
+    checks: [...checks.values()].map(withMeaning),
     lags: [...lags.values()],
     progress: undefined,
     ...work,
@@ -148,6 +155,14 @@ function partOf(entry: ReportEntry): Part {
       return replicasOf(entry.commits, entry.hosts);
     case 'check':
       return { check: checkOf(entry) };
+    case 'prevents': {
+      const prevents = oneOf(
+        PREVENTED,
+        entry.what,
+        `what the check ${quoted(entry.name)} prevents`,
+      );
+      return { meaning: { name: entry.name, prevents } };
+    }
     case 'lag':
       return { lag: lagOf(entry) };
     case 'progress':
@@ -174,7 +189,8 @@ function checkOf(entry: Extract<ReportEntry, { kind: 'check' }>): Check {
   const name = nameOf(entry.name, CHECK_NAME_PATTERN, 'a check');
   const result = oneOf(CHECK_RESULTS, entry.result, `the result of the check ${name}`);
   const age = countOf(entry.age ?? 0, `the check ${name}`);
-  return { name, result, age, text: result === 'passed' ? '' : lineOf(entry.text, CAUSE_MAX) };
+  const text = result === 'passed' ? '' : lineOf(entry.text, CAUSE_MAX);
+  return { name, result, age, text, untried: entry.untried, prevents: entry.prevents };
 }
 
 function lagOf({ host, bytes, replayBytes }: Lag): Lag {

@@ -35,8 +35,12 @@ function entryIn(line: string): ReportEntry {
   const [first = '', second = '', third = ''] = words;
   const textAfter = (count: number) => words.slice(count).join(' ');
   switch (kind) {
-    case 'check':
-      return { kind, name: first, result: second, age: numberIn(third), text: textAfter(3) };
+    case 'check': {
+      const tried = third === UNKNOWN ? { untried: true } : { age: numberIn(third) };
+      return { kind, name: first, result: second, ...tried, text: textAfter(3) };
+    }
+    case 'prevents':
+      return { kind, name: first, what: second };
     case 'lag':
       return { kind, host: first, bytes: numberIn(second), replayBytes: knownNumberIn(third) };
     case 'progress': {
@@ -87,7 +91,10 @@ export function textsOf(report: ScriptReport): ReportTexts {
 
 function healthLines({ checks, lags, progress, takeover }: Health): readonly string[] {
   const lines = [
-    ...checks.map(({ name, result, age = 0, text }) => `check ${name} ${result} ${age} ${text}`),
+    ...checks.flatMap(({ name, result, age = 0, untried, prevents, text }) => [
+      `check ${name} ${result} ${untried ? UNKNOWN : age} ${text}`,
+      ...(prevents === undefined ? [] : [`prevents ${name} ${prevents}`]),
+    ]),
     ...lags.map(({ host, bytes, replayBytes }) => `lag ${host} ${bytes} ${replayBytes ?? UNKNOWN}`),
   ];
   if (progress !== undefined) {

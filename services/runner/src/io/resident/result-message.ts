@@ -5,7 +5,7 @@ import { ReadReplicaState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { EXIT_CODES } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import { ending } from '@koi/lib/protocol/wire-agent';
-import { checkResult } from '@koi/lib/protocol/wire-health';
+import { checkResult, prevents } from '@koi/lib/protocol/wire-health';
 import { commitPolicy, readReplica } from '@koi/lib/protocol/wire-report';
 import { optional } from '@koi/lib/rpc/wire-value';
 import { type CheckedReport, checkReport, type ReportEntry } from '../reports/report-check.ts';
@@ -36,8 +36,17 @@ export function answerIn(result: Result, setNumber: bigint | undefined): Answer 
 
 function* healthIn(report: Report): Iterable<ReportEntry> {
   const { checks, lags, progress, takeover, pending, rule, rest } = report;
-  for (const { name, result, text, age } of checks)
-    yield { kind: 'check', name, result: checkResult.find(result) ?? '', text, age: timeIn(age) };
+  for (const { name, result, text, age, untried, prevents: wire } of checks) {
+    const meaning = { untried, prevents: prevents.fromWire(wire) };
+    yield {
+      kind: 'check',
+      name,
+      result: checkResult.find(result) ?? '',
+      text,
+      age: timeIn(age),
+      ...meaning,
+    };
+  }
   for (const { host, bytes, replayBytes } of lags)
     yield { kind: 'lag', host, bytes: Number(bytes), replayBytes: optional(replayBytes, Number) };
   if (progress !== undefined) {

@@ -41,6 +41,7 @@ for (const shell of ['/bin/dash', '/bin/bash']) {
       'koi_tell_check disk passed 5',
       'koi_tell_check 2nd-login warning 0 "it is slow"',
       'koi_tell_check disk failed 12 "it is full"',
+      'koi_tell_check name failed - "wait" move',
       'koi_tell_lag b.example 0',
       'koi_tell_lag c 16 32',
       'koi_tell_progress "copies the data of a" 7',
@@ -53,6 +54,7 @@ for (const shell of ['/bin/dash', '/bin/bash']) {
         checks: [
           { name: 'disk', result: 'failed', age: 12, text: 'it is full' },
           { name: '2nd-login', result: 'warning', age: 0, text: 'it is slow' },
+          { name: 'name', result: 'failed', age: 0, text: 'wait', untried: true, prevents: 'move' },
         ],
         lags: [
           { host: 'b.example', bytes: 0, replayBytes: undefined },

@@ -7,8 +7,10 @@ import type { ElectorEntry } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
+import { serverPortsOf } from '@koi/lib/services/server-ports';
 import type { ServicePlace } from '@koi/lib/services/service-description';
 import { type FolderEntry, printIn, scriptFile } from '@koi/lib/services/service-place';
+import { agentNameOf } from '@koi/lib/settings/agent-folders';
 import { FALLBACK } from '@koi/lib/settings/local-agent';
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
@@ -47,6 +49,7 @@ export class ScriptPlans {
   /** The part of the environment that all scripts share. */
   readonly #environment: Readonly<Record<string, string>>;
   readonly #places = new Map<string, FolderEntry>();
+  #serverPorts: { readonly KOI_SERVER_PORTS?: string } = {};
 
   constructor(options: ScriptPlanOptions, own: ScriptPlaces) {
     const { cluster, node, group, workingDirectory, electors = [] } = options;
@@ -74,6 +77,8 @@ export class ScriptPlans {
     const added = [...names].filter((name) => !this.#places.has(name));
     const absent = [...this.#places.keys()].filter((name) => !names.has(name));
     for (const entry of entries) this.#places.set(entry.name, entry);
+    const ports = serverPortsOf(entries).join(' ');
+    this.#serverPorts = ports === '' ? {} : { KOI_SERVER_PORTS: ports };
     return { added, absent };
   }
 
@@ -113,7 +118,8 @@ export class ScriptPlans {
         KOI_SERVICE: service,
         KOI_ACTION: action,
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
-        ...wordsFor(environment),
+        ...wordsFor(environment, service),
+        ...(agentNameOf(settings ?? { agent: '' }) === 'virtual-ip' && this.#serverPorts),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
         // From the service's koi-service.yaml.
@@ -182,10 +188,12 @@ function scriptAt(place: ServicePlace, action: Action, workingDirectory: string)
 }
 
 /** The environment variables with the core's data for a script. */
-export function wordsFor(told: ScriptEnvironment): Readonly<Record<string, string>> {
+export function wordsFor(told: ScriptEnvironment, service = ''): Readonly<Record<string, string>> {
   const { promoted, state, epoch, master, masterEpoch, reason, members = [] } = told;
   const { time, isTimeSet = false, value = '', kept = false, seal = false, inSync } = told;
-  const healthy = members.filter(({ healthyStandby }) => healthyStandby).map(({ name }) => name);
+  const healthy = members
+    .filter((one) => one.healthyStandby || one.healthyIn?.includes(service))
+    .map(({ name }) => name);
   return {
     KOI_IS_PROMOTED: promoted ? '1' : '0',
     KOI_STATE: state,

@@ -15,6 +15,8 @@ export interface Dbms {
   readonly numbersByEpoch: boolean;
   /** Whether `follow`, `fetch` and `promote` do nothing until the standby has replayed all that it has received. */
   readonly stepsAwaitReplay: boolean;
+  /** Whether a promotion disconnects all clients, and so frees their connections. */
+  readonly promotionEndsSessions?: true;
   /** Whether its mark can be `outdated`. Otherwise data whose log is gone count as broken. */
   readonly keepsOutdated?: true;
   /** For messages: what users call a history and a part of the log, and the setting that keeps that longer. */

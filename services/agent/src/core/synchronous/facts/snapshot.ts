@@ -94,6 +94,8 @@ export interface Standby extends Answering {
   /** Only if offsets count transactions: how many bytes it has received and not replayed. */
   readonly backlogBytes?: bigint;
   readonly work?: readonly Work[];
+  /** Its replay waits for a client's query or lock, which a takeover would end. */
+  readonly isReplayBlocked?: boolean;
   readonly isReceiving: boolean;
   /** Tells the connection by which it receives the log from the next one. */
   readonly connection?: number | undefined;

@@ -1,14 +1,13 @@
 // READY is a list of checks that have passed lately (A4). These are the common ones. Each says what is wrong
 // and what helps.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { CLIENT_CHECKS } from '@koi/lib/protocol/report';
 import { type Check, checkOf } from '../../facts/check.ts';
 import { isMaster } from '../../facts/invocation.ts';
 import {
   type CheckRule,
   checksBy,
   clientResult,
-  isFullMaster,
+  isFull,
   loginResult,
   resultOf,
 } from '../../rules/check-table.ts';
@@ -54,6 +53,7 @@ function answers({ server }: Situation): boolean {
 export const CHECKS: readonly CheckRule<Situation>[] = [
   {
     name: 'answers',
+    prevents: 'serving',
     applies: ({ server }) => server.kind !== 'stopped',
     failure: ({ server, log }) =>
       server.kind === 'silent'
@@ -62,12 +62,16 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
   {
     name: 'accepts-clients',
-    isWarning: isFullMaster,
+    prevents: 'serving',
+    isWarning: (situation) =>
+      isFull(situation) &&
+      (situation.invocation.isPromoted || situation.dbms.promotionEndsSessions === true),
     result: (situation) =>
       answers(situation) ? clientResult(situation.probes, situation.now) : undefined,
   },
   {
-    name: CLIENT_CHECKS.disk,
+    name: 'disk-takes-writes',
+    prevents: 'serving',
     result: ({ server, probes, data, now }) => {
       if (server.kind === 'stopped') return undefined;
       return resultOf(
@@ -95,6 +99,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
   {
     name: 'commits-flow',
+    prevents: 'serving',
     result: (situation) => {
       const { server } = situation;
       if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
@@ -125,21 +130,23 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
   {
     name: 'replays',
-    result: ({ server, memory, now, dbms, invocation }) => {
+    result: ({ server, memory, now, dbms, invocation, log }) => {
       // The state of a read replica shows a pause, and its lag a replay that stands still.
       if (server.kind !== 'standby' || isReadReplica(invocation)) return undefined;
-      if (server.isPaused) return { failure: 'somebody has paused the replay: resume it' };
+      if (server.isPaused) return { failure: 'somebody has paused the replay. Resume it' };
       const stillFor = now - (memory.following?.stuckSince ?? now);
-      if (dbms.stepsAwaitReplay && stillFor >= awaitedReplayStillMax) {
+      if (server.isReplayBlocked) {
         const failure =
-          server.work?.[0]?.text ??
-          'a long statement or a query holds up the replay, and would delay a takeover: wait, or end the query';
-        return { failure };
+          'a query on this standby has held up the replay for a minute. A takeover would end it';
+        return { failure: stillFor >= replayStillMax ? failure : undefined, isWarning: true };
       }
-      const isStuck = stillFor >= replayStillMax;
-      const failure =
-        'the replay has stood still for a minute, probably behind a query on this standby: end that';
-      return { failure: isStuck ? failure : undefined };
+      if (dbms.stepsAwaitReplay && stillFor >= awaitedReplayStillMax)
+        return {
+          failure:
+            server.work?.[0]?.text ?? 'a long statement holds up the replay. Wait for its end',
+        };
+      const failure = `the replay has stood still for a minute, and waits for no query. See ${log}`;
+      return { failure: stillFor >= replayStillMax ? failure : undefined };
     },
   },
   {

@@ -31,7 +31,8 @@ export function replayOf({ server, memory, now, dbms }: Situation<Standby>): Rep
   const [done, time] = [Number(server.replayed - before.replayed), now - before.at];
   if (time < sampleMin) return before;
   // Statements often take so long. A record mostly waits for a query, and otherwise it is in the standby's `work`.
-  if (done === 0 && dbms.offsetUnit === 'bytes') return { ...before, ...start, isHeldUp: true };
+  const isHeldUp = dbms.offsetUnit === 'bytes' || server.isReplayBlocked === true;
+  if (done === 0 && isHeldUp) return { ...before, ...start, isHeldUp };
   return {
     ...start,
     done: FADING * before.done + done,

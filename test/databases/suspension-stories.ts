@@ -59,11 +59,12 @@ async function withClient(
   return new Set(application.confirmed.map(({ connection }) => connection)).size;
 }
 
-export function testOutages(database: Database): DatabaseCluster {
+export function testSuspensions(database: Database): DatabaseCluster {
   const cluster = new DatabaseCluster(database, {
     store: false,
     addServices: addVirtualAddress,
-    times: { masterLease: 4_000, demoteGrace: 3_000 },
+    // Some status of the address falls into each lease.
+    times: { masterLease: 4_000, demoteGrace: 3_000, status: 1_000 },
   });
   const test = testsUnderWriter(cluster, missingCgroups());
   const servers = () => HOSTS.map((host) => cluster.servers.processOf(host));
@@ -84,6 +85,14 @@ export function testOutages(database: Database): DatabaseCluster {
 
   test('the switch is away: no session ends, and no server restarts', (t) =>
     rideOut(t, (master) => untilSuspended(cluster, master)));
+
+  test('the same if the hosts lose their carrier', (t) =>
+    rideOut(t, async (master) => {
+      for (const host of HOSTS) cluster.network.setCarrier(host, false);
+      await untilSuspended(cluster, master).finally(() => {
+        for (const host of HOSTS) cluster.network.setCarrier(host, true);
+      });
+    }));
 
   test('the same while koi-runner is dead: koi-deadman suspends', (t) =>
     rideOut(t, async (master) => {

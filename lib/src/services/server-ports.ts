@@ -1,0 +1,18 @@
+// Finds out for which servers the virtual addresses of a group of services must be meant.
+import { agentNameOf } from '../settings/agent-folders.ts';
+import type { FolderEntry } from './service-place.ts';
+
+const DATABASES = ['postgresql', 'mariadb', 'mysql', 'redis'];
+const WITHOUT_CLIENTS = ['virtual-ip', 'dns'];
+
+/** The ports of its databases. Empty if it has another service too, which may be the one that clients want there. */
+export function serverPortsOf(entries: readonly Pick<FolderEntry, 'place'>[]): readonly string[] {
+  const ports: string[] = [];
+  for (const { place } of entries) {
+    const settings = place.kind === 'directory' ? place.settings : undefined;
+    const agent = settings === undefined ? '' : agentNameOf(settings);
+    if (DATABASES.includes(agent)) ports.push(settings?.variables['KOI_SET_PORT'] ?? '');
+    else if (!WITHOUT_CLIENTS.includes(agent)) return [];
+  }
+  return ports;
+}

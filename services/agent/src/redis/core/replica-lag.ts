@@ -1,0 +1,42 @@
+// Judges how many seconds of writes a failover would lose. A replica that falls behind still answers its master.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { isMaster } from '../../core/facts/invocation.ts';
+import { amountText } from '../../core/synchronous/facts/lag.ts';
+import { followersOf, type RedisSituation, replicaOf, type Sample } from './redis-situation.ts';
+import type { Answering, RedisSnapshot } from './redis-snapshot.ts';
+
+/** A replica reports its offset once a second, and the agent looks as often. */
+const lagMax: Duration = 5_000;
+
+/** The samples of the last seconds, and one that is older than the limit. */
+export function samplesOf(
+  { server }: RedisSnapshot,
+  before: readonly Sample[],
+  now: Instant,
+): readonly Sample[] {
+  if (server.kind !== 'answering' || server.source !== undefined) return [];
+  const all = before.filter(({ offset }) => offset <= server.offset);
+  const recent = all.slice(
+    Math.max(
+      0,
+      all.findLastIndex(({ at }) => now - at >= lagMax),
+    ),
+  );
+  return recent.at(-1)?.offset === server.offset
+    ? recent
+    : [...recent, { offset: server.offset, at: now }];
+}
+
+/** The replica with the most data takes over, so one that keeps up is enough. */
+export function lagResult(situation: RedisSituation<Answering>) {
+  const { server, memory, now } = situation;
+  if (!isMaster(situation) || server.source !== undefined) return undefined;
+  const [best] = followersOf(situation)
+    .map((member) => ({ name: member.name, offset: replicaOf(situation, member)?.offset ?? 0n }))
+    .toSorted((one, other) => Number(other.offset - one.offset));
+  const due = memory.samples.findLast(({ at }) => now - at >= lagMax)?.offset ?? 0n;
+  if (best === undefined || best.offset >= due) return { failure: undefined };
+  const lag = amountText({ unit: 'bytes', count: server.offset - best.offset });
+  const loss = `a failover would lose the writes of more than ${lagMax / 1_000} s, since ${best.name} lacks ${lag}`;
+  return { failure: `${loss}. Write less, or give the replicas a faster link` };
+}

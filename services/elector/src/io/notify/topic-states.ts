@@ -1,0 +1,69 @@
+// Says for each topic that people hear of how a group of services stands at this moment.
+import { isComplete } from '@koi/lib/protocol/report';
+import { checksAgainst, describeFailedChecks } from '../../core/choice/failed-checks.ts';
+import type { ClusterView } from '../../core/facts/view.ts';
+
+export interface Standing {
+  /** `unknown`: the last word stays. */
+  readonly state: 'good' | 'planned' | 'bad' | 'unknown';
+  /** The message, if this state lasts. */
+  readonly text: string;
+}
+
+function isPlanned({ mainReason, restart }: ClusterView): boolean {
+  return mainReason?.planned === true || (restart !== undefined && restart.step !== 'over');
+}
+
+function masterOf({ runners, master }: ClusterView) {
+  return runners.find(({ name, state }) => name === master && state === 'master');
+}
+
+/** `isNew`: the group has never been protected. */
+export function protectionOf(view: ClusterView, isNew: boolean): Standing {
+  const { mainReason, successor = 'another host', master, runners } = view;
+  if (mainReason !== undefined)
+    return {
+      state: isPlanned(view) ? 'planned' : 'bad',
+      text: `no longer protected: ${mainReason.text}`,
+    };
+  // A cluster without services is READY, too, but there is nothing to protect yet.
+  const services = runners.find(({ name }) => name === master)?.report?.services ?? [];
+  if (isNew && services.length === 0) return { state: 'bad', text: '' };
+  return {
+    state: 'good',
+    text: `protected${isNew ? '' : ' again'}: ${successor} can take over from ${master}`,
+  };
+}
+
+export function outageOf(view: ClusterView): Standing {
+  const { maintenance, manual, master, waiting, runners } = view;
+  // No script runs, so koi sees nothing.
+  if (maintenance) return { state: 'unknown', text: '' };
+  const holder = masterOf(view);
+  if (holder?.report !== undefined && isComplete(holder.report.services)) {
+    const fault = describeFailedChecks(holder.name, checksAgainst('serving', holder.report));
+    if (fault === undefined)
+      return { state: 'good', text: `up again: ${holder.name} serves as master` };
+    return { state: 'bad', text: `down: ${fault}` };
+  }
+  const isMeant = manual || (runners.length > 0 && runners.every(({ stopped }) => stopped));
+  const cause =
+    master === undefined ? 'nobody is master' : `the master ${master} does not run its services`;
+  return {
+    state: isMeant ? 'planned' : 'bad',
+    text: `down: ${cause}${waiting && `. koi waits: ${waiting}`}`,
+  };
+}
+
+/** An old primary may still have files to archive. */
+export function archiveOf(view: ClusterView): Standing {
+  const [fault] = view.runners.flatMap(({ name, state, report }) =>
+    state === 'disconnected'
+      ? []
+      : (describeFailedChecks(name, checksAgainst('restore', report)) ?? []),
+  );
+  if (view.maintenance || (fault === undefined && masterOf(view) === undefined))
+    return { state: 'unknown', text: '' };
+  if (fault === undefined) return { state: 'good', text: 'the archive works again' };
+  return { state: 'bad', text: `the archive is stuck, so backups lack the latest data: ${fault}` };
+}

@@ -1,0 +1,102 @@
+// koi-post: posts the notification on its standard input to a web server, as curl would: with the system's CAs, the
+// password of the URL, and the proxy of the environment. It prints the result, then the start of the server's answer.
+// Exit code 1: it has not arrived. It never prints a secret of a URL.
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
+// Unlike decodeURIComponent, it accepts a percent sign that starts no code.
+import { unescape as decoded } from 'node:querystring';
+import { json } from 'node:stream/consumers';
+import { getCACertificates } from 'node:tls';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Notice } from './io/notify/notice.ts';
+
+const PART_MAX = 250;
+
+/** This server refuses fields that it does not know. */
+const TEXT_ONLY = 'chat.googleapis.com';
+
+const { url: written, notice } = (await json(process.stdin)) as { url: string; notice: Notice };
+const url = new URL(written);
+const { env } = process;
+
+function authorities(): string[] {
+  const own = env['CURL_CA_BUNDLE'] ? [readFileSync(env['CURL_CA_BUNDLE'], 'utf8')] : [];
+  return [...getCACertificates('default'), ...getCACertificates('system'), ...own];
+}
+
+/** curl takes a proxy without a scheme, too. */
+function proxyFor(scheme: string): string | undefined {
+  const names = [`${scheme}_proxy`, 'all_proxy'].flatMap((name) => [name, name.toUpperCase()]);
+  const proxy = names.map((name) => env[name]).find(Boolean);
+  return proxy === undefined || proxy.includes('://') ? proxy : `http://${proxy}`;
+}
+
+/** Servers and Node quote what they were asked for. */
+function withoutSecrets(text: string): string {
+  const parts = [
+    url.password,
+    url.username,
+    ...url.pathname.split('/'),
+    ...url.search.slice(1).split(/[&=]/),
+  ];
+  const secrets = [...parts, ...parts.map((part) => decoded(part))].filter(
+    ({ length }) => length > 3,
+  );
+  const hidden = secrets.reduce((rest, secret) => rest.replaceAll(secret, '…'), text);
+  return hidden
+    .replaceAll(/\/\/\S*@/g, '//…@')
+    .replaceAll(/\s+/g, ' ')
+    .trim()
+    .slice(0, PART_MAX);
+}
+
+async function post(): Promise<http.IncomingMessage> {
+  const scheme = url.protocol.slice(0, -1);
+  const proxyEnv = {
+    [`${scheme}_proxy`]: proxyFor(scheme),
+    no_proxy: env['no_proxy'] ?? env['NO_PROXY'],
+  };
+  const agent =
+    scheme === 'https'
+      ? new https.Agent({ proxyEnv, ca: authorities() })
+      : new http.Agent({ proxyEnv });
+  const { username, password, origin, pathname, search, hostname } = url;
+  const auth =
+    `${username}${password}` === '' ? undefined : `${decoded(username)}:${decoded(password)}`;
+  const headers = { 'content-type': 'application/json', 'user-agent': 'koi' };
+  const options = { method: 'POST', agent, auth, headers };
+  const request = (scheme === 'https' ? https : http).request(
+    `${origin}${pathname}${search}`,
+    options,
+  );
+  request.end(JSON.stringify(hostname === TEXT_ONLY ? { text: notice.text } : notice));
+  const [response] = await once(request, 'response');
+  return response;
+}
+
+/** The notification has arrived even if the answer never ends. */
+async function startOf(response: http.IncomingMessage): Promise<string> {
+  const signal = AbortSignal.timeout(500);
+  const first = once(response.setEncoding('utf8'), 'data', { signal }).catch(() => []);
+  const [text = ''] = await Promise.race([first, once(response, 'end').catch(() => [])]);
+  return text;
+}
+
+function end(isDelivered: boolean, ...lines: readonly string[]): void {
+  process.stdout.write(lines.filter(Boolean).join('\n'), () => process.exit(isDelivered ? 0 : 1));
+}
+
+try {
+  const response = await post();
+  const { statusCode = 0 } = response;
+  end(
+    statusCode < 300,
+    `the web server answered ${statusCode}`,
+    withoutSecrets(await startOf(response)),
+  );
+} catch (error) {
+  const [first = error] = error instanceof AggregateError ? error.errors : [];
+  end(false, `the web server cannot be reached: ${withoutSecrets(messageOf(first))}`);
+}
