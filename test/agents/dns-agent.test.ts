@@ -145,7 +145,7 @@ test('a master changes nothing without its lease, or before the electors have it
   const { server, a } = await open(t, 'knot');
   a.told = { ...a.told, KOI_KEPT: '0' };
   a.promote(1);
-  t.regex(a.status(), /^90 check dns-name failed 0 .*waits for the electors/);
+  t.regex(a.status(), /^90 check dns-name failed - .*waits for the electors/);
   a.lease(2);
   a.told = { ...a.told, KOI_KEPT: '1' };
   t.regex(await a.verdict(), /^90 failed this host has no lease/);

@@ -11,6 +11,7 @@ import {
   type ExplainResponseSchema,
   type GetClusterResponseSchema,
   type GetNodeResponseSchema,
+  type TestNotificationsResponseSchema,
   type WatchClusterResponseSchema,
   type WatchEventsResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
@@ -44,6 +45,7 @@ export interface Answers {
   readonly failovers?: MessageInitShape<typeof FailoverSchema>[];
   readonly failures?: MessageInitShape<typeof FailureSchema>[];
   readonly explanation?: MessageInitShape<typeof ExplainResponseSchema>;
+  readonly notifications?: MessageInitShape<typeof TestNotificationsResponseSchema>;
   readonly local?: MessageInitShape<typeof GetLocalResponseSchema>;
   readonly reload?: MessageInitShape<typeof ReloadResponseSchema>;
   /** The error of every command, and of Reload. */
@@ -162,7 +164,7 @@ class Fake {
         this.looks.push(`failures of ${runner}`);
         return { failures: this.#answers.failures ?? [] };
       },
-      testNotifications: async () => ({}),
+      testNotifications: async () => this.#answers.notifications ?? {},
       explain: async ({ runner, epoch }) => {
         this.looks.push(`why ${runner} ${epoch}`);
         return this.#answers.explanation ?? {};

@@ -14,6 +14,16 @@ export const FAKES: Readonly<Record<string, Answers>> = {
   shop: { cluster: SHOP },
   /** Nobody leads. */
   leaderless: { cluster: { ...SHOP, cluster: { ...SHOP.cluster, leader: '' } } },
+  /** One elector's test message has arrived, one was refused, and one elector is down. */
+  receivers: {
+    notifications: {
+      results: [
+        { elector: 'a', setting: 'notify.webhook', answer: '200 OK\nok' },
+        { elector: 'b', setting: 'notify.webhook', failure: 'the receiver has answered 403' },
+        { elector: 'c', setting: 'notify', failure: 'its koi-elector cannot be reached' },
+      ],
+    },
+  },
   /** A host's own elector. */
   elector: {
     local: {

@@ -73,7 +73,7 @@ const BLOCKED: readonly {
   {
     title: 'each other runner has its reason',
     charter: { runners: ['r', 's', 'u'], stopped: ['s'] },
-    says: /^s cannot take over: stopped by an administrator; u cannot take over: has not reported yet$/,
+    says: /^s cannot take over: stopped by an administrator; u cannot take over: it has not reported yet$/,
   },
   {
     title: 'a new database is promoted, and its standby has no data yet',

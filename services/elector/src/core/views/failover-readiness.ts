@@ -9,7 +9,7 @@ import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { lastMasterOf, missedServices, unreadyServices } from '../choice/service-differences.ts';
 import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
-import { type Charter, commandFor } from '../facts/charter.ts';
+import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
 import { mayHold } from '../mastership/assignments.ts';
@@ -118,7 +118,7 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
         checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input) ?? []
       );
     return {
-      text: `${name} cannot take over: ${rejection.reason}`,
+      text: `${name} cannot take over: ${clauseOf(rejection, input)}`,
       short: unelectable(name, input),
     };
   });
@@ -130,6 +130,13 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
   return reasons
     .toSorted((a, b) => isBystander(a) - isBystander(b))
     .map(({ text }) => ({ text, short }));
+}
+
+/** Two reasons lack the subject that a sentence needs: tables show them next to the runner's name. */
+function clauseOf({ runner, rule, reason }: Rejection, { roster }: RuleInput): string {
+  const report = roster.get(runner)?.report;
+  if (report === undefined) return `it ${reason}`;
+  return rule === 'not-standby' && report.state === 'failed' ? `it has ${reason}` : reason;
 }
 
 /**
