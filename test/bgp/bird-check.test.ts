@@ -66,7 +66,10 @@ test('a standby names each mistake in its settings', async (t) => {
     [{ 'bgp-sessions': 'device1' }, /failed .* BIRD has no BGP protocol device1/],
     [{ 'bgp-sessions': 'up link' }, /failed 0 "up link" cannot be the name of a protocol/],
     [{ addresses: '198.51.100.11/32' }, /failed .* it is not in KOI_IPV4/],
-    [{ addresses: '198.51.100.10/24' }, /failed .* whole network: write 198\.51\.100\.10\/32$/],
+    [
+      { addresses: '198.51.100.10/24' },
+      /failed .* whole network: write 198\.51\.100\.10\/32\nprevents \S+ some-clients$/,
+    ],
     [{ 'bird-socket': site.socketOf('nobody') }, /^0 .* failed 0 BIRD is not reachable on /],
     [{ 'bgp-sessions': [] }, /^0 $/],
   ] as const)
@@ -127,13 +130,13 @@ test('a master whose BIRD hangs fails only if a standby has been healthy for a w
   t.regex(status(changes), /^90 check bgp failed 0 BIRD does not answer on \S+ within 2 s/);
   await site.killBird('a');
   writeFileSync(`${service.memory}.bgp`, '0\n');
-  t.regex(status(changes), /^1 .* gives up its role, since the check passes on b$/);
+  t.regex(status(changes), /^1 .* gives up its role, since the check passes on b$/s);
   t.regex(status(ON_MASTER), /^90 check bgp failed 0 BIRD is not reachable/);
   t.regex(status(changes), /^90 /, 'the time starts again');
   // A host that is promoted with this fault hands over as well.
   for (const action of ['demote', 'promote']) t.is(service.runPromoted(action).code, 0);
   writeFileSync(`${service.memory}.bgp`, '0\n');
-  t.regex(status(changes), /^1 .* gives up its role/);
+  t.regex(status(changes), /^1 .* gives up its role/s);
 });
 
 test("a BIRD that starts on the master does not take the master's address as its ID", async (t) => {

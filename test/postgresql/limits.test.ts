@@ -167,7 +167,7 @@ test("verify-full accepts only a certificate with the host's name, in the server
   trial.sql('a', 'select pg_reload_conf()');
   trial.run('b', 'stop');
   t.regex(
-    await trial.untilCheck('b', 'logs-in-to-peers', 'failed'),
+    await trial.untilCheck('b', 'logs-in-to-peers', 'warning'),
     /cannot log in to a: .*a\.db\.example\.com/,
   );
   t.is(trial.sql('b', 'select count(*) from pg_stat_wal_receiver'), '0');

@@ -85,7 +85,7 @@ test('a password that is set by hand fails checks until the file has it', async 
     /WRONGPASS.* or write the new one there$/,
   );
   t.regex(
-    await trial.untilCheck('b', 'logs-in-to-peers', 'failed'),
+    await trial.untilCheck('b', 'logs-in-to-peers', 'warning'),
     /^cannot log in to a: .* on all hosts$/,
   );
   t.is(trial.run('a', 'status').code, 90);
