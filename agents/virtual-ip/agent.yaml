@@ -24,7 +24,7 @@ description: |
   one of the new ones, it changes nothing, and its check `addresses` fails.
 
   If the other services of the group are koi's databases, one of them must listen on the address. Otherwise the check
-  `has-listener` fails.
+  `has-listener` fails, unless you set `foreign-listener`.
 
   An address must not be a host's own: koi neither adds nor removes such an address, and reports it. When koi removes
   one of its addresses, the others of the interface stay, whether `promote_secondaries` is set or not.
@@ -53,6 +53,9 @@ settings:
     many: true
     required: true
     example: [192.0.2.10/32, "2001:db8::10/128"]
+  foreign-listener:
+    summary: true if a program outside of koi, such as a proxy, serves the clients at these addresses
+    type: boolean
   bgp-sessions:
     summary: the names of BIRD's BGP protocols that announce the addresses; koi checks them on each host
     type: text

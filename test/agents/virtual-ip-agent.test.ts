@@ -240,6 +240,8 @@ test('a database that does not listen on the addresses fails a check', async (t)
   );
   t.regex(checksWith('5003'), /^check has-listener passed/);
   t.is(checksWith('5004'), '', 'the server is down');
+  const proxied = service.with({ 'foreign-listener': 'yes' });
+  t.is(checked(proxied, { KOI_SERVER_PORTS: '5001' }).checks, '');
 });
 
 test('T5: a standby names an interface that could not take the addresses', (t) => {

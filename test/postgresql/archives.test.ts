@@ -1,5 +1,5 @@
 // Tests that the archive stays complete and usable through changes of the primary.
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
@@ -21,6 +21,23 @@ restore_command = 'cp ${archive}/%f %p'
   await trial.settle();
   return { trial, archive, away };
 }
+
+test('an archive_command that does not exist gets a warning, although the server counts no failure', async (t) => {
+  const { trial } = await archivingTrial(t);
+  trial.sql('a', "alter system set archive_command = 'no-such-tool %p'");
+  trial.sql('a', 'select pg_reload_conf()');
+  await trial.untilAnswers('a', 'show archive_command', 'no-such-tool %p');
+  trial.write('a', '1');
+  const segment = trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
+  // This saves the wait of a minute.
+  trial.sql('a', "select pg_stat_reset_shared('archiver')");
+  utimesSync(trial.fileOf('a', `data/pg_wal/archive_status/${segment}.ready`), 0, 0);
+  t.regex(await trial.untilCheck('a', 'archives', 'warning'), /cannot archive \w{24}/);
+  t.is(trial.sql('a', 'select failed_count from pg_stat_archiver'), '0');
+  trial.sql('a', 'alter system reset archive_command');
+  trial.sql('a', 'select pg_reload_conf()');
+  await trial.untilCheck('a', 'archives', 'passed');
+});
 
 test('after a failover the new primary archives what the dead one has not, and names a cut file', async (t) => {
   const { trial, archive, away } = await archivingTrial(t);

@@ -80,7 +80,7 @@ test('a new password takes effect host by host, and no standby loses its connect
   const shared = readFileSync(trial.files.passfile, 'utf8');
   trial.enter(a, [], { passfile });
   await trial.untilSaid(a, /gives the role koi the password in .*renewed/);
-  const text = await trial.untilCheck(b, 'logs-in-to-peers', 'warning');
+  const text = await trial.untilCheck(b, 'logs-in-to-peers', 'failed');
   t.regex(
     text,
     /password authentication failed .* Put the same password into .*passfile on all hosts/,

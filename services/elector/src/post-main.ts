@@ -19,6 +19,7 @@ const TEXT_ONLY = 'chat.googleapis.com';
 
 const { url: written, notice } = (await json(process.stdin)) as { url: string; notice: Notice };
 const url = new URL(written);
+const login = `${decoded(url.username)}:${decoded(url.password)}`;
 const { env } = process;
 
 function authorities(): string[] {
@@ -30,7 +31,16 @@ function authorities(): string[] {
 function proxyFor(scheme: string): string | undefined {
   const names = [`${scheme}_proxy`, 'all_proxy'].flatMap((name) => [name, name.toUpperCase()]);
   const proxy = names.map((name) => env[name]).find(Boolean);
-  return proxy === undefined || proxy.includes('://') ? proxy : `http://${proxy}`;
+  if (proxy === undefined || /^https?:/i.test(proxy)) return proxy;
+  // Node would go round it.
+  if (proxy.includes('://')) throw new Error('only an HTTP proxy works: set https_proxy');
+  return `http://${proxy}`;
+}
+
+/** For curl a name includes those below it. Node wants a dot for that. */
+function unproxied(): string {
+  const names = (env['no_proxy'] ?? env['NO_PROXY'])?.match(/[^\s,]+/g) ?? [];
+  return names.flatMap((name) => [name, `.${name}`]).join(',');
 }
 
 /** Servers and Node quote what they were asked for. */
@@ -38,13 +48,18 @@ function withoutSecrets(text: string): string {
   const parts = [
     url.password,
     url.username,
+    Buffer.from(login).toString('base64'),
+    // Some services put the token there.
+    url.hostname,
     ...url.pathname.split('/'),
     ...url.search.slice(1).split(/[&=]/),
   ];
   const secrets = [...parts, ...parts.map((part) => decoded(part))].filter(
     ({ length }) => length > 3,
   );
-  const hidden = secrets.reduce((rest, secret) => rest.replaceAll(secret, '…'), text);
+  const hidden = secrets
+    .toSorted((one, other) => other.length - one.length)
+    .reduce((rest, secret) => rest.replaceAll(secret, '…'), text);
   return hidden
     .replaceAll(/\/\/\S*@/g, '//…@')
     .replaceAll(/\s+/g, ' ')
@@ -56,15 +71,14 @@ async function post(): Promise<http.IncomingMessage> {
   const scheme = url.protocol.slice(0, -1);
   const proxyEnv = {
     [`${scheme}_proxy`]: proxyFor(scheme),
-    no_proxy: env['no_proxy'] ?? env['NO_PROXY'],
+    no_proxy: unproxied(),
   };
   const agent =
     scheme === 'https'
       ? new https.Agent({ proxyEnv, ca: authorities() })
       : new http.Agent({ proxyEnv });
-  const { username, password, origin, pathname, search, hostname } = url;
-  const auth =
-    `${username}${password}` === '' ? undefined : `${decoded(username)}:${decoded(password)}`;
+  const { origin, pathname, search, hostname } = url;
+  const auth = login === ':' ? undefined : login;
   const headers = { 'content-type': 'application/json', 'user-agent': 'koi' };
   const options = { method: 'POST', agent, auth, headers };
   const request = (scheme === 'https' ? https : http).request(

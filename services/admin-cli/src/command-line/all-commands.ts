@@ -58,7 +58,10 @@ function addQueries(program: AdminCommand): void {
     .aliases(['status', 'tree'])
     .description('show leader, master, electors, runners and services (aliases: status, tree)')
     .argument('[node]', 'show only this node')
-    .option('--check', 'one line and an exit code for monitoring: 0 READY, 1 BLOCKED, 3 UNKNOWN')
+    .option(
+      '--check',
+      'one line and an exit code for monitoring: 0 READY, 1 BLOCKED or DOWN, 3 UNKNOWN',
+    )
     .examples('get-cluster', 'get-cluster --check', 'get-cluster -o json', 'status b')
     .asks(() => import('../commands/get-cluster.ts'));
   program

@@ -105,8 +105,11 @@ export function loginResult(situation: {
     const probe = probes.logins.get(host);
     if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
     if (probe?.failure?.isFull && host === invocation.master?.name) return [];
-    // A takeover needs only the logins from one standby to another.
-    const isWarning = invocation.isPromoted || host === invocation.master?.name;
+    // No takeover logs in to the primary. A standby that keeps the primary out would keep clients out, too, but if it
+    // is only full, its own check judges that.
+    const isWarning = invocation.isPromoted
+      ? probe?.failure?.isFull === true
+      : host === invocation.master?.name;
     return [{ ...resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`), isWarning }];
   });
   const failed = results.filter(({ failure }) => failure !== undefined);

@@ -525,8 +525,12 @@ for (const [subject, rows] of Object.entries({
   }
 }
 
-function failedChecks(snapshot: PostgresSnapshot, course: Course = {}): readonly string[] {
-  const move = moveAfter(snapshot, ON_B, course);
+function failedChecks(
+  snapshot: PostgresSnapshot,
+  course: Course = {},
+  on = ON_B,
+): readonly string[] {
+  const move = moveAfter(snapshot, on, course);
   const checks = move.kind === 'end' ? (move.reports?.checks ?? []) : [];
   return checks.filter(({ result }) => result === 'failed').map(({ name }) => name);
 }
@@ -586,16 +590,16 @@ test('a replay that stands still fails its check', (t) => {
   );
 });
 
-test('only a login to another standby is needed for a takeover', (t) => {
-  const refusedBy = (host: string) => {
-    const { probes } = standby();
-    const failure = { kind: 'refused', why: '', since: 0 } as const;
-    return failedChecks({
-      ...standby(),
-      probes: { ...probes, logins: new Map([...probes.logins, [host, { triedAt: 0, failure }]]) },
-    });
+test('a standby that refuses a login blocks, and a primary that does so only warns', (t) => {
+  const blocks = (from: typeof ON_A, host: string, isFull = false) => {
+    const snapshot = from === ON_A ? primary() : standby();
+    const failure = { kind: 'refused', why: '', since: 0, ...(isFull && { isFull }) } as const;
+    const logins = new Map([...snapshot.probes.logins, [host, { triedAt: 0, failure }]]);
+    const refused = { ...snapshot, probes: { ...snapshot.probes, logins } };
+    return failedChecks(refused, {}, from).includes('logs-in-to-peers');
   };
-  t.deepEqual([refusedBy('a'), refusedBy('c')], [[], ['logs-in-to-peers']]);
+  t.deepEqual([blocks(ON_B, 'a'), blocks(ON_B, 'c')], [false, true]);
+  t.deepEqual([blocks(ON_A, 'b'), blocks(ON_A, 'b', true)], [true, false]);
 });
 
 test('the last primary lets the next one go first, with a wait that is long enough to move the clock', (t) => {

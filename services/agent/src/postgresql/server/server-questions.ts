@@ -191,6 +191,13 @@ export interface ServerFacts {
 
 const WAITING = `(${WAITING_VALUES.join('|')})`;
 
+/** The server counts no failure if its command hangs, is killed or does not exist. Then only the waiting file tells. */
+const UNARCHIVED = `select case when last_failed_time > last_success then last_failed_wal
+    when last_success < overdue and current_setting('archive_mode') <> 'off' and not pg_is_in_recovery() then
+      (select min(left(name, -6)) from pg_ls_archive_statusdir() where name like '%.ready' and modification < overdue) end
+  from pg_stat_archiver, coalesce(last_archived_time, '-infinity') as last_success,
+    cast(now() - interval '1 minute' as timestamptz) as overdue`;
+
 /** After `FILES`. Columns of newer versions are read through JSON. */
 export const STATE: Question<State> = {
   name: 'state',
@@ -198,8 +205,7 @@ export const STATE: Question<State> = {
   text: `select json_build_object(
       'settings', (select json_agg(json_build_object('name', name, 'setting', setting, 'source', source,
         'isPending', pending_restart)) from pg_settings where pending_restart or name in (${WATCHED_LIST})),
-      'unarchived', (select last_failed_wal from pg_stat_archiver
-        where last_failed_time > coalesce(last_archived_time, '-infinity')),
+      'unarchived', (${UNARCHIVED}),
       'hasty', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole, 'the database ' || datname)
         from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
         where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1),

@@ -105,9 +105,9 @@ test('rights that cannot be tried are not reported as checked', (t) => {
   t.false(namesOf({ ...SNAPSHOT.probes, rights: undefined })?.includes('has-rights'));
 });
 
-test('a master fails a check if its successor would have too few replicas to take writes', (t) => {
+test('a master fails a check if it or its successor has too few replicas to take writes', (t) => {
   const members = ['a', 'b', 'c'].map((name, place) => ({ name, address: `192.0.2.${place + 1}` }));
-  const checkWith = (minReplicasToWrite: number, ...lags: readonly number[]) => {
+  const checksWith = (minReplicasToWrite: number, lags: readonly number[]) => {
     const replicas = lags.map((lag, place) => ({
       ...FOLLOWER,
       address: `192.0.2.${place + 2}`,
@@ -118,8 +118,12 @@ test('a master fails a check if its successor would have too few replicas to tak
       settings: { ...SNAPSHOT.settings, minReplicasToWrite },
     };
     const { reports } = play({ given: { ...MASTER, members }, seen, ending: 'promoted' });
-    return reports?.checks?.find(({ name }) => name === 'has-spare-replica');
+    return new Map(reports?.checks?.map((check) => [check.name, check]));
   };
+  const checkWith = (needed: number, ...lags: readonly number[]) =>
+    checksWith(needed, lags).get('has-spare-replica');
+  t.is(checksWith(1, [0]).get('takes-writes')?.result, 'passed');
+  t.like(checksWith(1, [9]).get('takes-writes'), { result: 'failed', prevents: 'serving' });
   t.is(checkWith(0, 0), undefined);
   t.is(checkWith(1, 0, 0)?.result, 'passed');
   t.is(checkWith(1, 0, 9)?.result, 'failed');

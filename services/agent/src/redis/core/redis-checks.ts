@@ -13,7 +13,7 @@ import {
 import { differenceChecks } from '../../core/rules/differences.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
-import { followersOf, masterToFollow, type RedisSituation } from './redis-situation.ts';
+import { followersOf, keepsUp, masterToFollow, type RedisSituation } from './redis-situation.ts';
 import type { Answering } from './redis-snapshot.ts';
 import { lagResult } from './replica-lag.ts';
 import { whyKeepsData } from './replica-rules.ts';
@@ -111,6 +111,18 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
         `and a failover would leave it ${left}. ` +
         'Bring a replica back, add a host, or lower that setting and type koi-admin restart';
       return { failure: left < minReplicasToWrite ? text : undefined };
+    },
+  },
+  {
+    name: 'takes-writes',
+    prevents: 'serving',
+    result: (situation) => {
+      const { server, settings } = situation;
+      const needed = settings.minReplicasToWrite;
+      if (needed === 0 || !isMaster(situation) || server.source !== undefined) return undefined;
+      const text = `the server refuses writes, since min-replicas-to-write is ${needed}. Bring a replica back`;
+      const good = server.replicas.filter(keepsUp);
+      return { failure: good.length < needed ? text : undefined };
     },
   },
   { name: 'replicas-keep-up', result: lagResult },

@@ -133,6 +133,10 @@ export function followersOf(situation: RedisSituation<Answering>): readonly Memb
   return members.filter((member) => {
     if (readReplicas.includes(member.name)) return false;
     const replica = replicaOf(situation, member);
-    return replica?.isOnline === true && replica.lag <= LAG_MAX;
+    return replica !== undefined && keepsUp(replica);
   });
+}
+
+export function keepsUp({ isOnline, lag }: Replica): boolean {
+  return isOnline && lag <= LAG_MAX;
 }

@@ -40,14 +40,14 @@ test.serial("a URL's password is sent, and no secret of it is shown", async (t) 
   let login = '';
   const place = await serve(t, ({ headers, url }, response) => {
     login = atob(headers.authorization?.replace('Basic ', '') ?? '');
-    response.writeHead(404).end(`no ${url} for ${login}`);
+    response.writeHead(404).end(`no ${headers.host}${url} for ${login}, ${headers.authorization}`);
   });
-  const url = `http://koi:open%40sesame%@${place}/T0123?key=abcd`;
+  const url = `http://open:open%40sesame%@${place}/T0123?key=abcd`;
   t.deepEqual(await deliver(noticeOf(1), { kind: 'webhook', url }), {
     failure: 'the web server answered 404',
-    answer: 'no /…?key=… for koi:…',
+    answer: `no …:${place.split(':')[1]}/…?key=… for …:…, Basic …`,
   });
-  t.is(login, 'koi:open@sesame%');
+  t.is(login, 'open:open@sesame%');
 });
 
 test.serial('the proxy of the environment is used, unless no_proxy has the host', async (t) => {
@@ -62,6 +62,9 @@ test.serial('the proxy of the environment is used, unless no_proxy has the host'
     await deliver(noticeOf(1), { kind: 'webhook', url: `http://${place}/hook` });
   }
   t.deepEqual(asked, [`http://${place}/hook`, '/hook']);
+  process.env = { PATH: before['PATH'], all_proxy: `socks5://${place}` };
+  const { failure = '' } = await deliver(noticeOf(1), { kind: 'webhook', url: `http://${place}/` });
+  t.regex(failure, /only an HTTP proxy works/);
 });
 
 test.serial('the output of a program is kept, but is no part of the public failure', async (t) => {

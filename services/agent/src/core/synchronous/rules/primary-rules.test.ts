@@ -115,3 +115,15 @@ test('a check fails while commits wait long for a standby that gets further', (t
   t.regex(checkAt(4_000, ['b'])?.text ?? '', /^commits have waited 4 s for b, which lacks 18 MB/);
   t.is(checkAt(4_000, ['b', 'c'])?.result, 'passed');
 });
+
+test('a strict primary without a standby says that it does not serve', (t) => {
+  const checkWith = (commits: 'strict' | 'available') => {
+    const alone = primary({ confirmers: { needed: 1, hosts: ['b'] }, followers: [] });
+    const inSync = { commits, members: ['a', 'b'], next: [] };
+    const move = moveAfter(alone, { ...PAIR, commits, inSync }, {});
+    const checks = move.kind === 'end' ? move.reports?.checks : [];
+    return checks?.find(({ name }) => name === 'commits-flow');
+  };
+  t.like(checkWith('strict'), { result: 'failed', prevents: 'serving' });
+  t.is(checkWith('available')?.result, 'passed');
+});

@@ -105,6 +105,11 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
       const { needed = 0, hosts = [] } = server.confirmers ?? {};
       const awaited = server.followers.filter(({ host }) => hosts.includes(host));
+      // With the other policies the hosts in sync change within seconds.
+      if (situation.invocation.commits === 'strict' && awaited.length < needed)
+        return {
+          failure: 'commits wait for a standby, since synchronous is strict. Bring one back',
+        };
       const slow = awaited.filter(({ host }) => delayOf(situation, host) >= commitDelayMax);
       const [first] = slow;
       if (first === undefined || awaited.length - slow.length >= needed)
