@@ -217,8 +217,8 @@ test('a pooler that ends is started again, and one that cannot start moves no ma
     /listen_port/.test(poolerIn(view, master)?.pendingRestart ?? ''),
   );
   process.kill(cluster.poolerOf(master), 'SIGKILL');
-  await cluster.koi.until('koi says why', ({ blocked }) =>
-    /another program listens on 127.0.0.1:5432/.test(blocked.join()),
+  await cluster.koi.until('koi says why', ({ warnings }) =>
+    /another program listens on 127.0.0.1:5432/.test(warnings.join()),
   );
   cluster.configure(master, (text) => text);
   t.is((await cluster.untilSettled()).epoch, epoch);
