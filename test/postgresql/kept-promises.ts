@@ -119,7 +119,7 @@ test("a foreign receiver with a standby's name confirms no commit, and keeps nob
   );
   trial.write(a, '1');
   t.regex(
-    await trial.untilCheck(a, 'only-own-standbys', 'failed'),
+    await trial.untilCheck(a, 'only-own-standbys', 'warning'),
     new RegExp(`calls itself ${b}\\. `),
   );
   trial.kill(b);

@@ -122,7 +122,9 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     },
   },
   {
+    // Commits wait for one more confirmation meanwhile, so a takeover loses none.
     name: 'only-own-standbys',
+    isWarning: true,
     result: (situation) => {
       const { server } = situation;
       if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
