@@ -130,6 +130,20 @@ here('the primary loses power, and the application loses no row', async (t) => {
   await assertNoLoss(t);
 });
 
+here('an outage of the switch only suspends the primary, as the units allow it', async (t) => {
+  t.timeout(600_000);
+  const master = await desk.untilReady();
+  const start = () => sql(master, 'select pg_postmaster_start_time()');
+  const before = await start();
+  const restore = desk.guests.network.stopSwitch();
+  const isSuspended = async () =>
+    /started +.*suspended/.test(await desk.host(master).type('koi-admin local')) || undefined;
+  await desk.guests.untilTrue('the primary is suspended', isSuspended).finally(restore);
+  t.is(await desk.untilReady(), master);
+  t.is(await start(), before);
+  await assertNoLoss(t);
+});
+
 here("the primary's settings and rules reach the standby", async (t) => {
   t.timeout(600_000);
   await desk.host('a').type('koi-admin promote a --wait');

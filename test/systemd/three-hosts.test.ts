@@ -101,6 +101,24 @@ here('a program is told of a switchover, and HTTP answered, as the units allow i
   t.is(await cluster.guest(leader).type(ask), '200\n');
 });
 
+here('a webhook gets the test message from each host, as the units allow it', async (t) => {
+  const receiver = `http.createServer((_, answer) => answer.end("thanks")).listen(8099)`;
+  for (const name of guestNames) {
+    const guest = cluster.guest(name);
+    await guest.type(`systemd-run /usr/lib/koi/node -e '${receiver}'`);
+    await guest.type(
+      `sed -i 's|^notify:.*|notify: { people: "http://127.0.0.1:8099/" }|' /etc/koi/koi.yaml`,
+    );
+    await guest.type('systemctl reload koi-elector');
+  }
+  const { leader } = await cluster.untilSettled();
+  const said = await cluster.untilTrue('all messages arrive', async () => {
+    const { code, out } = await cluster.guest(leader).attempt('koi-admin test-notify');
+    return code === 0 ? out : undefined;
+  });
+  t.is(said.match(/answered 200: thanks/g)?.length, guestNames.length);
+});
+
 here('the lines for new certificates move no role', async (t) => {
   const { epoch } = await cluster.untilSettled();
   const certificate = () => cluster.guest('c').type('cat /etc/koi/tls/host.pem');

@@ -103,6 +103,10 @@ export const AGED_REDIS: AgedDatabase = {
       ...numbered(10, () => forEach(5_000, "'set', 'page', string.rep('x', 1000)")),
     );
   },
+  // Redis removes the last expired keys slowly, and its digest has them until then. A look removes them at once.
+  async quiesce(site, primary) {
+    await site.work(primary, SELECT, forEach(10_000, "'exists', 'cache:' .. n"));
+  },
   copyMark: (site, host) =>
     readFileSync(site.pathOf(host, 'log'), 'utf8').split('Full resync from master').length,
   async dump(site, host) {
