@@ -155,6 +155,8 @@ here("the primary's settings and rules reach the standby", async (t) => {
   await desk.typeLines(
     page.lines('database').map(({ host, line }) => ({ host, line: renamed(line) })),
   );
+  // The standby may have seen the new rule before its copy. That check passes a moment later.
+  await desk.untilReady();
   await desk.typeLines(page.lines('switchover'));
   const url = renamed(recommendedUrl('postgresql')).replace('a,b', HOSTS.join());
   const ask = `PGPASSWORD='change me' psql -XAtc 'select inet_server_addr()' '${url}'`;
