@@ -166,7 +166,8 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       if (refusedFile !== undefined)
         return `koi cannot archive ${refusedFile} of the old primary. ${cutFileRemedy(refusedFile)}`;
       if (unarchived === null) return undefined;
-      return `the server cannot archive ${unarchived}: ${log} says why, unless its command hangs. ${cutFileRemedy(unarchived)}`;
+      const cause = `${log} says why, unless its command hangs`;
+      return `the server cannot archive ${unarchived}: ${cause}. ${cutFileRemedy(unarchived)}`;
     },
   },
 ];

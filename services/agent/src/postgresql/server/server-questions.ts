@@ -194,7 +194,8 @@ const WAITING = `(${WAITING_VALUES.join('|')})`;
 /** The server counts no failure if its command hangs, is killed or does not exist. Then only the waiting file tells. */
 const UNARCHIVED = `select case when last_failed_time > last_success then last_failed_wal
     when last_success < overdue and current_setting('archive_mode') <> 'off' and not pg_is_in_recovery() then
-      (select min(left(name, -6)) from pg_ls_archive_statusdir() where name like '%.ready' and modification < overdue) end
+      (select min(left(name, -6)) from pg_ls_archive_statusdir()
+        where name like '%.ready' and modification < overdue) end
   from pg_stat_archiver, coalesce(last_archived_time, '-infinity') as last_success,
     cast(now() - interval '1 minute' as timestamptz) as overdue`;
 
