@@ -168,7 +168,10 @@ here('clients that know one address only come to the primary as well', async (t)
   t.timeout(600_000);
   const { guests } = desk;
   await desk.typeLines(new MarkedPage('guides/applications.md').lines('address'));
-  const proxy = recommendedProxy('sql').replace(/ ([abc]):(?=\d)/g, ' $1.acme.test:');
+  const proxy = recommendedProxy('sql').replace(
+    /server ([abc]) \1:/g,
+    'server $1.acme.test $1.acme.test:',
+  );
   await guests
     .guest(DESK)
     .type(`apt-get install -y --no-install-recommends haproxy postgresql-client &&
