@@ -56,6 +56,7 @@ test.serial(
 
 test.serial('a status that fails because its service is being removed is no failure', async (t) => {
   const stage = await RunnerStage.master(t, ['web', 'mail']);
+  await stage.holds('its copies', () => existsSync(join(stage.services, '../state/copies/web')));
   await stage.rounds(5);
   stage.answer('web', 'status', 'mv "$PWD" ../../web; exit 1');
   await stage.holds('its leaving', () => stage.service('web') === undefined);
