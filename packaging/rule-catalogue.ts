@@ -1,19 +1,19 @@
 // All tables of rules that the database agents have, for the page of the rules and the test that each rule decides.
 import type { NamedRule } from '../services/agent/src/core/rules/rule-table.ts';
+import { MYSQL_DECISIONS } from '../services/agent/src/mysql/core/decisions.ts';
 import { JOINING_RULES } from '../services/agent/src/mysql/core/joining-rules.ts';
-import { MYSQL_DECISIONS } from '../services/agent/src/mysql/core/mysql-decisions.ts';
 import {
   FIRST_PRIMARY_RULES,
   PROMOTION_RULES,
-} from '../services/agent/src/mysql/core/promotion-rules.ts';
+} from '../services/agent/src/mysql/core/promote-rules.ts';
 import { STANDBY_FATE_RULES } from '../services/agent/src/mysql/core/standby-fate-rules.ts';
-import { POOLER_DECISIONS } from '../services/agent/src/pgbouncer/core/pooler-decisions.ts';
+import { POOLER_DECISIONS } from '../services/agent/src/pgbouncer/core/decisions.ts';
 import { BACKUP_RULES } from '../services/agent/src/postgresql/core/backup-rules.ts';
+import { POSTGRES_DECISIONS } from '../services/agent/src/postgresql/core/decisions.ts';
 import { OLD_DATA_RULES } from '../services/agent/src/postgresql/core/old-data-rules.ts';
-import { POSTGRES_DECISIONS } from '../services/agent/src/postgresql/core/postgres-decisions.ts';
 import { REPAIR_RULES } from '../services/agent/src/postgresql/core/repair-rules.ts';
 import { SLOT_RULES } from '../services/agent/src/postgresql/core/slot-rules.ts';
-import { REDIS_DECISIONS } from '../services/agent/src/redis/core/redis-decisions.ts';
+import { REDIS_DECISIONS } from '../services/agent/src/redis/core/decisions.ts';
 
 export interface ListedRule extends NamedRule<never, unknown> {
   readonly server?: string;

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { CHECKS } from '../services/agent/src/core/synchronous/rules/readiness.ts';
-import { MYSQL_CHECKS } from '../services/agent/src/mysql/core/mysql-checks.ts';
-import { POSTGRES_CHECKS } from '../services/agent/src/postgresql/core/postgres-checks.ts';
-import { REDIS_CHECKS } from '../services/agent/src/redis/core/redis-checks.ts';
+import { MYSQL_CHECKS } from '../services/agent/src/mysql/core/checks.ts';
+import { POSTGRES_CHECKS } from '../services/agent/src/postgresql/core/checks.ts';
+import { REDIS_CHECKS } from '../services/agent/src/redis/core/checks.ts';
 
 const page = readFileSync(new URL('../docs/development/TAKEOVERS.md', import.meta.url), 'utf8');
 

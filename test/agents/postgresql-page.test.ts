@@ -1,7 +1,7 @@
 // Tests that the reference names every check of PostgreSQL's agent, and every setting that the agent decides.
 import test from 'ava';
 import { CHECKS } from '../../services/agent/src/core/synchronous/rules/readiness.ts';
-import { POSTGRES_CHECKS } from '../../services/agent/src/postgresql/core/postgres-checks.ts';
+import { POSTGRES_CHECKS } from '../../services/agent/src/postgresql/core/checks.ts';
 import {
   DEFAULTS,
   FIXED,

@@ -1,7 +1,7 @@
 // Changes that administrators make to koi's accounts. These tests use the shared cluster.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
-import { literal } from '../../services/agent/src/mysql/server/mysql-session.ts';
+import { literal } from '../../services/agent/src/mysql/server/session.ts';
 import type { Host } from '../agents/replicated-trial.ts';
 import { PASSWORD } from './mysql-files.ts';
 import type { MysqlTrial } from './mysql-trial.ts';

@@ -8,7 +8,7 @@ import { markIn } from '../../services/agent/src/core/earlier/mark-text.ts';
 import type { Mark } from '../../services/agent/src/core/facts/mark.ts';
 import type * as MarkFile from '../../services/agent/src/io/mark-file.ts';
 import { textOf } from '../../services/agent/src/io/owned-files.ts';
-import type { MysqlInstance } from '../../services/agent/src/mysql/server/mysql-instance.ts';
+import type { MysqlInstance } from '../../services/agent/src/mysql/server/instance.ts';
 import type * as ReplayPause from '../../services/agent/src/mysql/server/replay-pause.ts';
 import type * as HoldFile from '../../services/agent/src/postgresql/server/hold-file.ts';
 import type { Instance } from '../../services/agent/src/postgresql/server/instance.ts';

@@ -181,7 +181,7 @@ export function mysqlCopyStory(kind: ServerKind): void {
     survives: 'whole',
     mutants: {
       'without the sync of the copy': {
-        edits: [agent('mysql/steps/copy-primary.ts')('await syncFileSystems([copy]);', '')],
+        edits: [agent('mysql/steps/copy-data.ts')('await syncFileSystems([copy]);', '')],
         leaves: 'damaged',
       },
     },

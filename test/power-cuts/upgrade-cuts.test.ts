@@ -21,7 +21,7 @@ import {
   type UpgradeStep,
 } from '@koi/lib/services/major-upgrade';
 import anyTest from 'ava';
-import { placesText } from '../../services/agent/src/postgresql/server/server-places.ts';
+import { placesText } from '../../services/agent/src/postgresql/server/places.ts';
 import { editorOf } from '../sim/mutants/mutant.ts';
 import {
   type CutStory,

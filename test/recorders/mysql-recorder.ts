@@ -1,4 +1,4 @@
-// Records the answers of MariaDB and MySQL for mysql-observer.test.ts. In each scene a is the primary.
+// Records the answers of MariaDB and MySQL for observer.test.ts. In each scene a is the primary.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import {
   type RealHosts,
 } from '../../services/agent/src/mysql/observed-host.fixture.ts';
 import * as dialects from '../../services/agent/src/mysql/server/dialect.ts';
-import { connectDriver, type Driver } from '../../services/agent/src/mysql/server/mysql-driver.ts';
+import { connectDriver, type Driver } from '../../services/agent/src/mysql/server/driver.ts';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { PASSWORD } from '../mysql-family/mysql-files.ts';
 import { MysqlTrial } from '../mysql-family/mysql-trial.ts';

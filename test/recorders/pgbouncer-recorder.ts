@@ -1,4 +1,4 @@
-// Records the console of a PgBouncer, for services/agent/src/pgbouncer/pooler-console.test.ts. It needs root.
+// Records the console of a PgBouncer, for services/agent/src/pgbouncer/console.test.ts. It needs root.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { until } from '@koi/lib/base/until.fixture';
 import { Client } from 'pg';
 import { Recorder } from '../../services/agent/src/io/recorded-answers.fixture.ts';
+import type { PoolerConsole } from '../../services/agent/src/pgbouncer/console.ts';
 import {
   consoleWith,
   POOLER_ANSWERS,
   recordedIni,
 } from '../../services/agent/src/pgbouncer/observed-pooler.fixture.ts';
-import type { PoolerConsole } from '../../services/agent/src/pgbouncer/pooler-console.ts';
 import { BIN } from '../postgresql/postgres-files.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'koi-recorder-'));

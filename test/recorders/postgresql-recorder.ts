@@ -1,4 +1,4 @@
-// Records the scenes of services/agent/src/postgresql/postgres-observer.test.ts, with the version of PostgreSQL that
+// Records the scenes of services/agent/src/postgresql/observer.test.ts, with the version of PostgreSQL that
 // the tests use. The agents of a trial act only when they are called, so each state lasts while it is recorded.
 
 import { spawn, spawnSync } from 'node:child_process';
@@ -17,13 +17,8 @@ import {
 } from '../../services/agent/src/postgresql/recorded-host.fixture.ts';
 import { openLocal } from '../../services/agent/src/postgresql/server/local-session.ts';
 import { postmasterOf } from '../../services/agent/src/postgresql/server/postmaster.ts';
+import { FILES, LOOK, PEER, STATE } from '../../services/agent/src/postgresql/server/questions.ts';
 import { connectionsOf } from '../../services/agent/src/postgresql/server/server-parts.ts';
-import {
-  FILES,
-  LOOK,
-  PEER,
-  STATE,
-} from '../../services/agent/src/postgresql/server/server-questions.ts';
 import type { Session } from '../../services/agent/src/postgresql/server/session.ts';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { asPostgres, BIN, VERSION } from '../postgresql/postgres-files.ts';

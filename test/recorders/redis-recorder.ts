@@ -1,4 +1,4 @@
-// Records the answers of two Redis servers on loopback, for services/agent/src/redis/redis-observer.test.ts.
+// Records the answers of two Redis servers on loopback, for services/agent/src/redis/observer.test.ts.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';

@@ -127,18 +127,18 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'restart-with-the-log',
       'give-the-typed-password',
     ],
-    test: 'redis/core/redis-rare-rules.test.ts',
+    test: 'redis/core/rare-rules.test.ts',
   },
   {
     database: 'Redis',
     why: 'the leader elects such a host only if its server changes after its last status, or has an earlier release',
     rules: ['loading', 'restarted', 'foreign-data', 'lost-data', 'earlier-leader'],
-    test: 'redis/core/redis-rare-rules.test.ts',
+    test: 'redis/core/rare-rules.test.ts',
   },
   {
     database: 'Redis',
     why: 'no story stops or demotes a server that is silent',
     rules: ['wait-for-an-answer'],
-    test: 'redis/core/redis-decisions.test.ts',
+    test: 'redis/core/decisions.test.ts',
   },
 ];

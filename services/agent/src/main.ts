@@ -8,10 +8,10 @@ import { CallServer } from './io/call-server.ts';
 import type { Agent, Database } from './io/database.ts';
 import { prepareUser } from './io/own-user.ts';
 import { Resident } from './io/resident.ts';
-import { MYSQL_DECISIONS } from './mysql/core/mysql-decisions.ts';
-import { POOLER_DECISIONS } from './pgbouncer/core/pooler-decisions.ts';
-import { POSTGRES_DECISIONS } from './postgresql/core/postgres-decisions.ts';
-import { REDIS_DECISIONS } from './redis/core/redis-decisions.ts';
+import { MYSQL_DECISIONS } from './mysql/core/decisions.ts';
+import { POOLER_DECISIONS } from './pgbouncer/core/decisions.ts';
+import { POSTGRES_DECISIONS } from './postgresql/core/decisions.ts';
+import { REDIS_DECISIONS } from './redis/core/decisions.ts';
 
 const EXIT_USAGE = 64;
 
@@ -20,12 +20,12 @@ const [, program = '', name = '', directory = '', user = ''] = process.argv;
 /** By the agent's name. Each is loaded only when it is chosen, so that an agent runs no other driver's code. */
 const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   postgresql: async () =>
-    serve(POSTGRES_DECISIONS, (await import('./postgresql/postgres.ts')).Postgres),
-  mariadb: async () => serve(MYSQL_DECISIONS, (await import('./mysql/mysql-database.ts')).Mariadb),
-  mysql: async () => serve(MYSQL_DECISIONS, (await import('./mysql/mysql-database.ts')).Mysql),
+    serve(POSTGRES_DECISIONS, (await import('./postgresql/database.ts')).Postgres),
+  mariadb: async () => serve(MYSQL_DECISIONS, (await import('./mysql/database.ts')).Mariadb),
+  mysql: async () => serve(MYSQL_DECISIONS, (await import('./mysql/database.ts')).Mysql),
   pgbouncer: async () =>
-    serve(POOLER_DECISIONS, (await import('./pgbouncer/pgbouncer.ts')).PgBouncer),
-  redis: async () => serve(REDIS_DECISIONS, (await import('./redis/redis.ts')).Redis),
+    serve(POOLER_DECISIONS, (await import('./pgbouncer/database.ts')).PgBouncer),
+  redis: async () => serve(REDIS_DECISIONS, (await import('./redis/database.ts')).Redis),
   // One step of a major upgrade. koi-setup starts this process, and waits for its end.
   'postgresql-upgrade': async () => {
     const { answerRequest } = await import('./postgresql/upgrade/upgrade-request.ts');
@@ -36,13 +36,13 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   // One step of the copy of a configuration, likewise.
   configuration: async () => {
     const { answerCopyRequest } = await import('./configuration/copy-request.ts');
-    const { findMysql } = await import('./mysql/configured-mysql.ts');
+    const { findMysql } = await import('./mysql/configured-server.ts');
     const finders = {
-      postgresql: (await import('./postgresql/configured-postgres.ts')).findPostgres,
+      postgresql: (await import('./postgresql/configured-server.ts')).findPostgres,
       mariadb: findMysql,
       mysql: findMysql,
-      redis: (await import('./redis/configured-redis.ts')).findRedis,
-      pgbouncer: (await import('./pgbouncer/configured-pooler.ts')).findPooler,
+      redis: (await import('./redis/configured-server.ts')).findRedis,
+      pgbouncer: (await import('./pgbouncer/configured-server.ts')).findPooler,
     };
     const giveUpRoot = prepareUser(user);
     giveUpRoot();

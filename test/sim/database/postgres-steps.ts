@@ -1,6 +1,6 @@
 // Performs the steps that only PostgreSQL has. The others are those of every simulated server.
 import type { Invocation } from '../../../services/agent/src/core/facts/invocation.ts';
-import type { PostgresStep } from '../../../services/agent/src/postgresql/core/postgres-situation.ts';
+import type { PostgresStep } from '../../../services/agent/src/postgresql/core/situation.ts';
 import { type Result, ServerSteps } from './server-steps.ts';
 import type { SimServer } from './sim-server.ts';
 import type { Work } from './timed-work.ts';

@@ -6,12 +6,12 @@ import type {
   Follower,
   Silent,
 } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
-import { postgresChecks } from '../../../services/agent/src/postgresql/core/postgres-checks.ts';
+import { postgresChecks } from '../../../services/agent/src/postgresql/core/checks.ts';
 import type {
   PostgresServer,
   PostgresSnapshot,
   PostgresStandby,
-} from '../../../services/agent/src/postgresql/core/postgres-situation.ts';
+} from '../../../services/agent/src/postgresql/core/situation.ts';
 import { RECORD_BYTES } from './record-tree.ts';
 import type { Servers, SimServer } from './sim-server.ts';
 

@@ -5,8 +5,8 @@ import { type AnyStep, EXIT } from '../../../services/agent/src/core/facts/move.
 import { wantedDelay } from '../../../services/agent/src/core/rules/read-replica.ts';
 import type { CommonSnapshot } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
 import type { Findings } from '../../../services/agent/src/core/synchronous/facts/step.ts';
-import { MYSQL_DECISIONS } from '../../../services/agent/src/mysql/core/mysql-decisions.ts';
-import { POSTGRES_DECISIONS } from '../../../services/agent/src/postgresql/core/postgres-decisions.ts';
+import { MYSQL_DECISIONS } from '../../../services/agent/src/mysql/core/decisions.ts';
+import { POSTGRES_DECISIONS } from '../../../services/agent/src/postgresql/core/decisions.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { AgentCall, AgentSettings } from './agent-words.ts';

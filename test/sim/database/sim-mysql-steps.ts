@@ -6,13 +6,13 @@ import type { Findings } from '../../../services/agent/src/core/synchronous/fact
 import { isReleaseStillSafe } from '../../../services/agent/src/mysql/core/chore-rules.ts';
 import type { GtidForm } from '../../../services/agent/src/mysql/core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../../../services/agent/src/mysql/core/mariadb-gtids.ts';
-import type { MysqlStep } from '../../../services/agent/src/mysql/core/mysql-rules.ts';
 import {
   decideFirstPrimary,
   decidePromotion,
   type PromotionFacts,
-} from '../../../services/agent/src/mysql/core/promotion-rules.ts';
+} from '../../../services/agent/src/mysql/core/promote-rules.ts';
 import { fateAtSourceChange } from '../../../services/agent/src/mysql/core/relay-log-fate.ts';
+import type { MysqlStep } from '../../../services/agent/src/mysql/core/rules.ts';
 import { decideStandbyFate } from '../../../services/agent/src/mysql/core/standby-fate-rules.ts';
 import { type Result, ServerSteps } from './server-steps.ts';
 import type { MysqlServer } from './sim-mysql-server.ts';

@@ -10,7 +10,7 @@ const situation = common('facts/agent-situation.ts');
 
 const LOSS = 'no confirmed commit is lost';
 
-const postgres = agent('postgresql/core/postgres-decisions.ts');
+const postgres = agent('postgresql/core/decisions.ts');
 const FORGETS_THE_PROMOTION = postgres('promote: [\n    CONTINUE_THE_PROMOTION,', 'promote: [');
 
 export const AGENT_MUTANTS: readonly Mutant[] = [
@@ -51,7 +51,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     name: 'a standby without a session neither seals nor follows',
     rule: 'T3',
     edits: [
-      agent('postgresql/core/postgres-decisions.ts')(
+      agent('postgresql/core/decisions.ts')(
         'withoutSession(SESSIONLESS_RULES)',
         'withoutSession(SESSIONLESS_RULES.slice(0, 1))',
       ),
@@ -153,7 +153,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     name: 'a standby seals without the commits that a power cut took',
     rule: 'D3',
     edits: [
-      agent('mysql/core/mysql-rules.ts')(
+      agent('mysql/core/rules.ts')(
         'const host = server.mayLackFrom;',
         'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
       ),
@@ -164,7 +164,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a fourth host joins although the server waits for only one standby',
     rule: 'D1',
-    edits: [agent('mysql/core/mysql-decisions.ts')('inSyncMax: 3,', 'inSyncMax: 4,')],
+    edits: [agent('mysql/core/decisions.ts')('inSyncMax: 3,', 'inSyncMax: 4,')],
     story: 'four-hosts-of-mysql',
     promise: { mustHold: 'the leader says READY at the end' },
   },
@@ -184,7 +184,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     name: 'a standby whose promotion was cut short tells its position as the end of the log',
     rule: 'D5',
     edits: [
-      agent('mysql/core/mysql-rules.ts')(
+      agent('mysql/core/rules.ts')(
         'if (outcome === undefined && !wasPrimary) return undefined;',
         '',
       ),

@@ -1,7 +1,7 @@
 // Mutants that break the rules with which PgBouncer's agent holds clients and lets them continue (M14).
 import { agent, editorOf, type Mutant } from './mutant.ts';
 
-const decisions = agent('pgbouncer/core/pooler-decisions.ts');
+const decisions = agent('pgbouncer/core/decisions.ts');
 const address = agent('pgbouncer/core/primary-address.ts');
 const report = editorOf('services/runner/src/core/service/service-report.ts');
 

@@ -1,12 +1,12 @@
 // Mutants that break the rules with which Redis' agent guards data. `Redis` stands for docs/reference/redis.md.
 import { agent, type Mutant } from './mutant.ts';
 
-const stop = agent('redis/core/redis-stop-rules.ts');
-const promote = agent('redis/core/redis-promote-rules.ts');
+const stop = agent('redis/core/stop-rules.ts');
+const promote = agent('redis/core/promote-rules.ts');
 const replica = agent('redis/core/replica-rules.ts');
 const restarted = agent('redis/core/restarted-data.ts');
-const situation = agent('redis/core/redis-situation.ts');
-const upkeep = agent('redis/core/upkeep-rules.ts');
+const situation = agent('redis/core/situation.ts');
+const upkeep = agent('redis/core/chore-rules.ts');
 const lone = agent('redis/core/lone-master.ts');
 
 const REPLACED = 'a restarted server replaces no newer data';
@@ -58,10 +58,7 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
     name: 'a repeated promotion declines although Redis may take writes',
     rule: 'A6',
     edits: [
-      agent('redis/core/redis-decisions.ts')(
-        'promotion?.epoch === epoch',
-        'promotion?.epoch === -epoch',
-      ),
+      agent('redis/core/decisions.ts')('promotion?.epoch === epoch', 'promotion?.epoch === -epoch'),
     ],
     story: 'redis-loses-its-agent-in-a-promotion',
     promise: 'at most one promoted runner',

@@ -3,7 +3,7 @@ import { agent, type Edit, type Mutant } from './mutant.ts';
 
 const REPAIR = 'postgresql/core/repair-rules.ts';
 const OLD_DATA = 'postgresql/core/old-data-rules.ts';
-const PROMOTION = 'mysql/core/promotion-rules.ts';
+const PROMOTION = 'mysql/core/promote-rules.ts';
 
 const LOSS = 'no confirmed commit is lost';
 const REPAIRED = "repaired data are the primary's";

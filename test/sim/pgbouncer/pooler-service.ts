@@ -4,17 +4,17 @@ import { EXIT } from '../../../services/agent/src/core/facts/move.ts';
 import {
   POOLER_DECISIONS,
   type PoolerMemory,
-} from '../../../services/agent/src/pgbouncer/core/pooler-decisions.ts';
-import { PoolerIni } from '../../../services/agent/src/pgbouncer/core/pooler-ini.ts';
-import type {
-  Pooler,
-  PoolerSnapshot,
-  PoolerStep,
-} from '../../../services/agent/src/pgbouncer/core/pooler-snapshot.ts';
+} from '../../../services/agent/src/pgbouncer/core/decisions.ts';
+import { PoolerIni } from '../../../services/agent/src/pgbouncer/core/ini.ts';
 import {
   type MasterNews,
   primaryAddress,
 } from '../../../services/agent/src/pgbouncer/core/primary-address.ts';
+import type {
+  Pooler,
+  PoolerSnapshot,
+  PoolerStep,
+} from '../../../services/agent/src/pgbouncer/core/snapshot.ts';
 import type { AgentCall } from '../database/agent-words.ts';
 import { type OnEnd, type ServiceAgent, SimAgent } from '../database/sim-agent.ts';
 import { DATABASE } from '../database/sim-database.ts';
@@ -29,7 +29,7 @@ export interface PoolerNetwork extends PoolerWorld {
   sent(from: string, address: string, epoch: number): void;
 }
 
-/** The files that pooler-files.ts of the agent describes. */
+/** The files that files.ts of the agent describes. */
 interface RunFiles {
   isWanted?: boolean;
   isAccepted?: boolean;

@@ -5,7 +5,7 @@ import {
   NOBODY,
   type Silence,
   type Unanswered,
-} from '../../../services/agent/src/redis/core/redis-snapshot.ts';
+} from '../../../services/agent/src/redis/core/snapshot.ts';
 import type { Aof, Files } from './redis-disk.ts';
 import { countOf } from './redis-keys.ts';
 import { NOWHERE } from './redis-replication.ts';

@@ -1,11 +1,8 @@
 // One host's Redis as its agent reaches it: the server, the settings, the files under /run, and the connections.
 import type { DiskPoint } from '../../../services/agent/src/redis/core/disk-data.ts';
-import type {
-  ServerSettings,
-  Silence,
-} from '../../../services/agent/src/redis/core/redis-snapshot.ts';
-import type { Peer, RedisStep } from '../../../services/agent/src/redis/core/redis-step.ts';
-import type { Promotion } from '../../../services/agent/src/redis/core/redis-value.ts';
+import type { ServerSettings, Silence } from '../../../services/agent/src/redis/core/snapshot.ts';
+import type { Peer, RedisStep } from '../../../services/agent/src/redis/core/step.ts';
+import type { Promotion } from '../../../services/agent/src/redis/core/value.ts';
 import { answerOf, PORT, silenceOf, unanswered } from './redis-answers.ts';
 import { NO_FILES } from './redis-disk.ts';
 import type { RedisServer, RedisWorld } from './redis-server.ts';
@@ -16,7 +13,7 @@ export interface RedisNetwork extends RedisWorld {
   promoted(server: RedisServer): void;
 }
 
-/** The files that redis-instance.ts of the agent describes. */
+/** The files that instance.ts of the agent describes. */
 export interface RunFiles {
   server?: { readonly password: string; readonly acceptsOldPassword: boolean } | undefined;
   loaded?: { readonly at: number; readonly isFromAof: boolean } | undefined;

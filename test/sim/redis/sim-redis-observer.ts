@@ -6,7 +6,7 @@ import { peersOf } from '../../../services/agent/src/core/rules/check-table.ts';
 import type {
   RedisServer,
   RedisSnapshot,
-} from '../../../services/agent/src/redis/core/redis-snapshot.ts';
+} from '../../../services/agent/src/redis/core/snapshot.ts';
 import { type Work, waitFor } from '../database/timed-work.ts';
 import { answerOf, unanswered } from './redis-answers.ts';
 import type { RedisHost } from './redis-host.ts';

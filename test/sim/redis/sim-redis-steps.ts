@@ -5,12 +5,12 @@ import {
   SURVIVE_FULL_DISK,
 } from '../../../services/agent/src/redis/core/decided-settings.ts';
 import { startPointOf } from '../../../services/agent/src/redis/core/disk-data.ts';
-import { NOBODY } from '../../../services/agent/src/redis/core/redis-snapshot.ts';
+import { NOBODY } from '../../../services/agent/src/redis/core/snapshot.ts';
 import type {
   Peer,
   RedisFindings,
   RedisStep,
-} from '../../../services/agent/src/redis/core/redis-step.ts';
+} from '../../../services/agent/src/redis/core/step.ts';
 import type { StepResult } from '../database/sim-agent.ts';
 import { type Work, waitFor } from '../database/timed-work.ts';
 import { answerOf, aofPositionOf, diskDataOf } from './redis-answers.ts';

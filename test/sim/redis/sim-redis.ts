@@ -1,13 +1,10 @@
 // The service `redis` on one host: the real agent in front of a simulated server, and the script that does without the
 // agent after a lost lease.
 import { EXIT } from '../../../services/agent/src/core/facts/move.ts';
-import { REDIS_DECISIONS } from '../../../services/agent/src/redis/core/redis-decisions.ts';
-import type { RedisMemory } from '../../../services/agent/src/redis/core/redis-situation.ts';
-import type { RedisSnapshot } from '../../../services/agent/src/redis/core/redis-snapshot.ts';
-import type {
-  RedisFindings,
-  RedisStep,
-} from '../../../services/agent/src/redis/core/redis-step.ts';
+import { REDIS_DECISIONS } from '../../../services/agent/src/redis/core/decisions.ts';
+import type { RedisMemory } from '../../../services/agent/src/redis/core/situation.ts';
+import type { RedisSnapshot } from '../../../services/agent/src/redis/core/snapshot.ts';
+import type { RedisFindings, RedisStep } from '../../../services/agent/src/redis/core/step.ts';
 import type { AgentCall, AgentSettings } from '../database/agent-words.ts';
 import { type OnEnd, type ServiceAgent, SimAgent } from '../database/sim-agent.ts';
 import { runWork, type Work, waitFor } from '../database/timed-work.ts';

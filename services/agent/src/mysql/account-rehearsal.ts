@@ -3,9 +3,9 @@ import type { Duration } from '@koi/lib/base/time';
 import { confirmersOfSet } from '../core/synchronous/rules/confirmers.ts';
 import type { Chore } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
-import { ERRORS, numberOf } from './server/mysql-session.ts';
+import { ERRORS, numberOf } from './server/session.ts';
 import { admitConfirmers, admitsExactly } from './steps/confirming-accounts.ts';
-import type { MysqlServer } from './steps/mysql-server.ts';
+import type { MysqlServer } from './steps/flavor.ts';
 
 const compareEvery: Duration = 30_000;
 

@@ -5,14 +5,8 @@ import type { Standby } from '../core/synchronous/facts/snapshot.ts';
 import { now } from '../io/waiting.ts';
 import { workOf } from './core/slow-work.ts';
 import { bytesAfter, relayLogsOf } from './server/data-facts.ts';
-import type { MysqlInstance } from './server/mysql-instance.ts';
-import {
-  connectionsOf,
-  isSystem,
-  type Look,
-  waitsForLock,
-  writersOf,
-} from './server/server-look.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { connectionsOf, isSystem, type Look, waitsForLock, writersOf } from './server/questions.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
 
 /** A shorter standstill is not worth a query. */

@@ -4,9 +4,9 @@
 import * as v from 'valibot';
 import { removeDurably, replaceDurably, textOf } from '../io/owned-files.ts';
 import { isImport, mayBeImporting } from './core/missed-changes.ts';
-import type { MysqlInstance } from './server/mysql-instance.ts';
-import { Count, type MysqlSession, Text } from './server/mysql-session.ts';
-import type { Connection, Look } from './server/server-look.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import type { Connection, Look } from './server/questions.ts';
+import { Count, type MysqlSession, Text } from './server/session.ts';
 import { clientsOf } from './steps/clients.ts';
 import { newAnchor } from './steps/mysql-flavor.ts';
 

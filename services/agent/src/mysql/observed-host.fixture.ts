@@ -6,11 +6,11 @@ import type { Invocation } from '../core/facts/invocation.ts';
 import { ON_A, ON_B } from '../core/synchronous/snapshots.fixture.ts';
 import type { Agent } from '../io/database.ts';
 import type { Answers } from '../io/recorded-answers.fixture.ts';
-import { MysqlObserver } from './mysql-observer.ts';
+import { MysqlObserver } from './observer.ts';
 import type { Dialect } from './server/dialect.ts';
-import type { Connect, Driver } from './server/mysql-driver.ts';
-import { MysqlInstance } from './server/mysql-instance.ts';
-import { settingsIn } from './server/mysql-settings.ts';
+import type { Connect, Driver } from './server/driver.ts';
+import { MysqlInstance } from './server/instance.ts';
+import { settingsIn } from './server/settings.ts';
 import { MariadbFlavor } from './steps/mariadb-flavor.ts';
 import { MysqlFlavor } from './steps/mysql-flavor.ts';
 

@@ -5,12 +5,12 @@ import type { AccountReading } from './core/account-reading.ts';
 import type { ChoreName, PrimaryChoreFacts } from './core/chore-rules.ts';
 import type { Unseen } from './core/unseen-standbys.ts';
 import type { Import } from './import-watch.ts';
-import { literal } from './server/mysql-session.ts';
-import { isReplica, isStalled, type Look, type Replication } from './server/server-look.ts';
+import { isReplica, isStalled, type Look, type Replication } from './server/questions.ts';
+import { literal } from './server/session.ts';
 import { confirmerUser } from './steps/accounts.ts';
 import { shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
+import type { MysqlServer } from './steps/flavor.ts';
 import type { LoggedWrites } from './steps/logged-writes.ts';
-import type { MysqlServer } from './steps/mysql-server.ts';
 import { releaseReceived } from './steps/waiting-commits.ts';
 
 /** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */

@@ -8,8 +8,8 @@ import { now, within } from '../io/waiting.ts';
 import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
 import { type Failures, type Unseen, unseenAmong, withFailure } from './core/unseen-standbys.ts';
 import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
-import type { MysqlInstance } from './server/mysql-instance.ts';
-import { type Connection, isConfirmer, isReplica, type Look } from './server/server-look.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { type Connection, isConfirmer, isReplica, type Look } from './server/questions.ts';
 import { confirmerUser } from './steps/accounts.ts';
 
 /** A look waits so long for hosts that have answered before. */

@@ -10,9 +10,9 @@ import {
   type TableIds,
   type TablePairs,
 } from './core/missed-changes.ts';
-import type { MysqlInstance } from './server/mysql-instance.ts';
-import { type MysqlSession, Text } from './server/mysql-session.ts';
-import { connectionsOf, lookAt } from './server/server-look.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { connectionsOf, lookAt } from './server/questions.ts';
+import { type MysqlSession, Text } from './server/session.ts';
 
 const pauseMin: Duration = 3_000;
 const pauseMax: Duration = 600_000;

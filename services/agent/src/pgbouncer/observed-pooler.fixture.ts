@@ -1,9 +1,9 @@
 // Puts answers that are being recorded, or were, behind the agent's console of PgBouncer.
 import type { Answers } from '../io/recorded-answers.fixture.ts';
-import { PoolerIni } from './core/pooler-ini.ts';
-import { type ConsoleDriver, openConsole, PoolerConsole } from './pooler-console.ts';
+import { type ConsoleDriver, openConsole, PoolerConsole } from './console.ts';
+import { PoolerIni } from './core/ini.ts';
 
-export const POOLER_ANSWERS = new URL('./pooler-console.answers.json', import.meta.url);
+export const POOLER_ANSWERS = new URL('./pgbouncer.answers.json', import.meta.url);
 
 /** `directory` has the sockets of PgBouncer and of its server. */
 export function recordedIni(directory: string): PoolerIni {

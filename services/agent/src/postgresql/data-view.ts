@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs';
 import { whyUnmounted } from '../io/data-directory.ts';
 import { readMark } from '../io/mark-file.ts';
 import { namesIn } from '../io/owned-files.ts';
-import type { PostgresData } from './core/postgres-situation.ts';
+import type { PostgresData } from './core/situation.ts';
 import { newestTimeline } from './core/wal-names.ts';
 import { readControl } from './server/control-data.ts';
 import { readHold } from './server/hold-file.ts';
 import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
-import { hasData, hasDatabases } from './server/server-places.ts';
-import type { Look } from './server/server-questions.ts';
+import { hasData, hasDatabases } from './server/places.ts';
+import type { Look } from './server/questions.ts';
 import { forkOf } from './server/wal-end.ts';
 
 /** With one of these files a server starts with a recovery, whatever it was before. */

@@ -11,9 +11,9 @@ import { listIn } from './core/setting-differences.ts';
 import { withShortSession } from './server/database-usage.ts';
 import { listLocales } from './server/host-locales.ts';
 import type { LocalAddress } from './server/local-session.ts';
+import type { Places } from './server/places.ts';
 import { postmasterOf } from './server/postmaster.ts';
-import type { Places } from './server/server-places.ts';
-import { TABLESPACES, textsFrom } from './server/server-questions.ts';
+import { TABLESPACES, textsFrom } from './server/questions.ts';
 
 const DATABASES = textsFrom(
   'select datname from pg_database where datallowconn and datconnlimit > -2',

@@ -4,7 +4,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { textOf } from '../io/owned-files.ts';
 import { unansweredPorts } from '../io/tcp-table.ts';
 import { now } from '../io/waiting.ts';
-import type { Look } from './server/server-questions.ts';
+import type { Look } from './server/questions.ts';
 
 /** The kernel's tables are long on a busy host, so they are read only for a standby that has stood still. */
 const stillMin: Duration = 500;

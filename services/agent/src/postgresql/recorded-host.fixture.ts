@@ -12,11 +12,11 @@ import { validated } from '../io/answer-form.ts';
 import type { Agent } from '../io/database.ts';
 import { type Answers, replay } from '../io/recorded-answers.fixture.ts';
 import { Refusal } from '../io/repeated-probe.ts';
-import { type ObserverProbes, PostgresObserver } from './postgres-observer.ts';
+import { type ObserverProbes, PostgresObserver } from './observer.ts';
 import { Instance } from './server/instance.ts';
+import type { Places } from './server/places.ts';
+import { PEER, type Peer } from './server/questions.ts';
 import { RunFiles } from './server/run-files.ts';
-import type { Places } from './server/server-places.ts';
-import { PEER, type Peer } from './server/server-questions.ts';
 import type { Question } from './server/session.ts';
 
 /** The question for what a host shows without a session. */

@@ -2,7 +2,7 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Work } from '../core/synchronous/facts/snapshot.ts';
 import { now } from '../io/waiting.ts';
-import type { Look } from './server/server-questions.ts';
+import type { Look } from './server/questions.ts';
 
 const longFrom: Duration = 500;
 

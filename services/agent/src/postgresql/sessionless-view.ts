@@ -5,7 +5,7 @@ import type { Position } from '../core/facts/position.ts';
 import { namesIn, writtenAt } from '../io/owned-files.ts';
 import { childrenOf, processText, sleepsAfterHangup } from '../io/server-processes.ts';
 import { now, within } from '../io/waiting.ts';
-import type { PostgresSilent, Sessionless } from './core/postgres-situation.ts';
+import type { PostgresSilent, Sessionless } from './core/situation.ts';
 import { SEGMENT_NAME, segmentName } from './core/wal-names.ts';
 import { type Control, readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';

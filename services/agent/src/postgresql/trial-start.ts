@@ -11,7 +11,7 @@ import { outputOf, runProgram } from '../io/programs.ts';
 import { isOn } from './core/configuration-facts.ts';
 import { FIXED, type ServerSettings } from './core/server-settings.ts';
 import { trialMistakesIn } from './core/trial-verdict.ts';
-import type { Places } from './server/server-places.ts';
+import type { Places } from './server/places.ts';
 import { argumentsOf } from './steps/start-server.ts';
 
 const trialMax: Duration = 60_000;

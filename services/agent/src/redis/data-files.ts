@@ -2,9 +2,9 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { mayAccess, namesIn, writtenAt } from '../io/owned-files.ts';
+import { type Configuration, decoded, hasOwnLog } from './configuration.ts';
 import { type DataFile, type DiskData, type DiskPoint, FILE_NAMES } from './core/disk-data.ts';
 import { publicErrors, publicLogLine } from './core/public-texts.ts';
-import { type Configuration, decoded, hasOwnLog } from './redis-configuration.ts';
 
 /** A file without keys is shorter. */
 const EMPTY_MAX = 4_096;

@@ -6,13 +6,13 @@ import type { Invocation } from '../core/facts/invocation.ts';
 import type { Agent } from '../io/database.ts';
 import type { Answers } from '../io/recorded-answers.fixture.ts';
 import { becomesTrue } from '../io/waiting.ts';
-import { INVOCATION } from './core/redis-rows.fixture.ts';
-import type { RedisSnapshot } from './core/redis-snapshot.ts';
-import { type DriverFor, socketDriverFor } from './redis-connection.ts';
-import { RedisInstance, statOf } from './redis-instance.ts';
-import { RedisObserver } from './redis-observer.ts';
+import { INVOCATION } from './core/rows.fixture.ts';
+import type { RedisSnapshot } from './core/snapshot.ts';
+import { RedisInstance, statOf } from './instance.ts';
+import { RedisObserver } from './observer.ts';
+import { type DriverFor, socketDriverFor } from './session.ts';
 
-export const REDIS_ANSWERS = new URL('./redis-observer.answers.json', import.meta.url);
+export const REDIS_ANSWERS = new URL('./redis.answers.json', import.meta.url);
 export const RECORDED_PORT = 16_379;
 
 const A = { name: 'a', address: '127.0.0.1' };

@@ -76,7 +76,7 @@ export function mysqlFindings(agent: string, written: Written): Findings {
     contents: files.databases.map(({ name }) => `the database ${name}`),
     ...sizesOf(directory, UNCOPIED),
     settings: {},
-    // As in the agent's launch-server.ts.
+    // As in the agent's start-server.ts.
     bind: ['', '(No default value)', '127.0.0.1'].includes(bind) ? undefined : bind.split(','),
     obstacle: isGalera
       ? 'the server is part of a Galera cluster: turn wsrep_on off first'

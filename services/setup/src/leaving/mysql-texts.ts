@@ -1,4 +1,4 @@
-// What the files of MariaDB and MySQL need without koi. The agent's steps/launch-server.ts has what koi decides.
+// What the files of MariaDB and MySQL need without koi. The agent's steps/start-server.ts has what koi decides.
 import type { Role } from './service-release.ts';
 
 export type Flavor = 'mariadb' | 'mysql';

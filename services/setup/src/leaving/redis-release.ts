@@ -1,4 +1,4 @@
-// Gives Redis or Valkey to systemd. The agent's redis-configuration.ts has what koi decides.
+// Gives Redis or Valkey to systemd. The agent's configuration.ts has what koi decides.
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';

@@ -1,9 +1,9 @@
 // Tests by tables what a host's files become when it takes the primary's, with the syntax of each database.
 import test from 'ava';
-import { MYSQL_RULES, OPTIONS, PERSISTED } from '../../mysql/core/mysql-syntax.ts';
-import { INI, POOLER_RULES } from '../../pgbouncer/core/pooler-syntax.ts';
-import { ACCESS_RULES, POSTGRES_RULES, SETTINGS } from '../../postgresql/core/postgres-syntax.ts';
-import { DIRECTIVES, REDIS_RULES } from '../../redis/core/redis-syntax.ts';
+import { MYSQL_RULES, OPTIONS, PERSISTED } from '../../mysql/core/syntax.ts';
+import { INI, POOLER_RULES } from '../../pgbouncer/core/syntax.ts';
+import { ACCESS_RULES, POSTGRES_RULES, SETTINGS } from '../../postgresql/core/syntax.ts';
+import { DIRECTIVES, REDIS_RULES } from '../../redis/core/syntax.ts';
 import { type Disk, directoryOf, textBelow } from './configuration-tree.ts';
 import { type CopyFacts, planCopy } from './copy-plan.ts';
 

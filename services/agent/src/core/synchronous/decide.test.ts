@@ -1,6 +1,6 @@
 // Tables of what the agent sees, what koi asks, and the move that has to follow.
 import test from 'ava';
-import type { PostgresSnapshot } from '../../postgresql/core/postgres-situation.ts';
+import type { PostgresSnapshot } from '../../postgresql/core/situation.ts';
 import {
   AT,
   type Course,

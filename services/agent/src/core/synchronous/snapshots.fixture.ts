@@ -1,13 +1,13 @@
 // Snapshots and invocations of a healthy cluster of a, b and c, for tests that change one thing about them. They have
 // PostgreSQL's own facts too, which the rules of MySQL do not read.
 
-import { MYSQL_DECISIONS } from '../../mysql/core/mysql-decisions.ts';
-import { POSTGRES_DECISIONS } from '../../postgresql/core/postgres-decisions.ts';
+import { MYSQL_DECISIONS } from '../../mysql/core/decisions.ts';
+import { POSTGRES_DECISIONS } from '../../postgresql/core/decisions.ts';
 import type {
   PostgresData,
   PostgresSnapshot,
   PostgresStandby,
-} from '../../postgresql/core/postgres-situation.ts';
+} from '../../postgresql/core/situation.ts';
 import type { Decisions } from '../decisions.ts';
 import { atCallStart, type CallMemory } from '../facts/call-memory.ts';
 import type { Invocation } from '../facts/invocation.ts';

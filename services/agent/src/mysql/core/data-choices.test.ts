@@ -1,7 +1,7 @@
 // Tests the rules by which the steps of MariaDB and MySQL refuse a promotion, or give up data.
 import test from 'ava';
 import { decideJoining, type JoiningFacts } from './joining-rules.ts';
-import { decideFirstPrimary, decidePromotion, type PromotionFacts } from './promotion-rules.ts';
+import { decideFirstPrimary, decidePromotion, type PromotionFacts } from './promote-rules.ts';
 import { decideStandbyFate, type StandbyFacts } from './standby-fate-rules.ts';
 
 type Row<Facts> = readonly [changes: Partial<Facts>, rule: string, result: string];

@@ -3,8 +3,8 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { relayLogGap } from '../core/relay-log-fate.ts';
-import type { MysqlInstance } from './mysql-instance.ts';
-import type { LogPlace, Look } from './server-look.ts';
+import type { MysqlInstance } from './instance.ts';
+import type { LogPlace, Look } from './questions.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
 

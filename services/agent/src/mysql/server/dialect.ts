@@ -1,9 +1,9 @@
-// The words in which MariaDB and MySQL differ. The steps that differ are in `steps/mysql-server.ts`.
+// The words in which MariaDB and MySQL differ. The steps that differ are in `steps/flavor.ts`.
 import type { GtidForm } from '../core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../core/mysql-gtids.ts';
-import { literal, type Statement } from './mysql-session.ts';
 import { nativeHash, sha2Hash } from './password-hashes.ts';
+import { literal, type Statement } from './session.ts';
 
 export interface Dialect {
   readonly name: 'MariaDB' | 'MySQL';

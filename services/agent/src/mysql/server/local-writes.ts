@@ -6,8 +6,8 @@ import { writtenAt } from '../../io/owned-files.ts';
 import { highest } from '../core/gtid-form.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
 import { binaryLogsOf } from './data-facts.ts';
-import type { MysqlInstance } from './mysql-instance.ts';
-import type { LogPlace, Look } from './server-look.ts';
+import type { MysqlInstance } from './instance.ts';
+import type { LogPlace, Look } from './questions.ts';
 
 /** koi.role is written a moment after the look that it notes. */
 const noteMax: Duration = 60_000;

@@ -7,7 +7,7 @@ import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { logsInIndex, type OldEntry, planReplacement } from '../core/old-data.ts';
 import { type ServerOption, systemFilesIn } from '../core/server-options.ts';
 import { relayIndexOf } from './data-facts.ts';
-import type { MysqlPlaces } from './mysql-places.ts';
+import type { MysqlPlaces } from './places.ts';
 
 export interface Layout {
   readonly places: MysqlPlaces;

@@ -2,8 +2,8 @@
 // that when it restarts or changes its source, so a file in the data directory notes it.
 import { existsSync } from 'node:fs';
 import { removeDurably, replaceDurably } from '../../io/owned-files.ts';
-import type { MysqlInstance } from './mysql-instance.ts';
-import type { Look } from './server-look.ts';
+import type { MysqlInstance } from './instance.ts';
+import type { Look } from './questions.ts';
 
 const FILE = 'koi.paused';
 

@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { RepeatedProbe } from '../../io/repeated-probe.ts';
-import { literal, type MysqlSession, Text } from './mysql-session.ts';
+import { literal, type MysqlSession, Text } from './session.ts';
 
 const surveyEvery: Duration = 600_000;
 

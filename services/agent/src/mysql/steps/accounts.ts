@@ -5,10 +5,10 @@ import * as v from 'valibot';
 import { EARLIER_PEER_GRANT } from '../../core/earlier/earlier-mysql.ts';
 import { otherMembers } from '../../core/facts/invocation.ts';
 import type { Task } from '../../io/database.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { literal, type Statement, Text } from '../server/mysql-session.ts';
-import { type Account, accountsOf } from '../server/server-look.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { type Account, accountsOf } from '../server/questions.ts';
+import { literal, type Statement, Text } from '../server/session.ts';
+import type { MysqlServer } from './flavor.ts';
 
 /** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
 const LOCKS_OUT = "user = '' and host not in ('', 'localhost', '%')";

@@ -8,11 +8,11 @@ import { Refusal } from '../../io/repeated-probe.ts';
 import { tellRule } from '../../io/rule-log.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { decideStandbyFate } from '../core/standby-fate-rules.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Look } from '../server/questions.ts';
 import { isPaused } from '../server/replay-pause.ts';
-import type { Look } from '../server/server-look.ts';
+import type { MysqlServer } from './flavor.ts';
 import { needsRelayLog } from './follow-as-replica.ts';
-import type { MysqlServer } from './mysql-server.ts';
 import { hasExecutedAll } from './relay-log.ts';
 
 /** `primary`: the look at it, if it accepts writes. A new one does so in a moment. */

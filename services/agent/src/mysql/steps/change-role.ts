@@ -11,25 +11,21 @@ import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 import { confirmersOfSet } from '../../core/synchronous/rules/confirmers.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { tellRule } from '../../io/rule-log.ts';
-import {
-  decideFirstPrimary,
-  decidePromotion,
-  type PromotionFacts,
-} from '../core/promotion-rules.ts';
+import { decideFirstPrimary, decidePromotion, type PromotionFacts } from '../core/promote-rules.ts';
 import { obstacleToDemotion } from '../core/slow-work.ts';
 import { wasReplica } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { connectionsOf, isStalled, writersOf } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { connectionsOf, isStalled, writersOf } from '../server/questions.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
 import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confirming-accounts.ts';
-import { killServer } from './end-server.ts';
-import { launchServer } from './launch-server.ts';
+import type { MysqlServer } from './flavor.ts';
 import { awaitLogWriters, isLogDiskFull } from './log-writers.ts';
-import type { MysqlServer } from './mysql-server.ts';
 import { revokeReadOnlyAdmin } from './read-only-admins.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
 import { withRightOfWay } from './right-of-way.ts';
+import { launchServer } from './start-server.ts';
+import { killServer } from './stop-server.ts';
 import {
   areWritesRevocable,
   declineDuringUnsafeWrite,

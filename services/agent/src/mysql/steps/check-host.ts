@@ -8,9 +8,9 @@ import { decideJoining, type JoiningMove } from '../core/joining-rules.ts';
 import { passwordFault } from '../core/password-rules.ts';
 import { filterIn, outsideOption } from '../core/server-options.ts';
 import { ownDatabases, wasReplica } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { optionsOf, unreadableFiles } from '../server/mysql-places.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { optionsOf, unreadableFiles } from '../server/places.ts';
+import type { MysqlServer } from './flavor.ts';
 
 export function passwordFaultOf({ settings, dialect }: MysqlInstance): string | undefined {
   const { password, passwordFile: file } = settings;

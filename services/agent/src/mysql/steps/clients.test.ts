@@ -1,7 +1,7 @@
 // Tests that a standby's readers are ended only if its replay waits for them.
 import test from 'ava';
 import type { Task } from '../../io/database.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import { endBlockingClients } from './clients.ts';
 
 /** An applier's time is the age of its event, so it is long after each import. */

@@ -2,8 +2,7 @@
 
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Task } from '../../io/database.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { isAnswer, type MysqlSession } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import {
   type Connection,
   connectionsOf,
@@ -12,7 +11,8 @@ import {
   waitsForLock,
   waitsForStandby,
   writersOf,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
+import { isAnswer, type MysqlSession } from '../server/session.ts';
 
 export async function clientsOf(instance: MysqlInstance, session: MysqlSession) {
   const own = [instance.steps.latest?.id, instance.looks.latest?.id];

@@ -4,8 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import type { MysqlSession } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import {
   accountsOf,
   connectionsOf,
@@ -15,7 +14,8 @@ import {
   type Replication,
   replicationOf,
   variableOf,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
+import type { MysqlSession } from '../server/session.ts';
 import {
   accountName,
   CONFIRMER_ACCOUNTS,

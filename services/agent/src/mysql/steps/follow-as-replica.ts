@@ -4,10 +4,10 @@
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { fateAtReplicaChange } from '../core/relay-log-fate.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Look } from '../server/questions.ts';
 import { isPaused, notePause } from '../server/replay-pause.ts';
-import type { Look } from '../server/server-look.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlServer } from './flavor.ts';
 import { hasExecutedAll, stopMax } from './relay-log.ts';
 
 async function stopReceiver(instance: MysqlInstance): Promise<void> {

@@ -7,14 +7,14 @@ import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { fateAtSourceChange } from '../core/relay-log-fate.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { ERRORS } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Look } from '../server/questions.ts';
 import { isPaused } from '../server/replay-pause.ts';
-import type { Look } from '../server/server-look.ts';
+import { ERRORS } from '../server/session.ts';
 import { confirmerUser } from './accounts.ts';
 import { askPrimary, isBeyondRepair } from './ask-primary.ts';
+import { AT_ONCE, type MysqlServer } from './flavor.ts';
 import { connectAsReplica, leaveSource } from './follow-as-replica.ts';
-import { AT_ONCE, type MysqlServer } from './mysql-server.ts';
 import { awaitExecution, stopReceiving } from './relay-log.ts';
 
 /** Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal. */

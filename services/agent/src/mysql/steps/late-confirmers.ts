@@ -2,7 +2,7 @@
 // read its account succeeds, and until then the server does not show whose it is.
 import type { Duration } from '@koi/lib/base/time';
 import { becomesTrue } from '../../io/waiting.ts';
-import { type Connection, isConfirmer } from '../server/server-look.ts';
+import { type Connection, isConfirmer } from '../server/questions.ts';
 
 /** A login through the socket needs no network, so it takes milliseconds. */
 const localLoginMax: Duration = 500;

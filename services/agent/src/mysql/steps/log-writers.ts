@@ -6,8 +6,8 @@ import { fullAmong } from '../../io/disk-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { slowCommits } from '../core/slow-work.ts';
 import { logDirectoryOf } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { type Connection, waitsForStandby } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { type Connection, waitsForStandby } from '../server/questions.ts';
 import { clientsOf } from './clients.ts';
 
 export async function isLogDiskFull(instance: MysqlInstance): Promise<boolean> {

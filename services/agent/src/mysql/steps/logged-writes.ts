@@ -2,7 +2,7 @@
 // must not: it may have to end that wait.
 import type { Duration } from '@koi/lib/base/time';
 import { NoAnswer, within } from '../../io/waiting.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 
 const waitMax: Duration = 300;
 const DAY: Duration = 86_400_000;

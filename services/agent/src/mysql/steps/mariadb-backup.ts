@@ -18,9 +18,9 @@ import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { pause, unlessAborted } from '../../io/waiting.ts';
 import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { literal, Text } from '../server/mysql-session.ts';
-import { type Connection, connectionsOf, replicationOf } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { type Connection, connectionsOf, replicationOf } from '../server/questions.ts';
+import { literal, Text } from '../server/session.ts';
 import { forward } from './backup-stream.ts';
 import { waitsWithoutConfirmer, withoutWriters } from './waiting-commits.ts';
 

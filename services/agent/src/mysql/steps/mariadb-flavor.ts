@@ -28,15 +28,15 @@ import {
   Unreadable,
 } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { findProgram } from '../server/mysql-places.ts';
-import { literal, type MysqlSession, Text } from '../server/mysql-session.ts';
-import { type Connection, type Look, waitsForStandby } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { findProgram } from '../server/places.ts';
+import { type Connection, type Look, waitsForStandby } from '../server/questions.ts';
+import { literal, type MysqlSession, Text } from '../server/session.ts';
 import { clientsOf, endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
+import type { Login, MysqlServer, Pace } from './flavor.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
-import type { Login, MysqlServer, Pace } from './mysql-server.ts';
 import { distrustRelayLog, relayLogBlocksFetch, stopMax } from './relay-log.ts';
 
 /** It changes nothing, but is logged. */

@@ -8,16 +8,16 @@ import type { JobTask } from '../../io/background-job.ts';
 import { removeTree } from '../../io/data-directory.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { askValues } from '../server/mysql-places.ts';
-import { Count, ERRORS, literal, MysqlSession, numberOf } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { askValues } from '../server/places.ts';
 import {
   type Connection,
   connectionsOf,
   isConfirmer,
   variablesOf,
   waitsForStandby,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
+import { Count, ERRORS, literal, MysqlSession, numberOf } from '../server/session.ts';
 import { unclonedTablesOf } from '../server/table-survey.ts';
 import { withoutWriters } from './waiting-commits.ts';
 

@@ -10,22 +10,22 @@ import { ANCHOR_START, MYSQL_GTIDS } from '../core/mysql-gtids.ts';
 import { relayLogFate } from '../core/relay-log-fate.ts';
 import { transactionsIn, Unreadable } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { findProgram } from '../server/mysql-places.ts';
-import { ERRORS, literal, type MysqlSession, numberOf } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { findProgram } from '../server/places.ts';
 import {
   type Connection,
   connectionsOf,
   isSystem,
   type Look,
   variableOf,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
+import { ERRORS, literal, type MysqlSession, numberOf } from '../server/session.ts';
 import { HOST_NAME_MAX } from './accounts.ts';
 import { endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
+import type { Login, MysqlServer, Pace } from './flavor.ts';
 import { LoggedWrites } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
-import type { Login, MysqlServer, Pace } from './mysql-server.ts';
 import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch, stopMax } from './relay-log.ts';
 import { waitsWithoutConfirmer } from './waiting-commits.ts';
 

@@ -3,9 +3,9 @@
 import * as v from 'valibot';
 import type { Task } from '../../io/database.ts';
 import { writesToStandbys } from '../core/write-access.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { Count, type MysqlSession, quotedName, Text } from '../server/mysql-session.ts';
-import { accountsOf } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { accountsOf } from '../server/questions.ts';
+import { Count, type MysqlSession, quotedName, Text } from '../server/session.ts';
 import { accountName } from './accounts.ts';
 import { endClients } from './clients.ts';
 

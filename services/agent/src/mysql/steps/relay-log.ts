@@ -4,10 +4,10 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, now } from '../../io/waiting.ts';
 import type { Execution } from '../core/relay-log-fate.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import type { Look } from '../server/server-look.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Look } from '../server/questions.ts';
 import { endBlockingClients } from './clients.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlServer } from './flavor.ts';
 
 /** MariaDB says goodbye to its source first, which may be dead. */
 export const stopMax: Duration = 8_000;

@@ -10,9 +10,9 @@ import type { Task } from '../../io/database.ts';
 import { namesIn, removeDurably, writtenAt } from '../../io/owned-files.ts';
 import { systemFilesIn } from '../core/server-options.ts';
 import { filesInIndex } from '../server/data-facts.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import { hasLocalWrites } from '../server/local-writes.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { askPlaces, optionsOf, placesIn } from '../server/mysql-places.ts';
+import { askPlaces, optionsOf, placesIn } from '../server/places.ts';
 import { binaryIndexesOf, type Layout, replacementBy } from '../server/replaced-files.ts';
 
 /** koi notices a write to a standby within seconds, but each restart since then has begun another log. */

@@ -4,14 +4,14 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { pause } from '../../io/waiting.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import {
   type Connection,
   connectionsOf,
   isSystem,
   statementsOf,
   waitsForLock,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
 import { endClients } from './clients.ts';
 
 /** A statement that is not blocked ends sooner. */

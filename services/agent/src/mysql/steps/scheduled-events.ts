@@ -8,7 +8,7 @@ import {
   numberOf,
   quotedName,
   Text,
-} from '../server/mysql-session.ts';
+} from '../server/session.ts';
 
 const TABLE = `create table if not exists mysql.koi_events (
   \`schema\` varchar(64), name varchar(64), altered char(19) not null, enabled bool not null,

@@ -8,14 +8,14 @@ import { NoAnswer, pause, within } from '../../io/waiting.ts';
 import { adoptionOf, mayTakeBack, type RelayLogContents } from '../core/binary-log-fate.ts';
 import { gtidsIn, Unreadable } from '../server/binary-log.ts';
 import { earlierRelayLogsOf } from '../server/data-facts.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Look } from '../server/questions.ts';
 import { isPauseNoted } from '../server/replay-pause.ts';
-import type { Look } from '../server/server-look.ts';
 import { askPrimary } from './ask-primary.ts';
-import { stopServer, waitPatiently } from './end-server.ts';
-import { launchServer } from './launch-server.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlServer } from './flavor.ts';
 import { awaitExecution } from './relay-log.ts';
+import { launchServer } from './start-server.ts';
+import { stopServer, waitPatiently } from './stop-server.ts';
 
 /** A longer relay log is executed while the server stands by. */
 const executionMax: Duration = 2_000;

@@ -1,7 +1,7 @@
 // Tests that the search for writes without a rollback fails no demotion.
 import test from 'ava';
 import type { Task } from '../../io/database.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import { areWritesRevocable } from './unsafe-writes.ts';
 
 test('if the search fails, koi says so, and lets the writes end', async (t) => {

@@ -5,7 +5,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { Declined, type Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { mayBeWriting } from '../core/slow-work.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import { unsafeTableInUse } from '../server/table-survey.ts';
 import { clientsOf, endClients } from './clients.ts';
 

@@ -1,10 +1,10 @@
 // The server's variables on which koi's promises rest. It compares them at each look, and sets them back (A3).
 import type { Task } from '../../io/database.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import { askValues } from '../server/mysql-places.ts';
-import { literal } from '../server/mysql-session.ts';
-import { variableOf } from '../server/server-look.ts';
-import type { MysqlServer } from './mysql-server.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { askValues } from '../server/places.ts';
+import { variableOf } from '../server/questions.ts';
+import { literal } from '../server/session.ts';
+import type { MysqlServer } from './flavor.ts';
 
 export function wantedVariables(
   server: MysqlServer,

@@ -4,8 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { isReleaseStillSafe } from '../core/chore-rules.ts';
-import type { MysqlInstance } from '../server/mysql-instance.ts';
-import type { MysqlSession } from '../server/mysql-session.ts';
+import type { MysqlInstance } from '../server/instance.ts';
 import {
   type Connection,
   connectionsOf,
@@ -13,7 +12,8 @@ import {
   isStalled,
   type Look,
   waitsForStandby,
-} from '../server/server-look.ts';
+} from '../server/questions.ts';
+import type { MysqlSession } from '../server/session.ts';
 import { endClients } from './clients.ts';
 
 const closeMax: Duration = 2_000;

@@ -1,6 +1,6 @@
 // Where PgBouncer has to send its clients.
 import type { Master } from '../../core/facts/invocation.ts';
-import type { PoolerIni } from './pooler-ini.ts';
+import type { PoolerIni } from './ini.ts';
 
 /** What a call says about the master, which may be this host. */
 export interface MasterNews {

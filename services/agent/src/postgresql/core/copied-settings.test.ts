@@ -1,7 +1,7 @@
 // What a new standby keeps when the copy brings the primary's postgresql.auto.conf.
 import test from 'ava';
 import { withOwnSettings } from './copied-settings.ts';
-import { SETTINGS } from './postgres-syntax.ts';
+import { SETTINGS } from './syntax.ts';
 
 const SHARED = "# By ALTER SYSTEM.\nwork_mem = '9MB'\nsynchronous_standby_names = 'b'\n";
 const ADDRESS = "listen_addresses = 'localhost,192.0.2.2'\n";

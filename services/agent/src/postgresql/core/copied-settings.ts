@@ -2,8 +2,8 @@
 import { type Tree, textOfLines } from '../../configuration/core/configuration-tree.ts';
 import { keepsOwn } from '../../configuration/core/kept-settings.ts';
 import { mergedLines } from '../../configuration/core/merged-lines.ts';
-import { POSTGRES_RULES, SETTINGS } from './postgres-syntax.ts';
 import { CONFIRMERS } from './server-settings.ts';
+import { POSTGRES_RULES, SETTINGS } from './syntax.ts';
 
 export interface AutoFiles {
   readonly copied: string;

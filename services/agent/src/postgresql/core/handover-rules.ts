@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { once } from '../../core/rules/rule-moves.ts';
 import { followStep, whileUndecided } from '../../core/synchronous/rules/follow-rules.ts';
 import { hasHandedOver } from '../../core/synchronous/rules/start-rules.ts';
-import type { PostgresRule, PostgresStandby } from './postgres-situation.ts';
+import type { PostgresRule, PostgresStandby } from './situation.ts';
 
 /** Clients wait for the next primary, not for the start of the last one. */
 const courtesy: Duration = 500;

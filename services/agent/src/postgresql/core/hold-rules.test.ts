@@ -11,7 +11,7 @@ import {
   standby,
   step,
 } from '../../core/synchronous/snapshots.fixture.ts';
-import type { PostgresSnapshot } from './postgres-situation.ts';
+import type { PostgresSnapshot } from './situation.ts';
 
 const held = (snapshot: PostgresSnapshot, replacedFor?: number): PostgresSnapshot => ({
   ...snapshot,

@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { checkOf } from '../../core/facts/check.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { stopStep } from '../../core/synchronous/rules/agent-rule.ts';
-import type { PostgresRule } from './postgres-situation.ts';
+import type { PostgresRule } from './situation.ts';
 
 /** koi-runner has read the settings that name the other data by then. */
 const replacedMax: Duration = 30_000;

@@ -12,12 +12,7 @@ import {
   sealed,
   step,
 } from '../../core/synchronous/snapshots.fixture.ts';
-import type {
-  PostgresData,
-  PostgresSilent,
-  PostgresSnapshot,
-  Sessionless,
-} from './postgres-situation.ts';
+import type { PostgresData, PostgresSilent, PostgresSnapshot, Sessionless } from './situation.ts';
 
 const SILENT: PostgresSilent = { kind: 'silent', why: 'it is starting up', servesOthers: false };
 const SEALING = { ...ON_B, isSealing: true, master: undefined };

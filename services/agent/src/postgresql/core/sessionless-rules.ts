@@ -23,12 +23,7 @@ import {
   reportsOf,
 } from '../../core/synchronous/rules/standby-rules.ts';
 import { FOLLOW_AFTER_A_SHUTDOWN } from './handover-rules.ts';
-import type {
-  PostgresRule,
-  PostgresSilent,
-  PostgresSituation,
-  Sessionless,
-} from './postgres-situation.ts';
+import type { PostgresRule, PostgresSilent, PostgresSituation, Sessionless } from './situation.ts';
 
 /** A standby that has got no log for so long has tried its source, and also the archive. */
 const stillMax: Duration = 3_000;

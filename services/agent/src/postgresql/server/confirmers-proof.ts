@@ -3,9 +3,9 @@ import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 import { sleepsAfterHangup } from '../../io/server-processes.ts';
 import { CONFIRMERS, confirmersText, settingIn } from '../core/server-settings.ts';
 import { autoSetting } from './auto-settings.ts';
+import type { Look } from './questions.ts';
 import type { RunFiles } from './run-files.ts';
 import { partOf } from './server-parts.ts';
-import type { Look } from './server-questions.ts';
 import { STAND_IN } from './stand-in-standby.ts';
 
 export const STAND_IN_NAMES = confirmersText({ needed: 1, hosts: [STAND_IN] });

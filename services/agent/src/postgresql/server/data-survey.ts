@@ -25,7 +25,7 @@ import {
 import { readControl } from './control-data.ts';
 import type { Instance } from './instance.ts';
 import { identityOf } from './origin-file.ts';
-import { askSetting, hasData } from './server-places.ts';
+import { askSetting, hasData } from './places.ts';
 
 export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
   if (foreign.length > 0)

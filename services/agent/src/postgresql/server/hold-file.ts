@@ -1,7 +1,7 @@
 // The file DATA.koi-hold next to the data. Its first line says whether other data replace them, and the rest is for
 // people.
 import { removeDurably, replaceDurably, textOf, writtenAt } from '../../io/owned-files.ts';
-import type { Hold } from '../core/postgres-situation.ts';
+import type { Hold } from '../core/situation.ts';
 
 function fileOf(data: string): string {
   return `${data}.koi-hold`;

@@ -18,10 +18,10 @@ import {
   withLocal,
 } from './local-session.ts';
 import { openPeer } from './peer-connection.ts';
+import { findPlaces, type Places, placesText } from './places.ts';
 import { type Postmaster, postmasterOf } from './postmaster.ts';
+import { LOOK, type Look } from './questions.ts';
 import type { RunFiles } from './run-files.ts';
-import { findPlaces, type Places, placesText } from './server-places.ts';
-import { LOOK, type Look } from './server-questions.ts';
 import type { Session } from './session.ts';
 import { StandIn } from './stand-in-standby.ts';
 

@@ -5,7 +5,7 @@ import { type Invocation, type Member, otherMembers } from '../../core/facts/inv
 import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { type Password, passwordFor, rolePassword, USUAL_LINE } from '../core/passfile-lines.ts';
-import { libpqHostOf } from './postgres-settings.ts';
+import { libpqHostOf } from './settings.ts';
 
 const ITERATIONS = 4_096;
 

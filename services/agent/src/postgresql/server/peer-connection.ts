@@ -11,8 +11,8 @@ import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { readPeerPassword } from './passfile.ts';
-import { libpqHostOf } from './postgres-settings.ts';
 import { codeOf, Session, sessionOptions, TOO_MANY_CONNECTIONS } from './session.ts';
+import { libpqHostOf } from './settings.ts';
 
 const connectMax: Duration = 2_000;
 

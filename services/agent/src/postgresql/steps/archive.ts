@@ -8,14 +8,14 @@ import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { becomesTrue, NoAnswer, now, pause, unlessAborted, within } from '../../io/waiting.ts';
+import { cutFileRemedy } from '../core/checks.ts';
 import { type Configuration, fileValue, runningValue } from '../core/configuration-facts.ts';
-import { cutFileRemedy } from '../core/postgres-checks.ts';
 import { settingLines } from '../core/server-settings.ts';
 import { commandFor, historyName, SEGMENT_NAME, segmentsBefore } from '../core/wal-names.ts';
 import { autoSetting } from '../server/auto-settings.ts';
 import type { Instance } from '../server/instance.ts';
+import { askSetting } from '../server/places.ts';
 import { signalServer } from '../server/postmaster.ts';
-import { askSetting } from '../server/server-places.ts';
 import { forkOf } from '../server/wal-end.ts';
 import { valueAfterReload, walMax } from './configure.ts';
 

@@ -11,8 +11,8 @@ import {
 } from '../core/chore-rules.ts';
 import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
 import type { Instance } from '../server/instance.ts';
+import type { ServerFacts } from '../server/questions.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
-import type { ServerFacts } from '../server/server-questions.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
 import {
   archiveAsStandby,

@@ -8,7 +8,7 @@ import { Refusal } from '../../io/repeated-probe.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
 import { endOfTimeline, segmentName } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
-import { type Look, numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/server-questions.ts';
+import { type Look, numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/questions.ts';
 import { follow } from './configure.ts';
 
 const answerMax: Duration = 2_000;

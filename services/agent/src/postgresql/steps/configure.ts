@@ -24,9 +24,9 @@ import {
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
+import { askSetting, type Places } from '../server/places.ts';
 import { signalServer } from '../server/postmaster.ts';
-import { askSetting, type Places } from '../server/server-places.ts';
-import { type Details, type Look, whether } from '../server/server-questions.ts';
+import { type Details, type Look, whether } from '../server/questions.ts';
 import { codeOf } from '../server/session.ts';
 import { claimSlot, ownSlot } from './slots.ts';
 

@@ -27,8 +27,8 @@ import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
 import { withOwnSettings } from '../core/copied-settings.ts';
 import { decideOldData, type OldDataMove } from '../core/old-data-rules.ts';
 import { isWalName } from '../core/own-names.ts';
-import { SETTINGS } from '../core/postgres-syntax.ts';
 import { isTablespaceName, pathsText, WORK_NAMES } from '../core/spare-files.ts';
+import { SETTINGS } from '../core/syntax.ts';
 import { walSlotOf } from '../core/wal-slots.ts';
 import { AUTO_FILE } from '../server/auto-settings.ts';
 import {
@@ -41,7 +41,7 @@ import {
 } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import { numberFrom, type PrimaryLog, TABLESPACES } from '../server/server-questions.ts';
+import { numberFrom, type PrimaryLog, TABLESPACES } from '../server/questions.ts';
 import { restoreBackup } from './restore-backup.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { stopForRepair } from './stop-server.ts';

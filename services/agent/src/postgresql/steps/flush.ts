@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
-import { whether } from '../server/server-questions.ts';
+import { whether } from '../server/questions.ts';
 
 /** It rests between two checkpoints, and within one that is spread over time. */
 const CHECKPOINTER_RESTS = whether(`exists (select from pg_stat_activity

@@ -8,7 +8,7 @@ import { slotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
 import type { Instance } from '../server/instance.ts';
-import { type Look, type Receivers, SLOTS } from '../server/server-questions.ts';
+import { type Look, type Receivers, SLOTS } from '../server/questions.ts';
 import { ownSlot } from './slots.ts';
 
 /** They stay free for backups, copies and subscribers. */

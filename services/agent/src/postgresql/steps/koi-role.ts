@@ -2,7 +2,7 @@
 import { quoted } from '../core/server-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { isVerifierOf, readRolePassword, verifierOf } from '../server/passfile.ts';
-import { type Details, FILE_FUNCTIONS, type Look, whether } from '../server/server-questions.ts';
+import { type Details, FILE_FUNCTIONS, type Look, whether } from '../server/questions.ts';
 import { codeOf } from '../server/session.ts';
 
 /** What koi has to do about the role; undefined if nothing. */

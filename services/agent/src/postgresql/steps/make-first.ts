@@ -14,7 +14,7 @@ import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
-import type { Look } from '../server/server-questions.ts';
+import type { Look } from '../server/questions.ts';
 import { flush } from './flush.ts';
 import { makeRole } from './koi-role.ts';
 import { launch, prepareStart } from './start-server.ts';

@@ -15,7 +15,7 @@ import { readControl } from '../server/control-data.ts';
 import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import { numberFrom, type PrimaryLog, whether } from '../server/server-questions.ts';
+import { numberFrom, type PrimaryLog, whether } from '../server/questions.ts';
 import { unarchivedFiles } from './archive.ts';
 import { askMaster, masterEndOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';

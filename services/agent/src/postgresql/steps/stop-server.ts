@@ -9,9 +9,9 @@ import { becomesTrue, now } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
+import type { Look } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
 import { partOf } from '../server/server-parts.ts';
-import type { Look } from '../server/server-questions.ts';
 import { valueAfterReload } from './configure.ts';
 
 /** The server would wait for every client of the replication to confirm the last record, and some take minutes. */

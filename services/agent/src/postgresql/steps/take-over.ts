@@ -10,10 +10,10 @@ import { processesNamed, processText, worksIn } from '../../io/server-processes.
 import { ruleAgainstPostgres } from '../core/access-rules.ts';
 import type { Instance } from '../server/instance.ts';
 import { readRolePassword } from '../server/passfile.ts';
-import { socketOf } from '../server/postgres-settings.ts';
-import { askSetting } from '../server/server-places.ts';
-import { textsFrom, whether } from '../server/server-questions.ts';
+import { askSetting } from '../server/places.ts';
+import { textsFrom, whether } from '../server/questions.ts';
 import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from '../server/session.ts';
+import { socketOf } from '../server/settings.ts';
 
 /** Settings of the running server that come from its command line, or from files that koi's server will not read. */
 const FOREIGN_SETTINGS = textsFrom(`select concat_ws(' ', name, vartype, setting) from pg_settings

@@ -3,8 +3,8 @@
 import type { Task } from '../../io/database.ts';
 import { signalQuietly, sleepsAfterHangup } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
+import { type Look, numberFrom } from '../server/questions.ts';
 import { awaitsQuery, connectionsOf, openSegmentOf, partOf } from '../server/server-parts.ts';
-import { type Look, numberFrom } from '../server/server-questions.ts';
 
 const END_BLOCKING_QUERIES =
   numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity

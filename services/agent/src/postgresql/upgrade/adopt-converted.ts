@@ -9,7 +9,7 @@ import { writeMark } from '../../io/mark-file.ts';
 import { namesIn, writeSynced } from '../../io/owned-files.ts';
 import { readHold, removeHold } from '../server/hold-file.ts';
 import { writeOrigin } from '../server/origin-file.ts';
-import { FIRST_USER_OBJECT, hasData, hasDatabases } from '../server/server-places.ts';
+import { FIRST_USER_OBJECT, hasData, hasDatabases } from '../server/places.ts';
 import { copyConfiguration, dropUnknownSettings } from './next-configuration.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 import { foundIn } from './version-files.ts';

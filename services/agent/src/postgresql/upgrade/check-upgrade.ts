@@ -8,7 +8,7 @@ import { freeBytesIn } from '../../io/data-directory.ts';
 import { outputOf } from '../../io/programs.ts';
 import { now } from '../../io/waiting.ts';
 import { type LocalAddress, withLocal } from '../server/local-session.ts';
-import { textsFrom, whether } from '../server/server-questions.ts';
+import { textsFrom, whether } from '../server/questions.ts';
 import { shown } from './byte-paths.ts';
 import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
 import { previewRemoval } from './old-files.ts';

@@ -9,7 +9,7 @@ import { segmentName } from '../core/wal-names.ts';
 import { withLocal } from '../server/local-session.ts';
 import { identityOf, writeOrigin } from '../server/origin-file.ts';
 import { pidFileOf } from '../server/postmaster.ts';
-import { textsFrom } from '../server/server-questions.ts';
+import { textsFrom } from '../server/questions.ts';
 import { STANDING_SLOTS } from '../steps/slots.ts';
 import { writePatch } from './data-patch.ts';
 import { endOf } from './freeze-data.ts';

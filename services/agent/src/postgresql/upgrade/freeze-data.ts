@@ -9,8 +9,8 @@ import { lsnOf } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
 import { writeHold } from '../server/hold-file.ts';
 import { PROCESS_NAMES, postmasterOf } from '../server/postmaster.ts';
+import { whether } from '../server/questions.ts';
 import { partOf } from '../server/server-parts.ts';
-import { whether } from '../server/server-questions.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
 /** Clients wait meanwhile. */

@@ -15,7 +15,7 @@ import {
   withNewPaths,
 } from '../core/upgrade-configuration.ts';
 import { resolvePath } from '../core/upgrade-paths.ts';
-import { askSetting } from '../server/server-places.ts';
+import { askSetting } from '../server/places.ts';
 import {
   bytesOf,
   contentOf,

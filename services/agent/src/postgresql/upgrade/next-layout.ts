@@ -6,7 +6,7 @@ import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { nearestExisting, realPathOf } from '../../io/data-directory.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
-import { findPlaces, type Places } from '../server/server-places.ts';
+import { findPlaces, type Places } from '../server/places.ts';
 
 const PROGRAMS = [
   'postgres',

@@ -15,8 +15,8 @@ import {
 } from '../core/upgrade-removal.ts';
 import { SEGMENT_NAME } from '../core/wal-names.ts';
 import { removeHold } from '../server/hold-file.ts';
+import { hasData } from '../server/places.ts';
 import { postmasterOf } from '../server/postmaster.ts';
-import { hasData } from '../server/server-places.ts';
 import { WAL_OF_A_COPY } from '../steps/unfinished-copy.ts';
 import {
   bytesOf,

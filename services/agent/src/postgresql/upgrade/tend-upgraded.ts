@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
-import { textsFrom, whether } from '../server/server-questions.ts';
+import { textsFrom, whether } from '../server/questions.ts';
 import type { Session } from '../server/session.ts';
 import { UNLIMITED } from './private-server.ts';
 import { ALONE, type UpgradedHost } from './upgraded-host.ts';

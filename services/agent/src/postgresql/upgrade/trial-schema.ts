@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { harmlessPart } from '../core/harmless-text.ts';
 import { restoreErrorsIn } from '../core/upgrade-messages.ts';
 import { type LocalAddress, withLocal } from '../server/local-session.ts';
-import { textsFrom } from '../server/server-questions.ts';
+import { textsFrom } from '../server/questions.ts';
 import { UNLIMITED } from './private-server.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 

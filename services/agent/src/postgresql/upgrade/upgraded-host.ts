@@ -11,8 +11,8 @@ import { becomesTrue } from '../../io/waiting.ts';
 import { type Control, readControl } from '../server/control-data.ts';
 import { withLocal } from '../server/local-session.ts';
 import { postmasterOf } from '../server/postmaster.ts';
+import { textsFrom } from '../server/questions.ts';
 import type { RunFiles } from '../server/run-files.ts';
-import { textsFrom } from '../server/server-questions.ts';
 import type { Question, Session } from '../server/session.ts';
 
 /** A checkpoint of a large server takes minutes. */

@@ -1,5 +1,5 @@
 // The settings of Redis that koi decides. A start has them after the host's own, and each look compares them (A3).
-import type { ServerSettings } from './redis-snapshot.ts';
+import type { ServerSettings } from './snapshot.ts';
 
 /** Redis 6.2 does not know it. Without it, a replica that cannot save ends itself. */
 export const SURVIVE_FULL_DISK = ['replica-ignore-disk-write-errors', 'yes'] as const;

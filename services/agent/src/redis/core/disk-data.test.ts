@@ -1,7 +1,7 @@
 // Tests which of its files a Redis server loads, and how far they reach.
 import test from 'ava';
 import { hasReached, loadsAof, startPointOf } from './disk-data.ts';
-import { EMPTY_DISK } from './redis-rows.fixture.ts';
+import { EMPTY_DISK } from './rows.fixture.ts';
 
 test('the log is loaded if it may have more than the dump', (t) => {
   const dump = { path: '', hasData: true, startedAt: 10_000, writtenAt: 20_000 };

@@ -12,9 +12,9 @@ import {
   type RedisSituation,
   replicaOf,
   savesDumps,
-} from './redis-situation.ts';
-import type { Answering } from './redis-snapshot.ts';
-import { hasHadData } from './redis-value.ts';
+} from './situation.ts';
+import type { Answering } from './snapshot.ts';
+import { hasHadData } from './value.ts';
 
 function isAlone(situation: RedisSituation<Answering>): boolean {
   return !hasOtherInSync(situation) && followersOf(situation).length === 0;

@@ -8,8 +8,8 @@ import {
   type RedisRule,
   type RedisSituation,
   replicaOf,
-} from './redis-situation.ts';
-import type { Answering } from './redis-snapshot.ts';
+} from './situation.ts';
+import type { Answering } from './snapshot.ts';
 
 /** Undefined if the settings do not name this host. */
 export function redisReplicaStateOf(situation: RedisSituation): ReadReplicaState | undefined {

@@ -1,5 +1,5 @@
 // Finds writes that only one side has. A script can keep its writes from the replicas, and so can DEBUG and modules.
-import type { RedisSnapshot } from './redis-snapshot.ts';
+import type { RedisSnapshot } from './snapshot.ts';
 
 /**
  * How a replica's keys differ from those of its master; undefined if they do not. Only answers with the same offset

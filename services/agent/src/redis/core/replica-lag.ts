@@ -2,8 +2,8 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { isMaster } from '../../core/facts/invocation.ts';
 import { amountText } from '../../core/synchronous/facts/lag.ts';
-import { followersOf, type RedisSituation, replicaOf, type Sample } from './redis-situation.ts';
-import type { Answering, RedisSnapshot } from './redis-snapshot.ts';
+import { followersOf, type RedisSituation, replicaOf, type Sample } from './situation.ts';
+import type { Answering, RedisSnapshot } from './snapshot.ts';
 
 /** A replica reports its offset once a second, and the agent looks as often. */
 const lagMax: Duration = 5_000;

@@ -6,7 +6,8 @@ import type { Master } from '../../core/facts/invocation.ts';
 import type { End } from '../../core/facts/move.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { end, once } from '../../core/rules/rule-moves.ts';
-import { dataAndPositionOf } from './redis-reports.ts';
+import { dataAndPositionOf } from './reports.ts';
+import { askDataHolders, whyOutdated, whyTooEarly } from './restarted-data.ts';
 import {
   acceptsLoss,
   masterToFollow,
@@ -14,11 +15,10 @@ import {
   type RedisMove,
   type RedisRule,
   type RedisSituation,
-} from './redis-situation.ts';
-import { type Answering, type Info, NOBODY, type Unanswered } from './redis-snapshot.ts';
-import type { RedisStep } from './redis-step.ts';
-import { hasHadData } from './redis-value.ts';
-import { askDataHolders, whyOutdated, whyTooEarly } from './restarted-data.ts';
+} from './situation.ts';
+import { type Answering, type Info, NOBODY, type Unanswered } from './snapshot.ts';
+import type { RedisStep } from './step.ts';
+import { hasHadData } from './value.ts';
 
 /** Before its promotion a master refuses replicas, which would try again only after a second. So koi waits for it. */
 const promotionWait: Duration = 200;

@@ -5,10 +5,10 @@ import { lastOutcome } from '../../core/facts/call-memory.ts';
 import type { Member } from '../../core/facts/invocation.ts';
 import { once } from '../../core/rules/rule-moves.ts';
 import { hasReached } from './disk-data.ts';
-import type { RedisMove, RedisSituation } from './redis-situation.ts';
-import type { Answering, Info } from './redis-snapshot.ts';
-import type { Peer } from './redis-step.ts';
-import { hasHadData, type PassedOver } from './redis-value.ts';
+import type { RedisMove, RedisSituation } from './situation.ts';
+import type { Answering, Info } from './snapshot.ts';
+import type { Peer } from './step.ts';
+import { hasHadData, type PassedOver } from './value.ts';
 
 /** After an outage other hosts may have much more, and have so long to start. */
 export const othersStartWithin: Duration = 60_000;

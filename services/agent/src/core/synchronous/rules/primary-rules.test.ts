@@ -1,6 +1,6 @@
 // Tests when a primary gives up its role, which standbys it lets join, and when it reports stalled commits.
 import test from 'ava';
-import type { PostgresSnapshot } from '../../../postgresql/core/postgres-situation.ts';
+import type { PostgresSnapshot } from '../../../postgresql/core/situation.ts';
 import {
   AT,
   ends,

@@ -1,6 +1,6 @@
 // A table of what a primary does before a planned demotion.
 import test from 'ava';
-import type { PostgresSnapshot } from '../../../postgresql/core/postgres-situation.ts';
+import type { PostgresSnapshot } from '../../../postgresql/core/situation.ts';
 import { ends, moveAfter, ON_A, primary, type Row, step } from '../snapshots.fixture.ts';
 
 const PLANNED = { ...ON_A, action: 'before-demote', reason: 'planned', timeLimit: 10_000 } as const;

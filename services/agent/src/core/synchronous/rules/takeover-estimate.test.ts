@@ -1,9 +1,6 @@
 // Tests the time that a standby gives for its takeover, after looks at its replay.
 import test from 'ava';
-import type {
-  PostgresSnapshot,
-  PostgresStandby,
-} from '../../../postgresql/core/postgres-situation.ts';
+import type { PostgresSnapshot, PostgresStandby } from '../../../postgresql/core/situation.ts';
 import type { Reports } from '../../facts/move.ts';
 import {
   AT,

@@ -1,0 +1,298 @@
+// Compares a server that answers with what koi's promises need (A3): which corrections are due, and which checks fail.
+
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Check } from '../core/facts/check.ts';
+import type { Source } from '../core/synchronous/facts/snapshot.ts';
+import type { Chore, Task } from '../io/database.ts';
+import { now } from '../io/waiting.ts';
+import { AccountRehearsal } from './account-rehearsal.ts';
+import { lastingFault } from './core/account-reading.ts';
+import { mysqlChecks } from './core/checks.ts';
+import { type ChoreFacts, dueChores } from './core/chore-rules.ts';
+import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
+import { planEvents } from './core/event-plan.ts';
+import { type ChoreWork, choresOfPrimary, type PrimaryFacts } from './primary-chores.ts';
+import {
+  accountsOf,
+  filtersOf,
+  hasTemporaryTables,
+  type Look,
+  variablesOf,
+} from './server/questions.ts';
+import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
+import { isAnswer, literal } from './server/session.ts';
+import { areAccountsAsSet, noteAccounts, setAccounts } from './steps/accounts.ts';
+import { passwordFaultOf } from './steps/check-host.ts';
+import { setWaiting, suspectsIn } from './steps/confirming-accounts.ts';
+import type { MysqlServer } from './steps/flavor.ts';
+import {
+  completeRelayLog,
+  needsReconnection,
+  reconnect,
+  sourceOf,
+  tryAccounts,
+  wantedUser,
+} from './steps/follow-source.ts';
+import { LoggedWrites } from './steps/logged-writes.ts';
+import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './steps/read-only-admins.ts';
+import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
+import { restoreLogFormat, setVariables, wantedVariables } from './steps/variables.ts';
+import { TableWatch } from './table-watch.ts';
+
+/** Accounts and events are read less often. */
+const detailsEvery: Duration = 4_500;
+
+/** Longer than the primary keeps such a standby from joining again. */
+const refusalKeptFor: Duration = 60_000;
+
+interface RoleChores {
+  readonly facts: Pick<ChoreFacts, 'primary' | 'standby'>;
+  readonly work: ChoreWork;
+}
+
+export class MysqlUpkeep {
+  readonly #server: MysqlServer;
+  readonly #writes: LoggedWrites;
+  readonly #tableWatch: TableWatch;
+  readonly #rehearsal: AccountRehearsal;
+  #details = {
+    at: Number.NEGATIVE_INFINITY,
+    of: '',
+    areAccountsSound: true,
+    hasReadOnlyAdmins: false,
+    events: planEvents([], []),
+  };
+  #hasTemporaryTables = false;
+  #refused: { readonly lapse: Lapse | undefined; readonly why: string } = {
+    lapse: undefined,
+    why: '',
+  };
+  /** Of a standby: why the primary has refused the account with which it confirms commits, at the last attempt. */
+  #refusal: string | undefined;
+  /** Why the details could not be read. */
+  #trouble: string | undefined;
+  chores = new Map<string, Chore>();
+  checks: readonly Check[] = [];
+
+  constructor(server: MysqlServer) {
+    this.#server = server;
+    this.#writes = new LoggedWrites(server.instance);
+    this.#tableWatch = new TableWatch(server.instance);
+    this.#rehearsal = new AccountRehearsal(server);
+  }
+
+  /** The next comparison reads everything. */
+  forget(): void {
+    this.#details.at = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Before a switchover the next primary learns the latest states of events. */
+  async noteEvents(): Promise<void> {
+    const plan = await eventPlanOf(await this.#server.instance.looks.get());
+    const statements = eventStatements(plan);
+    if (statements.length > 0 && !this.#writes.isBusy) await this.#writes.begin(statements);
+  }
+
+  /** `primary`: only if koi counts on this server as the primary. */
+  async compare(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
+    const server = this.#server;
+    const { instance } = server;
+    const { dialect, flags } = instance;
+    const wanted = wantedVariables(server, !look.isReadOnly);
+    const [confirms, waits] = [
+      `rpl_semi_sync_${dialect.replica}_enabled`,
+      `${dialect.semiSync}_enabled`,
+    ];
+    const skips = `${dialect.replica}_skip_errors`;
+    const values = await variablesOf(await instance.looks.get(), [
+      ...Object.keys(wanted),
+      confirms,
+      waits,
+      skips,
+    ]);
+    const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
+    const pauses = isPaused(instance, look);
+    await this.#readDetails(primary);
+    const ofRole = primary
+      ? this.#choresOfPrimary(look, primary)
+      : await this.#choresOfStandby(look, values.get(confirms) === '1', values.get(waits) === '1');
+    const work: ChoreWork = {
+      'keeps-settings': (task) => setVariables(server, wrong, task),
+      'restores-log-format': (task) => restoreLogFormat(instance, task),
+      'notes-the-pause': () => notePause(instance, pauses),
+      'keeps-accounts': (task) => setAccounts(server, task),
+      'only-koi-writes-to-standbys': (task) => revokeReadOnlyAdmin(instance, task),
+      ...ofRole.work,
+    };
+    const due = dueChores({
+      hasWrongSettings: wrong.length > 0,
+      hasEarlierLogFormat: flags.get('logFormat') === 'ROW',
+      isPauseMisnoted: pauses !== isPauseNoted(instance),
+      hasPassword: passwordFaultOf(instance) === undefined,
+      areAccountsSound: this.#details.areAccountsSound,
+      hasReadOnlyAdmins: this.#details.hasReadOnlyAdmins,
+      ...ofRole.facts,
+    });
+    const missing = () => Promise.reject(new Error('koi has no work for this correction'));
+    this.chores = new Map(due.map((name) => [name, work[name] ?? missing]));
+    const { channel } = look;
+    const accountFault = primary && lastingFault(primary.accounts, now());
+    const facts = {
+      passwordFault: passwordFaultOf(instance),
+      isOffline: look.isOffline,
+      feeds: look.feeds,
+      hasTemporaryTables: this.#hasTemporaryTables,
+      filters: [...filtersOf(look), ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips])],
+      applier: channel && {
+        error: channel.executeError,
+        isStopped:
+          !pauses &&
+          !channel.executes &&
+          channel.executeError === undefined &&
+          channel.receives !== 'no',
+      },
+      refusal: this.#lastingRefusal(look),
+      suspects: primary && suspectsIn(primary)?.users,
+      unseen: primary?.unseen,
+      shutOut: primary ? flags.get('shutOut') : [],
+      unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
+      unsafeTables: primary ? instance.tables.unsafe : [],
+      importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
+      missingTables: primary ? this.#missingTables(primary) : [],
+      unread: accountFault?.why ?? this.#trouble,
+      isUnreadForLong: accountFault?.isLong === true,
+    };
+    this.checks = mysqlChecks(facts, now());
+  }
+
+  #lastingRefusal({ channel, isReadOnly }: Look): string | undefined {
+    const { instance } = this.#server;
+    const user = wantedUser(instance);
+    const works = !isReadOnly || (channel?.receives === 'yes' && channel.user !== 'koi');
+    if (works || user === 'koi') this.#refusal = undefined;
+    const otherwise = this.#refusal === undefined ? 'untried' : 'fails';
+    const lapse = nextLapse(
+      this.#refused.lapse,
+      works ? 'works' : otherwise,
+      refusalKeptFor,
+      now(),
+    );
+    this.#refused = { lapse, why: this.#refusal ?? this.#refused.why };
+    return hasLasted(lapse) ? this.#refused.why : undefined;
+  }
+
+  #missingTables({ followers, tableChanges }: PrimaryFacts): readonly string[] {
+    const { readReplicas } = this.#server.instance.invocation;
+    const hosts = followers.map(({ host }) => host).filter((host) => !readReplicas.includes(host));
+    return this.#tableWatch.lacking(hosts, tableChanges);
+  }
+
+  /** A restore of a dump may lock or drop these tables. A fault of the accounts hides nothing else. */
+  async #readDetails(primary: PrimaryFacts | undefined): Promise<void> {
+    const { password } = this.#server.instance.settings;
+    const isLocked = primary?.accounts.fault !== undefined;
+    const of = `${password} ${primary?.eventChanges} ${primary?.lapsing} ${isLocked}`;
+    if (now() - this.#details.at < detailsEvery && of === this.#details.of) return;
+    this.#details = {
+      ...this.#details,
+      at: now(),
+      of,
+      areAccountsSound: true,
+      hasReadOnlyAdmins: false,
+    };
+    const readings = [
+      // T6: a lock that is known is not waited for.
+      ...(isLocked ? [] : [() => this.#readAccounts(primary === undefined)]),
+      () => (primary ? this.#readEvents(isLocked) : this.#readTemporaryTables()),
+    ];
+    let trouble: string | undefined;
+    for (const read of readings) {
+      try {
+        await read();
+      } catch (error) {
+        trouble ??= messageOf(error);
+        if (!isAnswer(error)) break;
+      }
+    }
+    this.#trouble = trouble;
+  }
+
+  async #readAccounts(isStandby: boolean): Promise<void> {
+    const { instance } = this.#server;
+    // An earlier process has set them, with the password by which this one has logged in.
+    if (isStandby && instance.dialect.opensForAccounts && instance.accounts.size === 0)
+      await noteAccounts(instance);
+    this.#details.areAccountsSound = await areAccountsAsSet(instance);
+    await this.#forgetReadmitted();
+    this.#details.hasReadOnlyAdmins = (await readOnlyAdminsOf(instance)).length > 0;
+  }
+
+  /** Of a primary. The lock of its accounts may cover the events, too. */
+  async #readEvents(isLocked: boolean): Promise<void> {
+    const { looks, tables, dialect } = this.#server.instance;
+    this.#hasTemporaryTables = false;
+    tables.refresh();
+    const form = isLocked ? dialect.impatient : undefined;
+    this.#details.events = await eventPlanOf(await looks.get(), form);
+  }
+
+  /** Of a standby. */
+  async #readTemporaryTables(): Promise<void> {
+    const { looks, dialect } = this.#server.instance;
+    this.#details.events = planEvents([], []);
+    this.#hasTemporaryTables = await hasTemporaryTables(await looks.get(), dialect);
+  }
+
+  async #forgetReadmitted(): Promise<void> {
+    const { flags, looks } = this.#server.instance;
+    const users = flags.get('shutOut');
+    if (users.length === 0) return;
+    const admitted = await accountsOf(
+      await looks.get(),
+      `repl_slave_priv = 'Y' and user in (${users.map(literal)})`,
+    );
+    const left = users.filter((user) => !admitted.some((one) => one.user === user));
+    flags.set('shutOut', left);
+  }
+
+  async #reconnect(source: Source, task: Task): Promise<void> {
+    const { user, refusal } = await tryAccounts(this.#server.instance, source.host);
+    this.#refusal = refusal;
+    if (user !== undefined) await reconnect(this.#server, source, user, task);
+  }
+
+  #choresOfPrimary(look: Look, primary: PrimaryFacts): RoleChores {
+    this.#rehearsal.forget();
+    const { facts, work } = choresOfPrimary(this.#server, this.#writes, look, primary);
+    const hasEventWork = eventStatements(this.#details.events).length > 0;
+    return {
+      facts: { primary: { ...facts, hasEventWork } },
+      work: { ...work, 'runs-events': () => this.noteEvents() },
+    };
+  }
+
+  async #choresOfStandby(look: Look, confirms: boolean, waits: boolean): Promise<RoleChores> {
+    this.#tableWatch.forget();
+    const { instance } = this.#server;
+    const source = sourceOf(instance, look);
+    // While the accounts cannot be read, a check says so.
+    const rehearse = this.#trouble === undefined ? await this.#rehearsal.dueWork() : undefined;
+    const standby = {
+      waits: waits && look.channel !== undefined,
+      shallFollow:
+        source?.epoch !== undefined && source.epoch === instance.invocation.master?.epoch,
+      needsReconnection: needsReconnection(instance, look, confirms),
+      isReceiving: look.channel?.receives === 'yes',
+      isRelayLogComplete: instance.isRelayLogComplete,
+      lacksAccountsOfPrimary: rehearse !== undefined,
+    };
+    const work: ChoreWork = {
+      'waits-for-nobody': () => setWaiting(instance, false),
+      reconnects: source && ((task) => this.#reconnect(source, task)),
+      'catches-up': source && ((task) => completeRelayLog(instance, source.host, 500, task)),
+      'prepares-accounts': rehearse,
+    };
+    return { facts: { standby }, work };
+  }
+}

@@ -1,0 +1,115 @@
+// Compares a standby with the primary in what clients depend on (T5), in the background.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import type { Check } from '../core/facts/check.ts';
+import { type Difference, differenceChecks, SERVES_CLIENTS } from '../core/rules/differences.ts';
+import { RepeatedComparison } from '../io/primary-comparison.ts';
+import { now } from '../io/waiting.ts';
+import { COMPARED, type Needs, type ServerTraits, serverDifferences } from './core/differences.ts';
+import type { Dialect } from './server/dialect.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { lookAt, variablesOf } from './server/questions.ts';
+import { Count, isAnswer, type MysqlSession, Text } from './server/session.ts';
+
+const compareEvery: Duration = 15_000;
+
+/** koi is ready soon after the remedy. */
+const retryEvery: Duration = 2_000;
+
+/** The zone's name may be SYSTEM on both hosts, and that of the system depends on the season of the server's start. */
+const ZONE = `select timestampdiff(minute, utc_timestamp(), convert_tz(utc_timestamp(), '+00:00', @@global.time_zone))
+  minutes`;
+
+const PLUGINS = `select plugin_name \`name\`, plugin_type \`type\` from information_schema.plugins
+  where plugin_status = 'ACTIVE'`;
+
+async function traitsOf(session: MysqlSession, dialect: Dialect): Promise<ServerTraits> {
+  const values = await variablesOf(session, [...COMPARED, 'version', 'bind_address']);
+  const { minutes } = await session.row(ZONE, v.object({ minutes: Text }));
+  const used = await session.row(
+    "show global status like 'Max_used_connections'",
+    v.object({ Value: Count }),
+  );
+  return {
+    values: values.set('time_zone', `UTC${minutes.startsWith('-') ? '' : '+'}${minutes} min`),
+    hasTls: (await lookAt(session, dialect)).hasTls,
+    version: values.get('version') ?? '',
+    connectionsUsed: Number(used.Value),
+    listensEverywhere: /(^|,)(\*|0\.0\.0\.0|::|)(,|$)/.test(values.get('bind_address') ?? ''),
+    plugins: await session.rows(PLUGINS, v.object({ name: Text, type: Text })),
+  };
+}
+
+async function needsOf(session: MysqlSession): Promise<Needs> {
+  const accounts = 'select host `host`, plugin `plugin` from mysql.user';
+  const functions = await session.rows(
+    'select dl, @@plugin_dir place from mysql.func',
+    v.object({ dl: Text, place: Text }),
+  );
+  const lacked = functions.filter(({ dl, place }) => !existsSync(join(place, dl)));
+  return {
+    accounts: await session.rows(accounts, v.object({ host: Text, plugin: Text })),
+    lackedLibraries: [...new Set(lacked.map(({ dl }) => dl))],
+  };
+}
+
+export class MysqlComparison {
+  readonly #instance: MysqlInstance;
+  #present: RepeatedComparison | undefined;
+
+  constructor(instance: MysqlInstance) {
+    this.#instance = instance;
+  }
+
+  get checks(): readonly Check[] {
+    if (this.#present === undefined) return [];
+    const { settings, isReplica } = this.#instance;
+    const intentions = { differs: settings.differs, isReadReplica: isReplica };
+    return differenceChecks(this.#present.result, intentions, now());
+  }
+
+  /** The server is no standby now. */
+  forget(): void {
+    this.#present = undefined;
+  }
+
+  /** `receives`: the standby is connected to the primary, which therefore works. */
+  refresh(receives: boolean): void {
+    const { master, isSealing } = this.#instance.invocation;
+    const hasMaster = master !== undefined && !isSealing;
+    if (hasMaster) {
+      if (this.#present?.primary !== master.name) this.#present = this.#startWith(master.name);
+      const hasFault = this.checks.some(
+        ({ name, result }) => name === SERVES_CLIENTS && result === 'failed',
+      );
+      this.#present.refresh(hasFault ? retryEvery : compareEvery);
+    }
+    this.#present?.countLook(hasMaster && receives);
+  }
+
+  #startWith(primary: string): RepeatedComparison {
+    const comparison: RepeatedComparison = new RepeatedComparison(primary, async () => {
+      // If there is no login, the check `logs-in-to-peers` says why.
+      const peer = await this.#instance.openPeer(primary);
+      try {
+        return await peer.use((session) => this.#differencesFrom(primary, session));
+      } catch (error) {
+        // A lost connection is the matter of other checks.
+        if (isAnswer(error)) comparison.note({ failure: messageOf(error) });
+        throw error;
+      }
+    });
+    return comparison;
+  }
+
+  async #differencesFrom(primaryName: string, peer: MysqlSession): Promise<readonly Difference[]> {
+    const { dialect, looks } = this.#instance;
+    const primary = await traitsOf(peer, dialect);
+    const local = await looks.get();
+    const [own, needs] = [await traitsOf(local, dialect), await needsOf(local)];
+    return serverDifferences({ primary, own, needs, primaryName });
+  }
+}

@@ -1,0 +1,393 @@
+// Takes one snapshot of this host's MariaDB or MySQL: from its server if that answers, and from its files.
+
+import { existsSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Duration } from '@koi/lib/base/time';
+import { markOf } from '../core/earlier/role-text.ts';
+import type { Check } from '../core/facts/check.ts';
+import type { Mark } from '../core/facts/mark.ts';
+import { peersOf } from '../core/rules/check-table.ts';
+import { isNamedReplica } from '../core/rules/read-replica.ts';
+import type {
+  CommonSnapshot,
+  Confirmers,
+  Data,
+  Primary,
+  Server,
+  Standby,
+} from '../core/synchronous/facts/snapshot.ts';
+import { hasUnprovedCopy } from '../io/copy-count.ts';
+import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
+import type { Chore } from '../io/database.ts';
+import { Refusal } from '../io/repeated-probe.ts';
+import { awaitFirstResults } from '../io/takeover-probes.ts';
+import { NoAnswer, now, within } from '../io/waiting.ts';
+import { BacklogWatch } from './backlog-watch.ts';
+import { MysqlUpkeep } from './chores.ts';
+import { MysqlComparison } from './comparison.ts';
+import { afterFailure, confirmingUsers, NO_READING } from './core/account-reading.ts';
+import { highest } from './core/gtid-form.ts';
+import { type Filtering, nextFiltering } from './core/missed-changes.ts';
+import { resourceChecks } from './core/resource-checks.ts';
+import { staysPrimary } from './core/write-access.ts';
+import { ImportWatch } from './import-watch.ts';
+import type { PrimaryFacts } from './primary-chores.ts';
+import { MysqlProbes } from './probes.ts';
+import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { LocalWrites } from './server/local-writes.ts';
+import { accountsOf, filtersOf, type Look, replicationOf, variableOf } from './server/questions.ts';
+import { isPaused } from './server/replay-pause.ts';
+import { isAnswer, type MysqlSession } from './server/session.ts';
+import { StandbyWatch } from './standby-watch.ts';
+import { CONFIRMER_ACCOUNTS } from './steps/accounts.ts';
+import { allowWrites } from './steps/change-role.ts';
+import { confirmersInForce } from './steps/confirming-accounts.ts';
+import type { MysqlServer } from './steps/flavor.ts';
+import { sourceOf } from './steps/follow-source.ts';
+import { hasExecutedAll } from './steps/relay-log.ts';
+
+/** A demotion needs the server's answer, unlike a stop. */
+const answerMin: Duration = 1_000;
+
+/** What a look at a server has shown. */
+interface ServerView {
+  readonly server: Server;
+  readonly look?: Look;
+  readonly isWrittenTo?: boolean;
+}
+
+export class MysqlObserver {
+  readonly #instance: MysqlInstance;
+  readonly #probes: MysqlProbes;
+  readonly #standbys: StandbyWatch;
+  readonly #writes: LocalWrites;
+  readonly #imports: ImportWatch;
+  readonly #backlog: BacklogWatch;
+  readonly #comparison: MysqlComparison;
+  readonly upkeep: MysqlUpkeep;
+  #accounts = NO_READING;
+  /** The confirmers at this look if the last reading of the accounts still holds. */
+  #presumedConfirmers: Confirmers | undefined;
+  #plannedConfirmers: Confirmers | undefined;
+  /** The most transactions that this server has had as a primary. */
+  #highest = 0n;
+  /** How much the standby had received at the last look. */
+  #received = 0n;
+  #filtering: Filtering = { kind: 'unknown' };
+  /** The error with which the server has answered a query of this look. */
+  #queryError: string | undefined;
+  /** The work of the chores that the last snapshot has named. */
+  chores: ReadonlyMap<string, Chore> = new Map();
+
+  constructor(server: MysqlServer) {
+    const { instance } = server;
+    this.#instance = instance;
+    this.#probes = new MysqlProbes(instance);
+    this.#standbys = new StandbyWatch(instance);
+    this.#writes = new LocalWrites(instance);
+    this.#imports = new ImportWatch(instance);
+    this.#backlog = new BacklogWatch(instance);
+    this.#comparison = new MysqlComparison(instance);
+    this.upkeep = new MysqlUpkeep(server);
+  }
+
+  /** Of a standby: the hosts that commits will wait for after its promotion. */
+  get plannedConfirmers(): Confirmers | undefined {
+    return this.#plannedConfirmers;
+  }
+
+  planConfirmers(confirmers: Confirmers): void {
+    this.#plannedConfirmers = confirmers;
+  }
+
+  /** Why koi cannot prove these confirmers, if nothing else is wrong with them. */
+  whyUnproved({ needed, hosts }: Confirmers): string | undefined {
+    const presumed = this.#presumedConfirmers;
+    const areSame =
+      presumed?.needed === needed && deepEqual(presumed.hosts.toSorted(), hosts.toSorted());
+    return areSame ? this.#accounts.fault?.why : undefined;
+  }
+
+  /** `isThorough`: for a status, which needs the checks and the chores. */
+  async observe(patience: Duration, isThorough: boolean): Promise<CommonSnapshot> {
+    const instance = this.#instance;
+    const { run, flags, role, invocation } = instance;
+    this.chores = new Map();
+    this.#queryError = undefined;
+    this.#presumedConfirmers = undefined;
+    const isTended = isThorough && role !== undefined;
+    const view = await this.#lookAtServer(
+      invocation.action === 'demote' ? answerMin : patience,
+      isTended,
+    );
+    if (isTended && view.server.kind !== 'stopped') await this.#probe(view.look);
+    return {
+      data: await this.#dataOf(view),
+      server: view.server,
+      // A start that was interrupted begins anew.
+      isStartedByKoi:
+        flags.get('isStarted') && !(flags.get('isUnprepared') && view.look !== undefined),
+      isConfigured: flags.get('isStarted'),
+      source: sourceOf(instance, view.look),
+      repair: instance.repair.state,
+      hasUnprovedCopy: hasUnprovedCopy(run),
+      probes: this.#probes.results,
+      checks: [
+        ...instance.crashes.checks,
+        ...(isTended && view.look ? this.#checksOf(view.server) : []),
+      ],
+      chores: [...this.chores.keys()],
+      log: instance.places.log,
+    };
+  }
+
+  #checksOf(server: Server): readonly Check[] {
+    const facts = {
+      isPrimary: server.kind === 'primary',
+      queryError: this.#queryError,
+      temporaryFault: this.#probes.temporaryFault,
+    };
+    return [...this.upkeep.checks, ...resourceChecks(facts, now()), ...this.#comparison.checks];
+  }
+
+  /** A server that has told its role keeps it, even if it answers a further query with an error (T6). */
+  async #unlessRefused<Value>(query: Promise<Value>): Promise<Value | undefined> {
+    try {
+      return await query;
+    } catch (error) {
+      if (!isAnswer(error)) throw error;
+      this.#queryError = messageOf(error);
+      return undefined;
+    }
+  }
+
+  #markOf({ server }: ServerView): Mark {
+    const { role, data, invocation } = this.#instance;
+    if (
+      invocation.value === '' &&
+      !(role && (server.kind === 'primary' || invocation.action === 'demote'))
+    )
+      return { state: invocation.host === invocation.firstHost ? 'first' : 'none' };
+    if (data !== '' && isHalfPlaced(data)) return { state: 'broken' };
+    if (role === undefined) return { state: 'none' };
+    const mark = markOf(role);
+    // The file has no number of a history: a server that writes another one has another `server_id`.
+    return server.kind === 'primary' && mark.role === 'primary'
+      ? { ...mark, history: server.position.history }
+      : mark;
+  }
+
+  async #dataOf(view: ServerView): Promise<Data> {
+    const instance = this.#instance;
+    const { role, invocation } = instance;
+    const mark = this.#markOf(view);
+    const isPresumed = mark.state === 'none' && wasReplica(instance);
+    return {
+      directory: instance.data,
+      mark,
+      isThere: role !== undefined && existsSync(instance.inData('mysql')),
+      absence:
+        invocation.isSealing && mark.state === 'none'
+          ? await whyUnmounted(instance.inData())
+          : undefined,
+      identity: isPresumed ? invocation.value : role?.cluster,
+      isPresumed,
+      hasDatabases: mark.state === 'none' && ownDatabases(instance).length > 0,
+      wereWritable: role?.role === 'primary' || view.isWrittenTo === true,
+    };
+  }
+
+  async #lookAtServer(patience: Duration, isTended: boolean): Promise<ServerView> {
+    const instance = this.#instance;
+    for (let attempt = 1; instance.process !== undefined; attempt += 1) {
+      try {
+        const look = await within(patience, instance.look(patience));
+        instance.crashes.noteAnswer();
+        // It has koi's options, so it is koi's, whoever has started it.
+        instance.flags.set('isStarted', true);
+        return look.isReadOnly &&
+          !staysPrimary(instance.flags.get('writableIn'), instance.invocation)
+          ? await this.#standbyOf(look, isTended)
+          : await this.#primaryOf(look, isTended);
+      } catch (error) {
+        // Somebody may have ended the connection.
+        if (attempt === 1 && !(error instanceof NoAnswer)) continue;
+        if (instance.process === undefined) break;
+        return {
+          server: {
+            kind: 'silent',
+            why: messageOf(error),
+            servesOthers: error instanceof Refusal || isAnswer(error),
+          },
+        };
+      }
+    }
+    instance.disconnect();
+    instance.flags.set('source', undefined);
+    this.upkeep.forget();
+    this.#writes.forget();
+    this.#comparison.forget();
+    this.#imports.forget();
+    this.#filtering = { kind: 'unknown' };
+    return { server: { kind: 'stopped', hasRemains: false } };
+  }
+
+  async #tend(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
+    const { steps, invocation } = this.#instance;
+    // It has to be there before others use all connections. A step that needs it reports why it is not.
+    await steps.get().catch(() => {});
+    // Clients wait while a standby seals, and the last checks are enough for that.
+    if (invocation.isSealing && this.upkeep.checks.length > 0) return;
+    await this.#unlessRefused(this.upkeep.compare(look, primary));
+    if (!invocation.isSealing && this.#queryError === undefined) this.chores = this.upkeep.chores;
+  }
+
+  async #primaryOf(first: Look, isTended: boolean): Promise<ServerView> {
+    const instance = this.#instance;
+    const { isPromoted, state, epoch } = instance.invocation;
+    this.#received = 0n;
+    this.#filtering = { kind: 'unknown' };
+    this.#plannedConfirmers = undefined;
+    this.#comparison.forget();
+    const isMaster = isTended && isPromoted && state === 'master';
+    // Before any wait: a demotion may interrupt this look, and clear the flag.
+    if (isMaster && !first.isReadOnly) instance.flags.set('writableIn', epoch);
+    if (isMaster) await this.#standbys.refresh(first);
+    const look = isMaster ? await instance.look() : first;
+    const position = instance.positionOf(look.logged);
+    this.#highest = highest([this.#highest, position.offset]);
+    const server: Primary = {
+      kind: 'primary',
+      position,
+      complete: position.offset,
+      pending: [],
+      impostors: [],
+      followers: [],
+      confirmers: undefined,
+    };
+    if (!isMaster) return { server, look };
+    if (look.isReadOnly) {
+      const work: Chore = (task) => {
+        task.say('sets read_only to 0: koi decides this setting');
+        return allowWrites(instance, task);
+      };
+      this.chores = new Map([['takes-writes', work]]);
+      return { server, look };
+    }
+    const session = await instance.looks.get();
+    const running = await this.#imports.find(look, session);
+    // No copy is complete before the import is, so this host alone has all commits.
+    const followers = running === undefined ? this.#standbys.followersOf(look) : [];
+    const replication = await this.#unlessRefused(replicationOf(session, instance.dialect));
+    if (replication === undefined) return { server: { ...server, followers }, look };
+    const name = `${instance.dialect.semiSync}_enabled`;
+    const isEnabled = (await variableOf(session, name)) === '1';
+    await this.#readAccounts(session);
+    this.#presumedConfirmers = confirmersInForce(this.#accounts.users, isEnabled, replication);
+    const users = confirmingUsers(this.#accounts, now());
+    await this.#tend(look, {
+      ...replication,
+      followers,
+      running,
+      deadEnds: this.#standbys.deadEnds,
+      stuck: this.#standbys.stuckIn(look),
+      lapsing: this.#standbys.lapsing,
+      unseen: this.#standbys.unseen(replication.connections),
+      highest: highest([this.#highest, this.#standbys.highest]),
+      accounts: this.#accounts,
+    });
+    return {
+      server: {
+        ...server,
+        followers,
+        confirmers: confirmersInForce(users, isEnabled, replication),
+      },
+      look,
+    };
+  }
+
+  /** T6: it waits for no lock, since commits may be waiting for this look. */
+  async #readAccounts(session: MysqlSession): Promise<void> {
+    try {
+      const { impatient } = this.#instance.dialect;
+      const accounts = await accountsOf(session, CONFIRMER_ACCOUNTS, impatient);
+      this.#accounts = { users: accounts.map(({ user }) => user), readAt: now(), fault: undefined };
+    } catch (error) {
+      this.#accounts = afterFailure(this.#accounts, messageOf(error), now());
+    }
+  }
+
+  async #standbyOf(look: Look, isTended: boolean): Promise<ServerView> {
+    const instance = this.#instance;
+    const { channel } = look;
+    const { executed, received } = instance.progressOf(look);
+    const position = instance.positionOf(received);
+    if (!instance.flags.get('isUnprepared')) {
+      // Somebody has deleted its relay log, perhaps while the server did not run.
+      if (position.offset < this.#received) instance.flags.set('isRelayLogComplete', false);
+      this.#received = position.offset;
+    }
+    this.#imports.forget();
+    this.#accounts = NO_READING;
+    const written = await this.#writes.judge(look);
+    if (isTended) await this.#tend(look, undefined);
+    if (isTended) this.#comparison.refresh(channel?.receives === 'yes');
+    if (isTended && written?.areHarmless) {
+      const note = () => instance.changeRole({ harmless: written.last });
+      this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
+    }
+    // After an accepted loss it may have hours to execute, and a promotion cannot wait for so long.
+    const catchesUp =
+      isNamedReplica(instance.invocation) &&
+      !instance.isReplica &&
+      channel?.executes === true &&
+      !hasExecutedAll(instance, look);
+    const isSealed = sourceOf(instance, look) === undefined && !catchesUp;
+    const hasFailed = channel?.executeError !== undefined;
+    const roleChange = instance.flags.get('roleChange');
+    const server: Standby = {
+      kind: 'standby',
+      position,
+      replayed: instance.positionOf(executed).offset,
+      ...(isTended && (await this.#unlessRefused(this.#backlog.measure(look)))),
+      confirmers: this.#plannedConfirmers,
+      pending: [],
+      isReceiving: channel?.receives === 'yes' && !hasFailed,
+      isSealed,
+      // Whoever needs the rest starts the execution again. A read replica fetches it from the next primary.
+      hasReplayedAll:
+        isSealed && (instance.isReplica || hasExecutedAll(instance, look) || !channel?.executes),
+      isPaused: isPaused(instance, look),
+      ...(roleChange && { roleChange }),
+      ...(!instance.isRelayLogComplete && { mayLackFrom: instance.role?.source ?? '' }),
+    };
+    return {
+      server,
+      look,
+      isWrittenTo: this.#hasSkipped(look, executed) || written?.areHarmless === false,
+    };
+  }
+
+  /** Then its data count as changed by hand. No commit depends on a read replica, whose filter only fails a check. */
+  #hasSkipped(look: Look, executed: string): boolean {
+    const { isReplica, agent } = this.#instance;
+    const before = this.#filtering;
+    this.#filtering = isReplica
+      ? { kind: 'unknown' }
+      : nextFiltering(before, filtersOf(look).length > 0, executed);
+    const hasSkipped = this.#filtering.kind === 'skipped';
+    if (hasSkipped && before.kind !== 'skipped')
+      agent.log(
+        'a filter or a skip counter may have kept changes from this standby: it needs a new copy',
+      );
+    return hasSkipped;
+  }
+
+  async #probe(look: Look | undefined): Promise<void> {
+    const { invocation } = this.#instance;
+    const probing = this.#probes.refresh(peersOf(invocation), look);
+    await awaitFirstResults(probing, invocation.isSealing);
+  }
+}

@@ -1,0 +1,86 @@
+// What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+import { dirname, resolve } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import type { Probes } from '../core/facts/check.ts';
+import { fullAmong, probeDisks } from '../io/disk-probe.ts';
+import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { diskEvery, type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
+import { logDirectoryOf } from './server/data-facts.ts';
+import type { MysqlInstance } from './server/instance.ts';
+import { type Look, lookAt } from './server/questions.ts';
+
+const clientEvery: Duration = 5_000;
+const loginEvery: Duration = 10_000;
+
+async function checkRoom(directories: readonly string[]): Promise<void> {
+  const full = await fullAmong(directories);
+  if (full !== undefined) throw new Refusal(`${full} is full`);
+}
+
+/** A server that has met a full disk waits for a minute. */
+async function probeData(instance: MysqlInstance): Promise<void> {
+  // A promotion writes to both.
+  const directories = [instance.data, logDirectoryOf(instance)];
+  await probeDisks(directories, 'koi.probe');
+  // MySQL cannot start without room for its socket's lock file. After a power cut of all hosts, a standby has to
+  // start before it can take over.
+  const { dialect, places } = instance;
+  const forStart = dialect.name === 'MySQL' ? [dirname(resolve(instance.data, places.socket))] : [];
+  await checkRoom([...directories, ...forStart]);
+}
+
+export class MysqlProbes {
+  readonly #instance: MysqlInstance;
+  readonly #probes: TakeoverProbes;
+  readonly #room: RepeatedProbe;
+  #temporary: readonly string[] = [];
+
+  constructor(instance: MysqlInstance) {
+    const wake = () => instance.agent.wake();
+    this.#instance = instance;
+    this.#probes = new TakeoverProbes(
+      {
+        disk: () => probeData(instance),
+        client: async () => (await instance.openLocal()).close(),
+        logIn: (host) => this.#logIn(host),
+      },
+      wake,
+    );
+    this.#room = new RepeatedProbe(() => checkRoom(this.#temporary), wake);
+  }
+
+  /** Why the server cannot write temporary files. */
+  get temporaryFault(): string | undefined {
+    return this.#room.result?.failure?.why;
+  }
+
+  get results(): Probes {
+    return this.#probes.results;
+  }
+
+  /** Resolves when each probe has a result. */
+  async refresh(peers: readonly string[], look: Look | undefined): Promise<void> {
+    this.#temporary =
+      look?.temporary.split(':').map((one) => resolve(this.#instance.data, one)) ?? [];
+    await Promise.all([
+      this.#probes.refresh(peers, look && this.#schedulesAfter(look)),
+      look && this.#room.refresh(diskEvery),
+    ]);
+  }
+
+  #schedulesAfter({ isReadOnly }: Look): Schedules {
+    const { settings, accounts } = this.#instance;
+    return {
+      client: {
+        every: isReadOnly ? loginEvery : clientEvery,
+        circumstances: [...accounts.values()].join(),
+      },
+      login: () => ({ every: loginEvery, circumstances: settings.password }),
+    };
+  }
+
+  async #logIn(host: string): Promise<void> {
+    const instance = this.#instance;
+    await (await instance.openPeer(host)).use((session) => lookAt(session, instance.dialect));
+  }
+}

@@ -1,0 +1,338 @@
+// This host's MariaDB or MySQL, what koi asks of it, and the ways to reach it and its peers. It keeps no answer of a
+// server: a step asks, or gets its facts as arguments.
+
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { type Role, roleIn, roleText } from '../../core/earlier/role-text.ts';
+import type { Invocation } from '../../core/facts/invocation.ts';
+import type { Position } from '../../core/facts/position.ts';
+import { isReadReplica, wantedDelay } from '../../core/rules/read-replica.ts';
+import { BackgroundJob } from '../../io/background-job.ts';
+import { BootFiles } from '../../io/boot-files.ts';
+import { Crashes } from '../../io/crashes.ts';
+import type { Agent } from '../../io/database.ts';
+import type { KeptConnection } from '../../io/kept-connection.ts';
+import { replaceDurably, textOf } from '../../io/owned-files.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { processesNamed, processText } from '../../io/server-processes.ts';
+import { STANDBY_IDS } from '../core/mariadb-gtids.ts';
+import { deniedRemedy } from '../core/password-rules.ts';
+import type { Dialect } from './dialect.ts';
+import { type Connect, connectDriver } from './driver.ts';
+import { askPlaces, findProgram, type MysqlPlaces, placesIn } from './places.ts';
+import { type Look, lookAt } from './questions.ts';
+import { ServerFlags } from './server-flags.ts';
+import { ERRORS, keptSession, MysqlSession, numberOf, type Statement } from './session.ts';
+import type { Settings } from './settings.ts';
+import { TableSurvey } from './table-survey.ts';
+
+/** The files beside the flags that last until the boot. */
+type RunFile =
+  /** The text of `MysqlPlaces`. The kill after a lost lease reads the socket in its second line. */
+  | 'places'
+  /** The statements that the server executes when it starts. */
+  | 'init.sql'
+  /** A line for each copy since the server last followed. */
+  | 'copies'
+  /** The messages of the last mariadb-backup that has failed. */
+  | 'backup.log';
+
+const peerAnswerMax: Duration = 1_500;
+
+/** A login with TLS takes five round trips, and a read replica may be on another continent. */
+const farConnectMax: Duration = 3_000;
+
+const PROCESS_NAMES = ['mariadbd', 'mysqld'];
+
+/** Every server that koi starts has this option. */
+export const OWN_OPTION = '--relay-log=koi-relay';
+
+/** The cluster's transactions that a server has executed, and those that it has received. */
+export interface Progress {
+  readonly executed: string;
+  readonly received: string;
+}
+
+export class MysqlInstance {
+  readonly agent: Agent;
+  readonly dialect: Dialect;
+  readonly run: BootFiles<RunFile>;
+  readonly flags: ServerFlags;
+  readonly repair: BackgroundJob;
+  readonly sending: BackgroundJob;
+  readonly crashes = new Crashes();
+  /** Looks have a connection of their own, so that they get an answer while a step waits. */
+  readonly looks = keptSession(() => this.openLocal());
+  readonly steps = keptSession(() => this.openLocal());
+  readonly tables = new TableSurvey(
+    () => this.openLocal(),
+    (text) => this.agent.log(text),
+  );
+  /** By name: the state of each account when koi last set it. */
+  readonly accounts = new Map<string, string>();
+  protected readonly connect: Connect = connectDriver;
+  readonly #peers = new Map<string, KeptConnection<MysqlSession>>();
+  readonly #hasTls = new Map<string, boolean>();
+  #invocation: Invocation;
+  #settings: Settings;
+  #places: MysqlPlaces;
+  #process: number | undefined;
+
+  constructor(
+    agent: Agent,
+    dialect: Dialect,
+    directory: string,
+    invocation: Invocation,
+    settings: Settings,
+  ) {
+    this.agent = agent;
+    this.dialect = dialect;
+    this.run = new BootFiles(directory);
+    this.flags = new ServerFlags(directory);
+    this.repair = new BackgroundJob(agent);
+    this.sending = new BackgroundJob(agent);
+    this.#invocation = invocation;
+    this.#settings = settings;
+    this.#places = placesIn(this.run.read('places'));
+  }
+
+  /** Of the last call. A job sees those of later calls, too. */
+  get invocation(): Invocation {
+    return this.#invocation;
+  }
+
+  get settings(): Settings {
+    return this.#settings;
+  }
+
+  get places(): MysqlPlaces {
+    return this.#places;
+  }
+
+  assign(invocation: Invocation, settings: Settings): void {
+    this.#invocation = invocation;
+    this.#settings = settings;
+  }
+
+  /** A server that runs keeps its places. */
+  async findPlaces(): Promise<void> {
+    if (this.process !== undefined) return;
+    this.run.write('places', await askPlaces(this.settings, this.dialect));
+    this.#places = placesIn(this.run.read('places'));
+  }
+
+  get data(): string {
+    return this.places.data;
+  }
+
+  inData(...names: readonly string[]): string {
+    return join('/', this.data, ...names);
+  }
+
+  program(name: string): string {
+    return findProgram(this.settings, name) ?? name;
+  }
+
+  /** The server that koi has started. Its directory may be hidden even from its own user, but not its options. */
+  get process(): number | undefined {
+    const isOwn = (id: number) => {
+      const words = processText(id, 'cmdline').split('\0');
+      return words.includes(OWN_OPTION) && words.includes(`--socket=${this.places.socket}`);
+    };
+    if (this.#process === undefined || !isOwn(this.#process))
+      this.#process = processesNamed(PROCESS_NAMES).find(isOwn);
+    return this.#process;
+  }
+
+  /** The `server_id` of this host alone. */
+  get hostId(): number {
+    return (
+      STANDBY_IDS + createHash('md5').update(`${this.invocation.host}\n`).digest().readUIntBE(0, 3)
+    );
+  }
+
+  /** Undefined if the data are not this cluster's. */
+  get role(): Role | undefined {
+    const role = this.data === '' ? undefined : roleIn(textOf(this.inData('koi.role')));
+    const { value } = this.invocation;
+    return value === '' || value === role?.cluster ? role : undefined;
+  }
+
+  async writeRole(role: Role): Promise<void> {
+    const [file, text] = [this.inData('koi.role'), roleText(role)];
+    if (textOf(file) !== text) await replaceDurably(file, text);
+  }
+
+  async changeRole(changes: Partial<Role>): Promise<void> {
+    const { role } = this;
+    if (role === undefined) throw new Error(`${this.inData('koi.role')} is gone`);
+    await this.writeRole({ ...role, ...changes });
+  }
+
+  /** Whether this host only follows, so that no confirmed commit depends on it. */
+  get isReplica(): boolean {
+    return isReadReplica(this.invocation);
+  }
+
+  /** By how many seconds its server has to execute transactions late. */
+  get delay(): number {
+    return Math.ceil(wantedDelay(this.invocation) / 1_000);
+  }
+
+  /** Whether it has every commit that it has confirmed. */
+  get isRelayLogComplete(): boolean {
+    return !this.role?.source || this.flags.get('isRelayLogComplete');
+  }
+
+  addressOf(host: string): string {
+    const { members, master } = this.invocation;
+    const address = [...(master ? [master] : []), ...members].find(
+      ({ name }) => name === host,
+    )?.address;
+    if (!address) throw new Error(`koi does not know the address of ${host} yet`);
+    return address;
+  }
+
+  openLocal(): Promise<MysqlSession> {
+    const options = {
+      socketPath: this.places.socket,
+      user: 'koi',
+      password: this.settings.password,
+      connectTimeout: 3_000,
+    };
+    const { unlimited, unlogged } = this.dialect;
+    return MysqlSession.open(options, [unlimited, ...unlogged], this.connect);
+  }
+
+  async openPeer(host: string, user = 'koi'): Promise<MysqlSession> {
+    try {
+      return await this.#logIn(host, user);
+    } catch (error) {
+      if (!(error instanceof Refusal) || numberOf(error) !== ERRORS.denied) throw error;
+      const remedy = deniedRemedy(this.settings.password, this.settings.passwordFile);
+      throw new Refusal(`${error.message}. ${remedy}`, { cause: error });
+    }
+  }
+
+  /**
+   * With TLS once that server is known to have it: it logs each failed attempt. The servers do not check each other's
+   * certificates either.
+   */
+  async #logIn(host: string, user: string): Promise<MysqlSession> {
+    const { port, password } = this.settings;
+    const { readReplicas, host: own } = this.invocation;
+    const mayBeFar = readReplicas.includes(host) || readReplicas.includes(own);
+    const plain = {
+      host: this.addressOf(host),
+      port,
+      user,
+      password,
+      ...(mayBeFar && { connectTimeout: farConnectMax }),
+    };
+    const secure = { ...plain, ssl: { rejectUnauthorized: false } };
+    const open = (options: typeof plain) =>
+      MysqlSession.open(options, [this.dialect.unlimited], this.connect);
+    const lacksTls = (error: unknown) =>
+      error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');
+    if (this.#hasTls.get(host) ?? this.dialect.name === 'MySQL')
+      return await open(secure).catch((error) =>
+        lacksTls(error) ? open(plain) : Promise.reject(error),
+      );
+    try {
+      return await open(plain);
+    } catch (refusal) {
+      // With require_secure_transport, MariaDB may only say that it denies access.
+      if (!(refusal instanceof Refusal)) throw refusal;
+      return await open(secure).catch((error) => Promise.reject(lacksTls(error) ? refusal : error));
+    }
+  }
+
+  /** By a connection that stays open. */
+  async lookAtPeer(host: string): Promise<Look> {
+    const kept = this.#peers.get(host) ?? keptSession(() => this.openPeer(host));
+    this.#peers.set(host, kept);
+    const look = await this.#lookBy(kept, peerAnswerMax);
+    this.#hasTls.set(host, look.hasTls);
+    return look;
+  }
+
+  /** Executes statements on this host's server, which it does not replicate. */
+  async execute(statements: readonly Statement[], limit?: Duration): Promise<void> {
+    const session = await this.steps.get();
+    for (const statement of statements) await session.run(statement, limit);
+  }
+
+  /** If that fails, the statement has its limit, and the agent ends if that is too long. */
+  cancelStatement(): void {
+    const id = this.steps.latest?.id;
+    if (id === undefined) return;
+    this.looks
+      .get()
+      .then((session) => session.kill(`query ${id}`))
+      .catch(() => {});
+  }
+
+  async look(limit?: Duration): Promise<Look> {
+    return await this.#lookBy(this.looks, limit);
+  }
+
+  /** A connection keeps the rights that its account had at the login. So only a new one gets those that came later. */
+  async #lookBy(kept: KeptConnection<MysqlSession>, limit: Duration | undefined): Promise<Look> {
+    const session = await kept.get();
+    try {
+      return await lookAt(session, this.dialect, limit);
+    } catch (error) {
+      if (numberOf(error) === ERRORS.lacksRight) session.close();
+      throw error;
+    }
+  }
+
+  /** From this host's server. A copy may be using the other connections. */
+  disconnect(): void {
+    this.looks.close();
+    this.steps.close();
+  }
+
+  /** The name under which this host's server writes as a standby. MariaDB has another one as a primary. */
+  standbyWriter({ writer }: Look): string {
+    return this.dialect.name === 'MariaDB' ? `${this.hostId}` : writer;
+  }
+
+  /** Of this host's server. */
+  progressOf(look: Look): Progress {
+    const { isReadOnly, logged, applied, channel } = look;
+    const { gtids } = this.dialect;
+    if (!isReadOnly) return { executed: gtids.merge([logged]), received: gtids.merge([logged]) };
+    const own = this.standbyWriter(look);
+    const local = { writer: own, after: this.role?.own ?? gtids.lastOf(logged, own) };
+    return {
+      executed: gtids.merge([logged, applied], local),
+      received: gtids.merge(
+        [logged, applied, channel?.retrieved ?? '', this.flags.get('received') ?? ''],
+        local,
+      ),
+    };
+  }
+
+  /** Of another host's server. `known`: this host's own list, which shows what that one has written as a primary. */
+  progressOfPeer({ isReadOnly, logged, applied, writer, channel }: Look, known?: string): Progress {
+    const { gtids } = this.dialect;
+    const local = known === undefined ? undefined : { writer, after: gtids.lastOf(known, writer) };
+    const lists = isReadOnly ? [logged, applied] : [logged];
+    return {
+      executed: gtids.merge(lists, local),
+      received: gtids.merge([...lists, channel?.retrieved ?? ''], local),
+    };
+  }
+
+  /** `writer`: the name of a primary that has `whole`. */
+  contains(whole: string, part: string, writer = 'nobody'): boolean {
+    return this.dialect.gtids.contains(whole, part, writer);
+  }
+
+  positionOf(list: string): Position {
+    return this.dialect.gtids.positionOf(list, this.role?.cluster ?? this.invocation.value);
+  }
+}

@@ -1,0 +1,150 @@
+// Where a host's server has its files, as its own programs read the configuration.
+
+import { statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { PLACE_OPTIONS } from '../../core/earlier/earlier-mysql.ts';
+import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import {
+  indexNamed,
+  optionNamed,
+  optionsIn,
+  type ServerOption,
+  turnsLogOff,
+} from '../core/server-options.ts';
+import type { Dialect } from './dialect.ts';
+import type { Settings } from './settings.ts';
+
+/** These follow `PLACE_OPTIONS`. With --help, the server would show defaults for them that koi's own options change. */
+const CONFIGURED = ['log-bin-index', 'relay-log-index', 'master-info-file', 'relay-log-info-file'];
+
+/** The server follows included files to this depth. */
+const DEPTH_MAX = 10;
+
+export interface MysqlPlaces {
+  /** Empty if the server's program cannot tell it. */
+  readonly data: string;
+  readonly socket: string;
+  readonly log: string;
+  /** The values of these options; empty if they are not set. */
+  readonly bind: string;
+  readonly binaryLog: string;
+  readonly relayLog: string;
+  readonly initFile: string;
+  readonly binaryIndex: string;
+  readonly relayIndex: string;
+  /** The files in which MariaDB keeps its source, and its place in the relay log. */
+  readonly sourceFile: string;
+  readonly relayPlaceFile: string;
+}
+
+export function placesIn(text: string): MysqlPlaces {
+  const values = text
+    .split('\n')
+    .map((value) => (/^(\(No default value\)|stderr)$/.test(value) ? '' : value));
+  const [
+    directory = '',
+    socket = '',
+    name = '',
+    bind = '',
+    binaryLog = '',
+    relayLog = '',
+    initFile = '',
+    binaryIndex = '',
+    relayIndex = '',
+    sourceFile = '',
+    relayPlaceFile = '',
+  ] = values;
+  const data = directory.replace(/\/+$/, '');
+  const log = resolve('/', data, name || 'error.log');
+  return {
+    data,
+    socket,
+    log: basename(log).includes('.') ? log : `${log}.err`,
+    bind,
+    binaryLog,
+    relayLog,
+    initFile,
+    binaryIndex: binaryIndex && indexNamed(binaryIndex),
+    relayIndex: relayIndex && indexNamed(relayIndex),
+    sourceFile: sourceFile || 'master.info',
+    relayPlaceFile: relayPlaceFile || 'relay-log.info',
+  };
+}
+
+/** Undefined if the host lacks it. Red Hat's family has the server in /usr/libexec. */
+export function findProgram({ programs }: Settings, name: string): string | undefined {
+  const directories = [
+    programs,
+    ...(process.env['PATH'] ?? '').split(':'),
+    '/usr/sbin',
+    '/usr/libexec',
+  ];
+  const paths = directories.filter((one) => one.startsWith('/')).map((one) => join(one, name));
+  return paths.find((path) => mayAccess(path, 'run'));
+}
+
+/** The first argument of each program that reads the configuration. */
+export function configurationWords({ configuration }: Settings): readonly string[] {
+  return configuration === '' ? [] : [`--defaults-file=${configuration}`];
+}
+
+async function ask(settings: Settings, name: string, words: readonly string[]): Promise<string> {
+  const all = [...configurationWords(settings), ...words];
+  return (await runProgram(findProgram(settings, name) ?? name, all, { limit: 20_000 })).out;
+}
+
+/** Only the server knows all groups that it reads, such as [mysqld-8.4]. */
+export async function optionsOf(
+  settings: Settings,
+  dialect: Dialect,
+): Promise<readonly ServerOption[]> {
+  return optionsIn(await ask(settings, dialect.program, ['--print-defaults']));
+}
+
+/** The values that the server would have with its configuration. */
+export async function askValues(
+  settings: Settings,
+  dialect: Dialect,
+  names: readonly string[],
+): Promise<string[]> {
+  const help = await ask(settings, dialect.program, ['--verbose', '--help']);
+  return names.map((name) => new RegExp(`^${name} +(.*)$`, 'm').exec(help)?.[1] ?? '');
+}
+
+/** The text for `placesIn`. */
+export async function askPlaces(settings: Settings, dialect: Dialect): Promise<string> {
+  const values = await askValues(settings, dialect, PLACE_OPTIONS);
+  const options = await optionsOf(settings, dialect);
+  const configured = (name: string) => optionNamed(options, name)?.value ?? '';
+  // With --help, MySQL ignores the configured log.
+  if (values[2] === 'stderr') values[2] = configured('log-error');
+  if (turnsLogOff(options)) values[PLACE_OPTIONS.indexOf('log-bin')] = '';
+  return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
+}
+
+function unreadableIn(path: string, depth: number): readonly string[] {
+  let isDirectory: boolean;
+  try {
+    isDirectory = statSync(path).isDirectory();
+  } catch (error) {
+    return hasCode(error, 'EACCES') ? [path] : [];
+  }
+  if (!mayAccess(path, 'read') || (isDirectory && !mayAccess(path, 'run'))) return [path];
+  if (depth >= DEPTH_MAX) return [];
+  const inner = isDirectory
+    ? namesIn(path).flatMap((name) => (name.endsWith('.cnf') ? [join(path, name)] : []))
+    : [...(textOf(path) ?? '').matchAll(/^\s*!include(?:dir)?[ \t]+(.*[^/\s])/gm)].map(
+        ([, one = '']) => one,
+      );
+  return inner.flatMap((one) => unreadableIn(one, depth + 1));
+}
+
+/** The configuration files and directories that the server's user cannot read. MariaDB skips such files silently. */
+export async function unreadableFiles(settings: Settings): Promise<readonly string[]> {
+  if (settings.configuration !== '') return unreadableIn(settings.configuration, 0);
+  const help = await ask(settings, 'my_print_defaults', ['--help']);
+  const files = /^Default options are read.*\n(.*)/m.exec(help)?.[1]?.split(' ') ?? [];
+  return files.filter((file) => file.startsWith('/')).flatMap((file) => unreadableIn(file, 0));
+}

@@ -1,0 +1,47 @@
+// Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
+import { join } from 'node:path';
+import { newRole, roleText } from '../../core/earlier/role-text.ts';
+import type { JobTask } from '../../io/background-job.ts';
+import { checkCopyCount, countCopy } from '../../io/copy-count.ts';
+import { isHalfPlaced, newCopyIn, removeTree, syncFileSystems } from '../../io/data-directory.ts';
+import { writeSynced } from '../../io/owned-files.ts';
+import { askPrimary } from './ask-primary.ts';
+import type { MysqlServer } from './flavor.ts';
+import { checkEngines } from './mysql-clone.ts';
+import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';
+
+/** No server with these data may run. */
+export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<void> {
+  const { instance } = server;
+  const { data, run, flags, places } = instance;
+  const { master, host, value } = instance.invocation;
+  const name = master?.name ?? '';
+  const layout = await layoutOf(instance);
+  const isNew = !isHalfPlaced(data);
+  if (isNew) {
+    const { primary, detail = 'koi waits for that' } = await askPrimary(instance, 3_000, task);
+    if (primary === undefined) throw new Error(`${name} does not accept writes yet: ${detail}`);
+    checkCopyCount(run, { host, master: name, cause: `${places.log} may say why` });
+    const copy = newCopyIn(data);
+    await removeTree(copy);
+    checkReplaceable(layout);
+    if (instance.dialect.name === 'MySQL') await checkEngines(instance, name);
+    await saveLocalWrites(instance, layout, task);
+    task.say(`copies all data of ${name} to ${copy}`);
+    task.progress(`copies the data of ${name}`);
+    await server.fetchCopy(name, copy, task).catch(async (error) => {
+      // It may have filled the disk.
+      await removeTree(copy);
+      throw error;
+    });
+    await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
+    await syncFileSystems([copy]);
+  }
+  task.progress('puts the copy in its place');
+  countCopy(run, 'complete');
+  // Only now are the names in the copy known.
+  if (isNew) checkReplaceable(layout);
+  flags.set('isRelayLogComplete', false);
+  flags.set('refetchedAt', undefined);
+  await replaceData(layout, task);
+}

@@ -1,0 +1,68 @@
+// The steps that MariaDB and MySQL take differently. Each has a file `*-flavor.ts`, and all others work for both.
+import type { Duration } from '@koi/lib/base/time';
+import type { JobTask } from '../../io/background-job.ts';
+import type { Task } from '../../io/database.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import type { Connection, Look } from '../server/questions.ts';
+import type { MysqlSession } from '../server/session.ts';
+
+/** How a standby logs in to its source. Only one with an account of its own confirms commits. */
+export interface Login {
+  readonly address: string;
+  readonly user: string;
+  readonly hasTls: boolean;
+}
+
+/** How a server executes what it receives. Only a read replica does so late, or not at all. */
+export interface Pace {
+  /** In seconds. */
+  readonly delay: number;
+  readonly isPaused: boolean;
+}
+
+export const AT_ONCE: Pace = { delay: 0, isPaused: false };
+
+export interface MysqlServer {
+  readonly instance: MysqlInstance;
+  /** Rejects if the host lacks a program, or has the wrong one. */
+  checkPrograms(): Promise<void>;
+  /** Its own part of the command line. With `takesBack` it removes the commits that it has not finished, if it can. */
+  options(takesBack: boolean): readonly string[];
+  /** Prepares the files for a start with these options. */
+  beforeStart(options: readonly string[], task: Task): Promise<void>;
+  /** Its own part of the variables that koi decides. */
+  variables(isPrimary: boolean): Readonly<Record<string, string>>;
+  /** Runs `work`, which changes accounts, also on a standby. */
+  withAccounts(work: () => Promise<void>): Promise<void>;
+
+  /** Prepares a server that runs for the first time with a copy, or with the data of a replica made without koi. */
+  adoptData(from: 'copy' | 'replica'): Promise<void>;
+  /** Puts a complete copy of the primary's data into an absent directory. */
+  fetchCopy(host: string, directory: string, task: JobTask): Promise<void>;
+
+  /** Makes sure that no later start of its threads deletes the relay log. It may stop them for that. */
+  keepRelayLog(task: Task): Promise<void>;
+  /** Starts to execute the relay log while nothing is received, and loses none of it. */
+  executeRelayLog(look: Look, task: Task): Promise<void>;
+  /** Makes it execute its relay log at once, and loses none of that. */
+  endDelay(task: Task): Promise<void>;
+  /** Receives nothing more from the sources that somebody else has given it. */
+  stopFeeds(task: Task): Promise<void>;
+  /** Forgets its source, and deletes the relay log. */
+  forgetSource(task: Task): Promise<void>;
+  /** Follows a source after `forgetSource`. */
+  startFollowing(login: Login, executed: string, pace: Pace): Promise<void>;
+  /** Whether another server still has its binary log from this position on. */
+  hasLogAfter(peer: MysqlSession, executed: string): Promise<boolean>;
+
+  /** Makes a standby's next transactions those of this epoch. Nobody else can write yet. */
+  beginHistory(executed: string, isFirst: boolean): Promise<void>;
+  /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
+  anchorStatements(look: Look, offset: bigint | undefined): readonly string[];
+  /** Resolves when the commits that have begun are confirmed, and nobody can begin another. */
+  refuseWrites(limit: Duration, task: Task): Promise<void>;
+  /** Ends the wait of commits that a standby has, but has received before it confirmed any. */
+  releaseCommits(connections: readonly Connection[]): Promise<void>;
+  /** Of a primary: the job for which another host's copy is waiting, if any. */
+  awaitedCopy(connections: readonly Connection[]): ((job: JobTask) => Promise<void>) | undefined;
+}

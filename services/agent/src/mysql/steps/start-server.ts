@@ -1,0 +1,155 @@
+// Starts the server as a standby that follows nobody. It gets a session of its own, and outlives the agent.
+import { spawn } from 'node:child_process';
+import { closeSync, existsSync, openSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Task } from '../../io/database.ts';
+import { textOf, writeSynced } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { Refusal } from '../../io/repeated-probe.ts';
+import { harmlessLogLine } from '../core/server-errors.ts';
+import { defaultOptions, logWarning } from '../core/server-options.ts';
+import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
+import { configurationWords, optionsOf } from '../server/places.ts';
+import { textOfStatement } from '../server/session.ts';
+import {
+  accountStatementsAtStart,
+  areAccountsAsSet,
+  noteAccounts,
+  setAccounts,
+} from './accounts.ts';
+import type { MysqlServer } from './flavor.ts';
+import { endAllServers, waitPatiently } from './stop-server.ts';
+import { wantedVariables } from './variables.ts';
+
+/** By default, Debian's server listens on loopback alone. Clients may use an address that moves with the primary. */
+function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlInstance): string {
+  if (bind === '' || bind === '127.0.0.1') return '*';
+  const own = members.find(({ name }) => name === host)?.address ?? '';
+  const isReached =
+    own === '' || bind.split(',').some((one) => ['*', '0.0.0.0', '::', own].includes(one));
+  return isReached ? bind : `${bind},${own}`;
+}
+
+/** The command line overrides all configuration files. */
+function commandLineOf(server: MysqlServer, takesBack: boolean): readonly string[] {
+  const { instance } = server;
+  const { places, settings, dialect, run } = instance;
+  return [
+    `--port=${settings.port}`,
+    `--bind-address=${bindAddress(instance)}`,
+    `--socket=${places.socket}`,
+    `--log-error=${places.log}`,
+    `--init-file=${run.pathOf('init.sql')}`,
+    `--server-id=${instance.hostId}`,
+    '--read-only=1',
+    '--skip-networking=0',
+    OWN_OPTION,
+    '--relay-log-recovery=0',
+    `--skip-${dialect.replica}-start`,
+    `--log-${dialect.replica}-updates=1`,
+    ...(places.binaryLog === '' ? ['--log-bin=koi-bin'] : []),
+    ...server.options(takesBack),
+    `--${dialect.semiSync}_enabled=0`,
+    ...Object.entries(wantedVariables(server, false)).map(([name, value]) => `--${name}=${value}`),
+  ];
+}
+
+/** The server creates koi's account itself. So koi needs no password of root, and cannot be locked out. */
+async function writeInitFile(instance: MysqlInstance): Promise<void> {
+  const { places, run, dialect } = instance;
+  const statements = [
+    "set sql_mode = ''",
+    dialect.unlimited,
+    ...dialect.unlogged,
+    ...accountStatementsAtStart(instance).map(textOfStatement),
+  ];
+  const own =
+    places.initFile === '' ? '' : textOf(resolve(instance.data, places.initFile), 'latin1');
+  if (own === undefined) throw new Error(`the init_file ${places.initFile} does not exist`);
+  const text = Buffer.from(
+    [...statements, 'set sql_mode = default'].map((one) => `${one};\n`).join(''),
+  );
+  await writeSynced(run.pathOf('init.sql'), `${text.toString('latin1')}${own}`);
+}
+
+/** Says the server's last errors. Resolves with a sentence about the last. */
+export async function tellErrors({ places: { log } }: MysqlInstance, task: Task): Promise<string> {
+  const { out } = await runProgram('tail', ['-c', '200000', log], { signal: task.signal });
+  const errors = out
+    .split('\n')
+    .filter((line) => line.includes('[ERROR]') && !line.endsWith('Aborting'))
+    .map(harmlessLogLine);
+  for (const line of errors.slice(-5)) task.say(line);
+  const last = errors.at(-1)?.replace(/^.*?\[ERROR\]\s*/, '');
+  return last === undefined ? `${log} says why` : `${last}. ${log} says more`;
+}
+
+/** Recovery after a crash, or an upgrade, takes as long as the data need. */
+async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> {
+  let trouble: unknown;
+  const isOver = async () => {
+    trouble = await instance.steps.get().then(
+      () => undefined,
+      (error) => error,
+    );
+    return trouble === undefined || trouble instanceof Refusal || instance.process === undefined;
+  };
+  await waitPatiently(instance, isOver, task);
+  if (trouble === undefined) return;
+  const cause = await tellErrors(instance, task);
+  if (instance.process !== undefined)
+    throw new Error(`the server does not answer: ${messageOf(trouble)}. ${cause}`);
+  instance.flags.set('isStarted', false);
+  instance.crashes.note(cause);
+  throw new Error(`the server does not start: ${cause}`);
+}
+
+export async function launchServer(
+  server: MysqlServer,
+  takesBack: boolean,
+  task: Task,
+): Promise<void> {
+  const { instance } = server;
+  const { places, settings, dialect, run, flags } = instance;
+  await endAllServers(instance, task);
+  // systemd removes this directory with the unit.
+  if (
+    !existsSync(dirname(places.socket)) &&
+    !(await task.asRoot('make-socket-directory', dirname(places.socket)))
+  )
+    throw new Error(`${dirname(places.socket)} does not exist: create it for the user mysql`);
+  // MySQL takes a killed server for a running one until its parent has collected it.
+  await rm(`${places.socket}.lock`, { force: true });
+  const options = commandLineOf(server, takesBack);
+  const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
+  const warning = logWarning(configured, hasLog);
+  if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
+  await server.beforeStart(options, task);
+  await writeInitFile(instance);
+  task.signal.throwIfAborted();
+  flags.set('received', undefined);
+  flags.set('writableIn', undefined);
+  flags.set('roleChange', undefined);
+  flags.set('logFormat', undefined);
+  flags.set('isUnprepared', true);
+  flags.set('isStarted', true);
+  const output = openSync(places.log, 'a', 0o660);
+  const child = spawn(
+    instance.program(dialect.program),
+    [...configurationWords(settings), ...defaultOptions(configured, hasLog), ...options],
+    {
+      cwd: '/',
+      detached: true,
+      stdio: ['ignore', output, output],
+    },
+  );
+  closeSync(output);
+  child.once('exit', () => instance.agent.wake()).once('error', (error) => task.say(error.message));
+  await untilAnswers(instance, task);
+  run.remove('init.sql');
+  instance.accounts.clear();
+  if (dialect.opensForAccounts) await noteAccounts(instance);
+  if (!(await areAccountsAsSet(instance))) await setAccounts(server, task);
+}

@@ -1,0 +1,106 @@
+// Ends this host's server: koi's own, or one that has run with these data before koi.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { isSameFile } from '../../io/owned-files.ts';
+import { isDoomed, killMax, processText, signalQuietly } from '../../io/server-processes.ts';
+import { becomesTrue } from '../../io/waiting.ts';
+import type { MysqlInstance } from '../server/instance.ts';
+import { askPlaces, placesIn } from '../server/places.ts';
+
+const HOUR: Duration = 3_600_000;
+
+/** Its other threads keep its files and its port until they have ended, too. */
+function hasEnded(id: number): boolean {
+  const status = processText(id, 'status');
+  return status === '' || (/^State:\s*Z/m.test(status) && /^Threads:\s*1$/m.test(status));
+}
+
+export async function killServer(instance: MysqlInstance, task: Task): Promise<void> {
+  const id = instance.process;
+  instance.flags.set('isStarted', false);
+  instance.flags.set('source', undefined);
+  if (id !== undefined) signalQuietly(id, 'SIGKILL');
+  instance.disconnect();
+  if (
+    id === undefined ||
+    (await becomesTrue(() => hasEnded(id), { limit: killMax, signal: task.signal }))
+  )
+    return;
+  if (!isDoomed(id)) throw new Error(`the server outlives SIGKILL: ${id}`);
+  task.say(`the server hangs in the kernel, and ends when its disk answers: process ${id}`);
+}
+
+/** A primary is killed: while it shuts down, it may confirm commits that no standby has. */
+export async function stopServer(
+  instance: MysqlInstance,
+  patience: Duration,
+  task: Task,
+): Promise<void> {
+  const id = instance.process;
+  const isStandby = () =>
+    instance.look(1_000).then(
+      ({ isReadOnly }) => isReadOnly,
+      () => false,
+    );
+  if (id !== undefined && instance.invocation.reason !== 'failure' && (await isStandby())) {
+    instance.flags.set('isStarted', false);
+    instance.disconnect();
+    signalQuietly(id, 'SIGTERM');
+    const hasStopped = await becomesTrue(() => hasEnded(id), {
+      limit: patience,
+      signal: task.signal,
+      every: 20,
+    });
+    if (!hasStopped) task.say(`the server has not stopped within ${patience} ms: koi kills it`);
+  }
+  await killServer(instance, task);
+}
+
+/** Waits for something that takes as long as the data need, and asks koi for more time if that is necessary. */
+export async function waitPatiently(
+  instance: MysqlInstance,
+  isSo: () => Promise<boolean>,
+  task: Task,
+): Promise<boolean> {
+  const { timeLimit } = instance.invocation;
+  const wait = (limit: Duration) => becomesTrue(isSo, { limit, signal: task.signal, every: 30 });
+  if (await wait(timeLimit / 3)) return true;
+  return await wait((await task.needTime(HOUR)) ? HOUR * 0.8 : timeLimit * 0.4);
+}
+
+async function answersAt(path: string): Promise<boolean> {
+  const socket = connect(path);
+  return await once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}
+
+/** Whether the distribution's units start a server with these data. */
+async function isDistributionServer({ settings, dialect, data }: MysqlInstance): Promise<boolean> {
+  if (settings.configuration === '') return true;
+  return isSameFile(
+    placesIn(await askPlaces({ ...settings, configuration: '' }, dialect)).data,
+    data,
+  );
+}
+
+/** Ends every server that has these data, and keeps systemd from starting it again. Only root can see such a server. */
+export async function endAllServers(instance: MysqlInstance, task: Task): Promise<void> {
+  const { data, places } = instance;
+  await killServer(instance, task);
+  const units = (await isDistributionServer(instance)) ? 'with-units' : 'alone';
+  if (!(await task.asRoot('end-old-server', data, units)))
+    throw new Error('koi cannot disable the unit that starts this server without koi');
+  if (!(await waitPatiently(instance, () => task.asRoot('has-no-old-server', data), task)))
+    throw new Error(`the old server in ${data} does not stop: end its process`);
+  // koi would take its answers for those of its own server.
+  if (await answersAt(places.socket)) {
+    const remedy = 'stop it, and disable it for the next boot';
+    throw new Error(`a server that koi has not started answers at ${places.socket}: ${remedy}`);
+  }
+}

@@ -1,0 +1,92 @@
+// Judges whether clients reach the primary through this pooler, and whether a switchover could hold them.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { type Check, checkOf } from '../../core/facts/check.ts';
+import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import type { PoolerSnapshot } from './snapshot.ts';
+
+/** A primary that has just died is not the pooler's fault, and koi notices that within this time. */
+const unreachableMax: Duration = 1_500;
+
+/** Longer than a failover at default times. */
+const unservedMax: Duration = 5_000;
+
+interface Facts extends PoolerSnapshot {
+  readonly unservedFor: Duration;
+  readonly now: Instant;
+}
+
+/** Of a pooler that answers. */
+const CHECKS: readonly CheckRule<Facts>[] = [
+  { name: 'answers', failure: () => undefined },
+  {
+    name: 'reaches-primary',
+    result: (facts) => {
+      const { reach, now } = facts;
+      const failure = whyUnreached(facts, now);
+      const isKnown = failure !== undefined || (reach && !reach.failure);
+      return isKnown ? { failure, triedAt: reach?.triedAt ?? now } : undefined;
+    },
+  },
+  {
+    name: 'configuration-starts',
+    isWarning: true,
+    prevents: 'restart',
+    failure: ({ refusal }) => refusal && `${refusal}; the previous configuration stays in force`,
+  },
+  {
+    name: 'configuration-applies',
+    isWarning: true,
+    failure: ({ skipped }) =>
+      skipped === '' ? undefined : `PgBouncer skips a part of its files: ${skipped}`,
+  },
+  {
+    name: 'serves-clients',
+    isWarning: true,
+    failure: (facts) => (facts.unservedFor < unservedMax ? undefined : whyUnserved(facts)),
+  },
+  {
+    name: 'holds-clients',
+    isWarning: true,
+    failure: ({ sessionPools }) => {
+      const unheld = `a switchover disconnects the clients of ${sessionPools.join(', ')}`;
+      const remedy = 'pool_mode is session, and only transaction or statement can be held';
+      return sessionPools.length > 0 ? `${unheld}: ${remedy}` : undefined;
+    },
+  },
+];
+
+export function poolerChecksOf(
+  seen: PoolerSnapshot,
+  unservedFor: Duration,
+  now: Instant,
+): readonly Check[] {
+  const { pooler, refusal } = seen;
+  if (pooler.kind === 'answering') return checksBy(CHECKS, { ...seen, unservedFor, now }, now);
+  const failure =
+    pooler.kind === 'silent'
+      ? `PgBouncer does not answer: ${pooler.why}`
+      : `PgBouncer does not run: ${refusal ?? pooler.failedStart?.why ?? 'it has ended'}`;
+  return [checkOf('answers', 'failed', failure, now, 'serving')];
+}
+
+export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | undefined {
+  if (pooler.kind !== 'answering' || isPaused) return undefined;
+  const pool = pooler.pools.find(({ busy, waiting }) => busy === 0 && waiting > 0);
+  const cause = "somebody has paused PgBouncer, or it cannot log in: see PgBouncer's log";
+  return pool && `clients of ${pool.user} in ${pool.database} get no server: ${cause}`;
+}
+
+function whyUnreached(
+  { service, primary, target, reach }: PoolerSnapshot,
+  now: Instant,
+): string | undefined {
+  if (primary !== undefined && primary !== target)
+    return `koi cannot point PgBouncer at ${primary}: the log of koi-runner says why`;
+  if (target === '') {
+    const remedy = 'it must be in the same group, and the setting "service" must have its name';
+    return `no master has promoted a service named ${service} yet: ${remedy}`;
+  }
+  const { why, since = now } = reach?.failure ?? {};
+  if (now - since < unreachableMax) return undefined;
+  return `the primary ${target} cannot be reached: ${why}: check the firewall, and "port=" in [databases]`;
+}

@@ -1,0 +1,50 @@
+// Tests the comparison of a pooler with the master's (T5).
+import test from 'ava';
+import { poolerDifferences, poolerValueOf, usersIn } from './differences.ts';
+import { PoolerIni } from './ini.ts';
+
+/** Databases and settings are separated by semicolons. */
+function ini(databases: string, settings: string): PoolerIni {
+  const lines = ['[databases]', ...databases.split('; '), '[pgbouncer]', ...settings.split('; ')];
+  return new PoolerIni(lines.map((text) => ({ text, place: 'ini' })));
+}
+
+const OPEN = 'listen_addr = *';
+const VALUE = poolerValueOf(
+  ini('shop = password=hush', OPEN),
+  usersIn('"app" "hush"\n;"old" "x"\n'),
+);
+
+const ROWS: readonly (readonly [string, PoolerIni, readonly string[], string])[] = [
+  ['the same files', ini('shop =', OPEN), ['app'], ''],
+  ['all databases and a further user', ini('* =', OPEN), ['app', 'more'], ''],
+  ['another database', ini('cart =', OPEN), ['app'], 'fails database:shop'],
+  ['no user', ini('shop =', OPEN), [], 'fails user:app'],
+  ['users from the server', ini('shop =', `${OPEN}; auth_user = x`), [], ''],
+  ['another port', ini('shop =', `${OPEN}; listen_port = 7432`), ['app'], 'fails listen_port'],
+  ['only loopback', ini('shop =', 'listen_addr = localhost'), ['app'], 'fails listen_addr'],
+  ['only IPv6', ini('shop =', 'listen_addr = ::'), ['app'], 'fails listen_addr'],
+  [
+    'more clients',
+    ini('shop =', `${OPEN}; max_client_conn = 500`),
+    ['app'],
+    'warns max_client_conn',
+  ],
+];
+
+for (const [title, own, users, expected] of ROWS) {
+  test(`T5: a standby's pooler with ${title}`, (t) => {
+    const found = poolerDifferences(own, users, VALUE);
+    t.is(
+      found.map(({ name, turnsAway }) => `${turnsAway ? 'fails' : 'warns'} ${name}`).join(),
+      expected,
+    );
+  });
+}
+
+test("T5: a pooler's description has no password, fits into the cluster, and is empty for local clients", (t) => {
+  t.notRegex(VALUE, /hush|old/);
+  const users = Array.from({ length: 500 }, (_, number) => `user-${number}-end`);
+  t.regex(poolerValueOf(ini('shop =', OPEN), users), /^.{900,1020}-end$/s);
+  t.is(poolerValueOf(ini('shop =', 'listen_addr = 127.0.0.1'), users), '');
+});

@@ -1,0 +1,98 @@
+// How a pooler differs from the master's (T5). That matters if clients come over the network, as through a virtual
+// address: after a takeover they reach another pooler. The master keeps its description in the cluster,
+// without passwords.
+import {
+  bothValues,
+  COPY_CONFIG,
+  type Difference,
+  reachOf,
+  shortened,
+} from '../../core/rules/differences.ts';
+import type { PoolerIni } from './ini.ts';
+
+/** The value in the cluster is one line, as in `listen_port 6432;database shop;user app`. */
+type Fact = readonly [kind: string, value: string];
+
+/** koi stores 1024 bytes for a service. Further names are not compared. */
+const VALUE_MAX = 1_000;
+
+const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_conn: '100' };
+
+const MASTER = "the master's pooler";
+
+/** The names in an auth_file. */
+export function usersIn(text: string): readonly string[] {
+  return [...text.matchAll(/^[ \t]*"((?:[^"\n]|"")*)"/gm)].map(([, name = '']) =>
+    name.replaceAll('""', '"'),
+  );
+}
+
+function listensOn(ini: PoolerIni): 'all addresses' | 'single addresses' | 'loopback' {
+  const reach = reachOf((ini.settings.get('listen_addr') ?? '').split(/[\s,]+/));
+  if (reach === 0) return 'loopback';
+  return Number.isFinite(reach) ? 'single addresses' : 'all addresses';
+}
+
+function settingsOf(ini: PoolerIni): readonly Fact[] {
+  return [
+    ['listen_addr', listensOn(ini)],
+    ['listen_port', `${ini.port}`],
+    ...Object.entries(DEFAULTS).map(
+      ([name, usual]): Fact => [name, (ini.settings.get(name) ?? usual).toLowerCase()],
+    ),
+  ];
+}
+
+/** Empty if the pooler serves only its own host. */
+export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string {
+  if (listensOn(ini) === 'loopback') return '';
+  const named = (kind: string, names: readonly string[]) =>
+    // A name that is not plain ASCII might be cut or changed on its way.
+    [...new Set(names)]
+      .filter((name) => /^[!-:<-~]+$/.test(name))
+      .toSorted()
+      .map((name): Fact => [kind, name]);
+  const facts = [...settingsOf(ini), ...named('database', ini.databases), ...named('user', users)];
+  const text = facts.map((fact) => `${fact.join(' ')};`).join('');
+  return text.slice(0, text.lastIndexOf(';', VALUE_MAX));
+}
+
+function turnsAway(name: string, own: string, wanted: string): boolean {
+  if (name === 'listen_addr') return own !== 'all addresses';
+  if (name === 'max_client_conn') return Number(own) < Number(wanted);
+  if (name === 'client_tls_sslmode') return own !== 'allow' && own !== 'prefer';
+  return name === 'listen_port';
+}
+
+export function poolerDifferences(
+  ini: PoolerIni,
+  users: readonly string[],
+  value: string,
+): readonly Difference[] {
+  const settings = new Map(settingsOf(ini));
+  const lacking = (kind: string, name: string): Difference => ({
+    name: `${kind}:${name}`,
+    turnsAway: true,
+    text: `${MASTER} has the ${kind} ${shortened(name)}, and this one does not`,
+    remedy: COPY_CONFIG,
+  });
+  return [...value.matchAll(/(\w+) ([^;]+)/g)].flatMap(([, name = '', wanted = '']) => {
+    if (name === 'database') {
+      const isKnown = ini.databases.includes(wanted) || ini.databases.includes('*');
+      return isKnown ? [] : lacking(name, wanted);
+    }
+    if (name === 'user')
+      return users.includes(wanted) || ini.asksForUsers ? [] : lacking(name, wanted);
+    const own = settings.get(name) ?? wanted;
+    if (own === wanted) return [];
+    return {
+      name,
+      turnsAway: turnsAway(name, own, wanted),
+      text: bothValues(name, own, wanted, MASTER),
+      remedy:
+        name === 'listen_addr'
+          ? "Add this host's addresses to it, and type koi-admin restart"
+          : COPY_CONFIG,
+    };
+  });
+}

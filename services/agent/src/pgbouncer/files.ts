@@ -1,0 +1,133 @@
+// Reads the user's pgbouncer.ini with the files that it names, and keeps the last good version until the host boots.
+import { hash } from 'node:crypto';
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import * as v from 'valibot';
+import type { BootFiles } from '../io/boot-files.ts';
+import { mayAccess, namesIn, textOf } from '../io/owned-files.ts';
+import { usersIn } from './core/differences.ts';
+import { type IniLine, PoolerIni, statementsIn } from './core/ini.ts';
+import { bytesOfLine, linesInBytes } from './ini-bytes.ts';
+
+export type PoolerRun = BootFiles<
+  /** Exists from `start` to `stop`. */
+  | 'wanted'
+  /** The last good lines, and those with which the process was started. */
+  | 'accepted'
+  | 'started'
+  /** The stamp of the files that are in force. */
+  | 'stamp'
+  /** What PgBouncer skips in them. */
+  | 'skipped'
+  | 'copies'
+  | 'pgbouncer.ini'
+  | 'trial.ini'
+  /** The number of the process. agents/pgbouncer/call reads it, too. */
+  | 'server'
+  /** The host to which clients are sent, and the epoch in which it was master then. */
+  | 'target'
+  | 'epoch'
+  /** The process that ends the present pause. */
+  | 'paused'
+  /** The databases that hold their clients after a KILL. */
+  | 'killed'
+>;
+
+/** As in PgBouncer. */
+const INCLUDES_MAX = 10;
+
+const Lines = v.array(v.object({ place: v.string(), text: v.string() }));
+
+export interface UserFiles {
+  readonly ini: PoolerIni;
+  /** Changes with the lines, and with the files of passwords, rules and certificates that they name. */
+  readonly stamp: string;
+  /** Why one of these files cannot be used. */
+  readonly failure: string | undefined;
+}
+
+/** Relative paths start at the directory of the main file, in which PgBouncer runs. */
+function linesOf(file: string, directory: string, depth = 0): readonly IniLine[] {
+  return linesInBytes(readFileSync(file))
+    .flatMap((written, index) =>
+      statementsIn(written).map((text) => ({ place: `${file}:${index + 1}`, text })),
+    )
+    .flatMap((line) => {
+      const included = /^%include[ \t]+(.*)/s.exec(line.text)?.[1];
+      if (included === undefined) return line;
+      if (depth >= INCLUDES_MAX)
+        throw new Error(`${line.place}: the files include each other: remove this line`);
+      const path = resolve(directory, included);
+      requireReadable(path, `${line.place}: `);
+      return linesOf(path, directory, depth + 1);
+    });
+}
+
+function requireReadable(file: string, prefix: string): void {
+  if (mayAccess(file, 'read') && !statSync(file).isDirectory()) return;
+  throw new Error(
+    `${prefix}${userInfo().username} cannot read ${file}: check its name, owner and mode`,
+  );
+}
+
+export function readUserFiles(file: string): UserFiles {
+  try {
+    requireReadable(file, '');
+    const ini = new PoolerIni(linesOf(file, dirname(file)));
+    const named = [...ini.settings].filter(([key, value]) => key.endsWith('_file') && value !== '');
+    const times = named.map(([key, value]) => {
+      const path = resolve(dirname(file), value);
+      requireReadable(path, `${file}: ${key}: `);
+      return statSync(path).ctimeMs;
+    });
+    return { ini, stamp: JSON.stringify([ini.lines, times]), failure: undefined };
+  } catch (error) {
+    return { ini: new PoolerIni([]), stamp: messageOf(error), failure: messageOf(error) };
+  }
+}
+
+/** A reader finds the old content or the new one. */
+function replaceBytes(file: string, content: Buffer): void {
+  writeFileSync(`${file}.new`, content);
+  renameSync(`${file}.new`, file);
+}
+
+export function writeIni(
+  run: PoolerRun,
+  name: 'pgbouncer.ini' | 'trial.ini',
+  lines: readonly IniLine[],
+): void {
+  replaceBytes(run.pathOf(name), Buffer.concat(lines.map(({ text }) => bytesOfLine(`${text}\n`))));
+}
+
+export function storedIni(run: PoolerRun, name: 'accepted' | 'started'): PoolerIni {
+  return new PoolerIni(v.parse(Lines, JSON.parse(run.read(name) || '[]')));
+}
+
+/** A copy of a file with rules would not find the lists of names that it includes. */
+const COPIED = /^(auth|(client|server)_tls_\w+)_file$/;
+
+/** Copies the files of passwords and certificates, since each switchover reloads them. */
+export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): PoolerIni {
+  mkdirSync(run.pathOf('copies'), { recursive: true });
+  return ini.withValues((key, value) => {
+    // A later heading may have set it back, and then nobody has checked the file.
+    if (!COPIED.test(key) || value === '' || value !== ini.settings.get(key)) return value;
+    const content = readFileSync(resolve(directory, value));
+    const copy = join(run.pathOf('copies'), `${key}.${hash('sha256', content)}`);
+    replaceBytes(copy, content);
+    return copy;
+  });
+}
+
+/** `ini` names a copy of its auth_file, if it has one. */
+export function readUsers(ini: PoolerIni): readonly string[] {
+  return usersIn(textOf(ini.settings.get('auth_file') ?? '') ?? '');
+}
+
+export function removeOtherCopies(ini: PoolerIni, run: PoolerRun): void {
+  const copies = namesIn(run.pathOf('copies')).map((name) => join(run.pathOf('copies'), name));
+  for (const copy of ini.unnamed(copies)) rmSync(copy);
+}

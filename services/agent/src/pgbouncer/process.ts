@@ -1,0 +1,113 @@
+// Starts, finds and ends PgBouncer's process.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { runProgram } from '../io/programs.ts';
+import { killMax, processText, signalQuietly } from '../io/server-processes.ts';
+import { becomesTrue } from '../io/waiting.ts';
+import type { PoolerConsole } from './console.ts';
+import { complaintsIn } from './core/complaints.ts';
+import type { PoolerIni } from './core/ini.ts';
+import { type PoolerRun, storedIni } from './files.ts';
+
+const startMax: Duration = 10_000;
+
+export interface Launch {
+  readonly program: string;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  onExit(): void;
+}
+
+export class PoolerProcess {
+  readonly #run: PoolerRun;
+  readonly #console: PoolerConsole;
+
+  constructor(run: PoolerRun, poolerConsole: PoolerConsole) {
+    this.#run = run;
+    this.#console = poolerConsole;
+  }
+
+  /** Undefined if it does not run. Another process may have its number by now, but not its file. */
+  get id(): number | undefined {
+    const id = Number(this.#run.read('server'));
+    return processText(id, 'cmdline').includes(this.#run.pathOf('pgbouncer.ini')) ? id : undefined;
+  }
+
+  /** What takes effect only after its restart. */
+  async pending({ settings }: PoolerIni): Promise<readonly string[]> {
+    const started = storedIni(this.#run, 'started').settings;
+    const keys = (await this.#console.fixedSettings()).filter(
+      (key) => started.get(key) !== settings.get(key),
+    );
+    return readlinkSync(`/proc/${this.id}/exe`).endsWith(' (deleted)')
+      ? [...keys, 'the new release']
+      : keys;
+  }
+
+  /** Resolves when it answers. */
+  async start(ini: PoolerIni, { program, directory, signal, onExit }: Launch): Promise<void> {
+    await requireFreePort(ini);
+    const { settings, lines } = ini;
+    const file = this.#run.pathOf('pgbouncer.ini');
+    const hasOwnLog = Boolean(settings.get('logfile')) || ini.isOn('syslog');
+    this.#console.close();
+    this.#run.write('started', JSON.stringify(lines));
+    const child = spawn(program, hasOwnLog ? ['--quiet', file] : [file], {
+      cwd: directory,
+      detached: true,
+      stdio: ['ignore', 'inherit', 'inherit'],
+    });
+    await once(child, 'spawn');
+    this.#run.write('server', `${child.pid}\n`);
+    child.once('exit', onExit);
+    const hasEnded = () => child.exitCode !== null || child.signalCode !== null;
+    const answers = () => this.#console.pools().then(Boolean, hasEnded);
+    await becomesTrue(answers, { limit: startMax, signal, every: 10 });
+    if (!hasEnded()) return;
+    // Its own log may be the cause, so koi reads the reason from the output of a second start.
+    const { errors } = await runProgram(program, [file], { directory, limit: 1_000 });
+    throw new Error(complaintsIn(errors).join('; ') || 'it ends at once, and its log says why');
+  }
+
+  /** Open transactions have `patience` to end. */
+  async stop(patience: Duration, signal: AbortSignal): Promise<void> {
+    this.#console.close();
+    for (const [name, limit] of [
+      ['SIGINT', patience],
+      ['SIGKILL', killMax],
+    ] as const) {
+      const { id } = this;
+      if (id !== undefined) signalQuietly(id, name);
+      if (await becomesTrue(() => this.id === undefined, { limit, signal })) return;
+    }
+    throw new Error(`process ${this.id} outlives SIGKILL`);
+  }
+}
+
+/** PgBouncer would only log a warning, and run without that address. */
+async function requireFreePort(ini: PoolerIni): Promise<void> {
+  const { settings, port } = ini;
+  if (ini.isOn('so_reuseport')) return;
+  for (const host of (settings.get('listen_addr') ?? '').split(/[\s,]+/).filter(Boolean)) {
+    const server = createServer((socket) => socket.destroy()).listen({
+      port,
+      ...(host !== '*' && { host }),
+    });
+    try {
+      await once(server, 'listening');
+      await once(server.close(), 'close');
+    } catch (error) {
+      if (hasCode(error, 'EADDRINUSE'))
+        throw new Error(
+          `another program listens on ${host}:${port}: stop it, or change listen_port`,
+        );
+      if (hasCode(error, 'EADDRNOTAVAIL'))
+        throw new Error(`this host has no address ${host}: correct listen_addr, or set it to *`);
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,219 @@
+// Compares this host's server with the primary (T5), as seldom as possible.
+
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Check } from '../core/facts/check.ts';
+import { type Comparison, differenceChecks, isOverdue } from '../core/rules/differences.ts';
+import { isReadReplica } from '../core/rules/read-replica.ts';
+import { PrimaryComparison } from '../io/primary-comparison.ts';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { now } from '../io/waiting.ts';
+import { profileDifferences } from './core/differences.ts';
+import { needsUsage } from './core/installed-differences.ts';
+import type { Profile } from './core/server-profile.ts';
+import { raisedLimits } from './core/setting-differences.ts';
+import { readUsages, type Usages } from './server/database-usage.ts';
+import type { Instance } from './server/instance.ts';
+import { OwnProfile } from './server/own-profile.ts';
+import { PUBLISHED, publishedIn } from './server/profile-questions.ts';
+import type { Look } from './server/questions.ts';
+import type { Session } from './server/session.ts';
+
+const updateEvery: Duration = 5_000;
+
+/** With very many databases the search takes long. The pause after it is then so many times as long. */
+const searchEvery: Duration = 20_000;
+const SEARCH_PAUSE_FACTOR = 20;
+
+/** After a search that has failed in a database, since READY ends without a complete one. */
+const RETRY_PAUSE_FACTOR = 2;
+
+/** The primary's last profile, and the outcome of the last attempt to read it. */
+interface Heard {
+  readonly at?: Instant;
+  readonly text?: string;
+  readonly profile?: Profile;
+  readonly isMissing: boolean;
+  readonly failure: string | undefined;
+}
+
+const NOTHING_HEARD: Heard = { isMissing: false, failure: undefined };
+
+export class PostgresComparison {
+  readonly #instance: Instance;
+  readonly #own: OwnProfile;
+  readonly #update: RepeatedProbe;
+  readonly #search: RepeatedProbe<Usages>;
+  #searchTime: Duration = 0;
+  #loadedAt = '';
+  /** With the last primary, which may be this host. */
+  #present = new PrimaryComparison('');
+  #heard: Heard | undefined;
+  /** What the differences were computed from. */
+  #compared: readonly unknown[] | undefined;
+  #needsUsage = false;
+  #raised: readonly string[] = [];
+
+  constructor(instance: Instance) {
+    this.#instance = instance;
+    this.#own = new OwnProfile(instance);
+    const wake = () => instance.agent.wake();
+    this.#update = new RepeatedProbe(() => this.#own.update(this.#loadedAt), wake);
+    this.#search = new RepeatedProbe(() => this.#findUsages(), wake);
+  }
+
+  /** Changes with this host's profile. The primary's has often changed with it. */
+  get revision(): number {
+    return this.#own.revision;
+  }
+
+  /** The settings that this standby keeps as high as the primary has them, whatever its own files say. */
+  get raised(): readonly string[] {
+    return this.#raised;
+  }
+
+  get checks(): readonly Check[] {
+    const { invocation, settings } = this.#instance;
+    const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
+    const checks = differenceChecks(this.#comparison, intentions, now());
+    // A primary is compared with nobody. It only reports that its standbys lack its profile.
+    const isPrimary = this.#present.primary === invocation.host;
+    return isPrimary ? checks.filter(({ result }) => result !== 'passed') : checks;
+  }
+
+  /** Whether the next answer of the master may soon end a fault, or prevent one. */
+  get awaitsMaster(): boolean {
+    const isUnheard = this.#heard?.isMissing || this.#heard?.failure !== undefined;
+    if (isUnheard && !isOverdue(this.#comparison)) return true;
+    return this.checks.some(({ result }) => result === 'failed');
+  }
+
+  /** No status waits for what this begins. `isMasterUp`: it has answered the last login as a primary. */
+  refresh(look: Look | undefined, isMasterUp: boolean): void {
+    const { invocation } = this.#instance;
+    const isPrimary = look?.isStandby === false;
+    const primary = isPrimary ? invocation.host : invocation.master?.name;
+    if (primary !== undefined && primary !== this.#present.primary) this.#startWith(primary);
+    if (look === undefined) this.#update.forget();
+    const isActive = look !== undefined && !invocation.isSealing;
+    if (isActive) {
+      this.#loadedAt = look.loadedAt;
+      void this.#update.refresh(updateEvery, look.loadedAt);
+      this.#compare();
+      this.#searchUsages();
+      if (isPrimary)
+        this.#present.note({ madeAt: this.#describedAt ?? this.#present.result.madeAt });
+      else if (this.#isComplete) this.#present.note({ madeAt: this.#heard?.at });
+    }
+    this.#present.countLook(isActive && (isPrimary || isMasterUp));
+  }
+
+  /** Reads the master's profile. An error of that says nothing about the login (T6). */
+  async hear(host: string, session: Session): Promise<void> {
+    const answer = await session.ask(PUBLISHED).then(
+      (text) => ({ text }),
+      (error: unknown) => ({
+        failure: `it cannot read the description of ${host}: ${messageOf(error)}`,
+      }),
+    );
+    if (host !== this.#present.primary) return;
+    const before = this.#heard ?? NOTHING_HEARD;
+    if ('failure' in answer) {
+      this.#heard = { ...before, isMissing: false, failure: answer.failure };
+      return;
+    }
+    const { text } = answer;
+    const profile =
+      text === before.text
+        ? before.profile
+        : publishedIn(Buffer.from(text, 'hex').toString())?.profile;
+    this.#heard =
+      profile === undefined
+        ? { ...before, isMissing: true, failure: undefined }
+        : { at: now(), text, profile, isMissing: false, failure: undefined };
+  }
+
+  get #comparison(): Comparison {
+    const own = this.#update.result?.failure;
+    const { value, result } = this.#search;
+    const search = value ?? {
+      failure: result?.failure && `the search of the databases: ${result.failure.why}`,
+    };
+    return {
+      ...this.#present.result,
+      failure:
+        (own && `it cannot describe this server: ${own.why}`) ??
+        this.#heard?.failure ??
+        search.failure,
+      excuse: this.#excuse,
+    };
+  }
+
+  /** A primary of this release that cannot describe itself ends READY by its own check. */
+  get #excuse(): string | undefined {
+    const [own, heard, host] = [this.#own.profile, this.#heard, this.#present.primary];
+    if (heard?.isMissing)
+      return `${host} does not describe its server. Upgrade koi there, or see the checks of that host`;
+    const version = heard?.profile?.version;
+    return own === undefined || version === undefined || version === own.version
+      ? undefined
+      : `${host} runs PostgreSQL ${version}. Finish the major upgrade`;
+  }
+
+  get #describedAt(): Instant | undefined {
+    const { result } = this.#update;
+    return result?.failure === undefined ? result?.triedAt : undefined;
+  }
+
+  get #isComplete(): boolean {
+    const { failure, excuse } = this.#comparison;
+    const isSearched = !this.#needsUsage || this.#search.value !== undefined;
+    const hasBoth = this.#compared !== undefined && this.#describedAt !== undefined;
+    return hasBoth && isSearched && (failure ?? excuse) === undefined;
+  }
+
+  #startWith(primary: string): void {
+    this.#present = new PrimaryComparison(primary);
+    this.#heard = undefined;
+  }
+
+  #searchUsages(): void {
+    const factor =
+      this.#search.value?.failure === undefined ? SEARCH_PAUSE_FACTOR : RETRY_PAUSE_FACTOR;
+    const pause = Math.max(searchEvery, factor * this.#searchTime);
+    if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
+    else this.#search.forget();
+  }
+
+  #compare(): void {
+    const instance = this.#instance;
+    const [own, heard, found] = [this.#own.profile, this.#heard, this.#search.value];
+    if (own === undefined || heard?.profile === undefined) {
+      this.#compared = undefined;
+      this.#raised = [];
+      this.#needsUsage = false;
+      this.#present.note({ differences: [] });
+      return;
+    }
+    const [here, primary] = [instance.invocation.host, this.#present.primary];
+    const pair = {
+      here: { ...own, host: instance.memberOf(here) },
+      primary: { ...heard.profile, host: instance.memberOf(primary) },
+    };
+    const inputs = [own, heard.profile, found, pair.here.host.address, pair.primary.host.address];
+    if (inputs.every((input, place) => input === this.#compared?.[place])) return;
+    this.#compared = inputs;
+    this.#present.note({ differences: profileDifferences(pair, found?.usages ?? []) });
+    this.#needsUsage = needsUsage(pair);
+    this.#raised = raisedLimits(pair);
+  }
+
+  async #findUsages(): Promise<Usages> {
+    const start = now();
+    const own = this.#own.profile;
+    const found =
+      own && (await readUsages(this.#instance.address, own, this.#search.value?.usages ?? []));
+    this.#searchTime = now() - start;
+    return found ?? { usages: [], failure: undefined };
+  }
+}

@@ -1,0 +1,54 @@
+// Tests the warnings about what the standbys do not get.
+import test from 'ava';
+import { type CheckedFacts, postgresChecks } from './checks.ts';
+import type { Configuration } from './configuration-facts.ts';
+
+function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFacts> = {}): string {
+  const configuration: Configuration = {
+    readAt: 0,
+    loads: true,
+    lines: [],
+    settings: [],
+    ruleError: null,
+    hasty: null,
+    hastySubscriptions: [],
+    unarchived: null,
+    ...settings,
+  };
+  const facts: CheckedFacts = {
+    configuration,
+    commits: 'available',
+    isStandby: false,
+    log: 'log',
+    tlsFault: undefined,
+    passfileFault: undefined,
+    failoverSlots: undefined,
+    unlogged: { databases: [] },
+    ...changes,
+  };
+  return postgresChecks(facts, 0)
+    .filter(({ result }) => result !== 'passed')
+    .map(({ name, result, text }) => `${name} ${result}: ${text}`)
+    .join('\n');
+}
+
+test('a subscription that does not wait for the standbys fails a check, and a role gets a warning', (t) => {
+  const hastySubscriptions = ['orders in the database shop'];
+  t.is(unpassed({}), '');
+  t.regex(
+    unpassed({ hastySubscriptions }),
+    /^all-commits-wait failed: .*orders in the database shop.* SET \(synchronous_commit = on\)$/,
+  );
+  t.regex(unpassed({ hastySubscriptions, hasty: 'the role batch' }), /orders.*the role batch/);
+  t.regex(unpassed({ hasty: 'the role batch' }), /^all-commits-wait warning: the role batch/);
+  t.is(unpassed({ hastySubscriptions }, { commits: 'off' }), '');
+});
+
+test('unlogged tables get a warning, and so does a search for them that fails', (t) => {
+  t.regex(
+    unpassed({}, { unlogged: { databases: ['shop'] }, commits: 'off' }),
+    /^has-safe-tables warning: the database shop has unlogged /,
+  );
+  t.regex(unpassed({}, { unlogged: { failure: 'EIO' } }), /^has-safe-tables warning: .*EIO/);
+  t.is(unpassed({}, { unlogged: undefined }), '');
+});

@@ -1,0 +1,96 @@
+// The status of a PostgreSQL standby: the common rules, and those about its settings and its archive.
+import type { Duration } from '@koi/lib/base/time';
+import type { Master } from '../../core/facts/invocation.ts';
+import { once } from '../../core/rules/rule-moves.ts';
+import { lastOutcome } from '../../core/synchronous/facts/agent-situation.ts';
+import { stopStep } from '../../core/synchronous/rules/agent-rule.ts';
+import { FOLLOW_RULES } from '../../core/synchronous/rules/follow-rules.ts';
+import { isFollowing } from '../../core/synchronous/rules/replication-progress.ts';
+import {
+  COUNT_THE_COPY,
+  copyForRemovedLog,
+  END_A_PAUSE,
+  findOutWhyLost,
+  provedAfter,
+  REWIND_CHANGES_BY_HAND,
+  SEALING_RULES,
+  STAND_BY_RULES,
+  stillFor,
+  WAIT_FOR_THE_CONNECTION,
+} from '../../core/synchronous/rules/standby-rules.ts';
+import { FOLLOW_AFTER_A_SHUTDOWN } from './handover-rules.ts';
+import type {
+  PostgresMove,
+  PostgresRule,
+  PostgresSituation,
+  PostgresStandby,
+} from './situation.ts';
+
+/** An archive that has sent nothing for so long does not have the WAL either. */
+const archiveMax: Duration = 30_000;
+
+function tryTheArchive(
+  situation: PostgresSituation<PostgresStandby>,
+  master: Master,
+): PostgresMove | undefined {
+  const { archive } = situation.server;
+  if (archive === 'unused') {
+    const say = `gets WAL from the archive that ${master.name} has removed`;
+    return once(situation, { kind: 'use-archive' }, say);
+  }
+  if (archive === 'used' && stillFor(situation) < archiveMax) return undefined;
+  return copyForRemovedLog(situation, master);
+}
+
+export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = [
+  {
+    name: 'restart-for-a-higher-setting',
+    about:
+      'If the replay has stopped because the primary has a higher setting, the server is restarted.',
+    move: (situation) => {
+      const { lackingSetting } = situation.server;
+      // Not in the status that has made it follow: the new primary's first commits wait for it.
+      if (lackingSetting === undefined || lastOutcome(situation, 'follow')) return undefined;
+      const why = `the server has stopped replaying, since it needs ${lackingSetting}: koi restarts it`;
+      return once(situation, stopStep(situation), why);
+    },
+  },
+  {
+    // A restart would end a pause, and hold up a takeover.
+    name: 'restart-for-changed-replicas',
+    about:
+      'A server that has become a read replica, or has ceased to be one, is restarted while there is a master.',
+    move: (situation) => {
+      const { server, invocation } = situation;
+      if (server.outdatedStart === undefined || server.isPaused) return undefined;
+      if (invocation.master === undefined || invocation.isSealing) return undefined;
+      const why = `koi restarts the server, which needs ${server.outdatedStart}`;
+      return once(situation, stopStep(situation), why);
+    },
+  },
+  {
+    // While it asks the archive, a standby does not know where its WAL ends.
+    name: 'leave-the-archive',
+    about: 'If it has to seal, or follows again, it stops using the archive.',
+    move: (situation) => {
+      const isDue = situation.invocation.isSealing || isFollowing(situation, provedAfter);
+      return isDue && situation.server.archive === 'used'
+        ? once(situation, { kind: 'leave-archive' })
+        : undefined;
+    },
+  },
+  COUNT_THE_COPY,
+  {
+    ...END_A_PAUSE,
+    // A server that has paused itself for a lacking setting would shut down.
+    move: (situation) =>
+      situation.server.lackingSetting === undefined ? END_A_PAUSE.move(situation) : undefined,
+  },
+  ...SEALING_RULES,
+  REWIND_CHANGES_BY_HAND,
+  FOLLOW_AFTER_A_SHUTDOWN,
+  ...FOLLOW_RULES,
+  WAIT_FOR_THE_CONNECTION,
+  findOutWhyLost(tryTheArchive),
+  ...STAND_BY_RULES,
+];

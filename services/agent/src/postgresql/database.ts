@@ -1,0 +1,155 @@
+// PostgreSQL for the resident agent: which file takes which step.
+import type { Duration } from '@koi/lib/base/time';
+import type { Invocation } from '../core/facts/invocation.ts';
+import type { Findings } from '../core/synchronous/facts/step.ts';
+import { POSTGRESQL_SETTINGS } from '../io/agent-settings.ts';
+import { type CallSettings, settingsOf } from '../io/call-settings.ts';
+import { forgetCopies } from '../io/copy-count.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import { writeMark } from '../io/mark-file.ts';
+import { now } from '../io/waiting.ts';
+import type { PostgresSnapshot, PostgresStep } from './core/situation.ts';
+import { dryRun } from './dry-run.ts';
+import { type Observation, PostgresObserver } from './observer.ts';
+import { PostgresProbes } from './probes.ts';
+import { Instance } from './server/instance.ts';
+import { findPlaces, placesIn } from './server/places.ts';
+import { pidFileOf } from './server/postmaster.ts';
+import { RunFiles, USES_ARCHIVE } from './server/run-files.ts';
+import { archiveAtStop } from './steps/archive.ts';
+import { askMaster, compare, fetchFrom } from './steps/compare.ts';
+import { follow } from './steps/configure.ts';
+import { flushInTurn } from './steps/flush.ts';
+import { createData, makeFirst } from './steps/make-first.ts';
+import { promoteServer } from './steps/promote-server.ts';
+import { repairData } from './steps/repair-data.ts';
+import { setConfirmers } from './steps/set-confirmers.ts';
+import { startStandby, tellErrors } from './steps/start-server.ts';
+import { stopServer } from './steps/stop-server.ts';
+import { checkHost, checkTakeover, otherManager, takeFromDebian } from './steps/take-over.ts';
+import { endBlockingQueries } from './steps/unblock-replay.ts';
+
+export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findings> {
+  readonly #agent: Agent;
+  readonly #run: RunFiles;
+  #parts: { readonly instance: Instance; readonly observer: PostgresObserver } | undefined;
+  /** The look that has begun last. A step follows its own look, while an interrupted one may end later. */
+  #observation: Promise<Observation> | undefined;
+
+  /** `directory` belongs to postgres, and a boot removes it. */
+  constructor(agent: Agent, directory: string) {
+    this.#agent = agent;
+    this.#run = new RunFiles(directory);
+  }
+
+  get runningFile(): string {
+    return pidFileOf(this.#assigned.instance.data);
+  }
+
+  get #assigned(): { readonly instance: Instance; readonly observer: PostgresObserver } {
+    if (this.#parts === undefined) throw new Error('no call has come yet');
+    return this.#parts;
+  }
+
+  async assign(invocation: Invocation, { values, electors }: CallSettings): Promise<void> {
+    const orders = { invocation, settings: settingsOf(POSTGRESQL_SETTINGS, values), electors };
+    if (this.#parts === undefined) {
+      const places = placesIn(this.#run.read('places')) ?? (await findPlaces(orders.settings));
+      const instance = new Instance(this.#agent, this.#run, { orders, places });
+      const observer = new PostgresObserver(instance, new PostgresProbes(instance));
+      this.#parts = { instance, observer };
+    }
+    const { instance } = this.#parts;
+    instance.orders = orders;
+    if (instance.places.doubt !== undefined) await instance.findPlaces();
+    instance.keepPlaces();
+  }
+
+  async observe(patience: Duration, isThorough: boolean): Promise<PostgresSnapshot> {
+    this.#observation = this.#assigned.observer.observe(patience, isThorough);
+    return (await this.#observation).snapshot;
+  }
+
+  dryRun(task: Task): Promise<void> {
+    return dryRun(this.#assigned.instance, task);
+  }
+
+  async perform(step: PostgresStep, task: Task): Promise<Findings | undefined> {
+    const { instance } = this.#assigned;
+    if (step.kind === 'compare') return await compare(instance, step, task);
+    if (step.kind === 'ask-master') return await askMaster(instance, 0, task);
+    if (step.kind === 'flush') return await flushInTurn(instance, step.patience, task);
+    const observation = await this.#observation;
+    if (observation === undefined) throw new Error('no look has come before this step');
+    await this.#change(step, observation, task);
+    return undefined;
+  }
+
+  async #change(
+    step: Exclude<PostgresStep, { kind: 'compare' | 'ask-master' | 'flush' }>,
+    { facts, chores }: Observation,
+    task: Task,
+  ): Promise<void> {
+    const { instance, observer } = this.#assigned;
+    const { look } = facts;
+    switch (step.kind) {
+      case 'inspect-host': {
+        await checkHost(instance);
+        const manager = otherManager(instance);
+        if (manager !== undefined) throw new Error(manager);
+        return;
+      }
+      case 'check-takeover':
+        return await checkTakeover(instance, task);
+      case 'take-over':
+        return await takeFromDebian(instance, task);
+      case 'create-data':
+        return await createData(instance, task);
+      case 'mark':
+        return await writeMark(instance.data, step.mark, task);
+      case 'start-server':
+        return await startStandby(instance, step.source, task);
+      case 'stop-server': {
+        const deadline = now() + step.patience;
+        await stopServer(instance, { ...step, look }, task);
+        const { action, reason } = instance.invocation;
+        if (action === 'stop' && reason !== 'failure')
+          await archiveAtStop(instance, deadline - now(), task);
+        return;
+      }
+      case 'follow':
+        return await follow(instance, look, step.source, task);
+      case 'fetch':
+        return await fetchFrom(instance, look, step, task);
+      case 'use-archive':
+        return instance.run.write(USES_ARCHIVE);
+      case 'leave-archive':
+        return instance.run.remove(USES_ARCHIVE);
+      case 'forget-copies':
+        return forgetCopies(instance.run);
+      case 'set-confirmers':
+        return await setConfirmers(instance, look, step, task);
+      case 'begin-repair':
+        return instance.repair.begin('waits for the master', (job) => repairData(instance, job));
+      case 'end-jobs':
+        await Promise.all([instance.repair.end(), instance.archiving.end()]);
+        return;
+      case 'make-first':
+        return await makeFirst(instance, look, task);
+      case 'promote':
+        return await promoteServer(instance, facts, step.history, task);
+      case 'unblock-replay':
+        if (step.endsPause) await instance.local.run('select pg_wal_replay_resume()');
+        return await endBlockingQueries(instance, look, task);
+      case 'chore':
+        await chores.get(step.name)?.(task);
+        return observer.forgetDetails();
+      case 'tell-errors': {
+        const cause = await tellErrors(instance, task);
+        if (instance.postmaster !== undefined) return;
+        instance.run.remove('up');
+        return instance.crashes.note(cause);
+      }
+    }
+  }
+}

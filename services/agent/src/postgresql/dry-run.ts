@@ -1,0 +1,179 @@
+// Tells whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
+
+import { clusterIdentityIn } from '../core/earlier/stored-value.ts';
+import type { Position } from '../core/facts/position.ts';
+import { requireMounted } from '../io/data-directory.ts';
+import type { Task } from '../io/database.ts';
+import { readMark } from '../io/mark-file.ts';
+import { runProgram } from '../io/programs.ts';
+import { type Connection, connectionIn } from './core/connection-string.ts';
+import { harmlessPart } from './core/harmless-text.ts';
+import { endOfTimeline, lsnOf, offsetOf } from './core/wal-names.ts';
+import { runClient } from './server/client-program.ts';
+import { type Control, readControl } from './server/control-data.ts';
+import {
+  checkCopyTarget,
+  findRewindObstacle,
+  linkedSpacesOf,
+  surveyData,
+  tellForeign,
+} from './server/data-survey.ts';
+import type { Instance } from './server/instance.ts';
+import { identityOf } from './server/origin-file.ts';
+import { conninfoOf } from './server/peer-connection.ts';
+import { hasData, hasDatabases } from './server/places.ts';
+import {
+  checkHost,
+  formerSetting,
+  isFirst,
+  objectionToTakeover,
+  otherManager,
+  tellLostSettings,
+} from './steps/take-over.ts';
+
+/** The end of the WAL here. */
+async function lastPosition(instance: Instance, { checkpoint, redo }: Control): Promise<Position> {
+  // The files tell it, too, if the server does not answer.
+  const look = await instance.tryLook();
+  if (look !== undefined) {
+    const [flushed, replayed] = [look.flushed ?? 0n, look.replayed ?? 0n];
+    return { history: look.timeline, offset: flushed > replayed ? flushed : replayed };
+  }
+  // It complains about the first position without a record.
+  const words = [
+    '-q',
+    '-p',
+    instance.inData('pg_wal'),
+    '-t',
+    `${checkpoint.history}`,
+    '-s',
+    lsnOf(redo),
+  ];
+  const { errors } = await runProgram(instance.program('pg_waldump'), words);
+  return {
+    history: checkpoint.history,
+    offset: offsetOf(errors.match(/[0-9A-F]+\/[0-9A-F]+/g)?.at(-1)) ?? redo,
+  };
+}
+
+/** The ways in which this standby reaches its primary before koi. Only libpq understands all of its settings. */
+async function formerConnections(instance: Instance): Promise<readonly Connection[]> {
+  const former = connectionIn(await formerSetting(instance, 'primary_conninfo'));
+  const { out } = await runClient(instance.program('pg_isready'), ['-t', '1'], former);
+  const { address } = instance.memberOf(instance.invocation.firstHost);
+  // It may name several hosts. By the name of the right one, libpq finds the password and checks the certificate.
+  return out
+    .replace(/:[^:]* - .*/s, '')
+    .split(',')
+    .map((host) => {
+      const place = { host, hostaddr: address, port: `${instance.settings.port}` };
+      return new Map([...former, ...Object.entries(place)]);
+    });
+}
+
+/** Sends a command of the replication to the primary, which needs no rights in a database. */
+async function askSource(instance: Instance, source: string, command: string): Promise<string> {
+  const connections =
+    instance.invocation.value === ''
+      ? await formerConnections(instance)
+      : [connectionIn(conninfoOf(instance.settings, [instance.memberOf(source)]))];
+  let why = '';
+  for (const connection of connections) {
+    const { succeeded, out, errors } = await runClient(
+      instance.program('psql'),
+      ['-XAtqw', '-v', 'ON_ERROR_STOP=1'],
+      new Map([...connection, ['replication', 'true']]),
+      { limit: 5_000, input: command },
+    );
+    if (succeeded) return out;
+    // libpq quotes the values that it does not understand.
+    why = harmlessPart(errors) || 'psql has failed';
+  }
+  throw new Error(`${source} does not answer this host, which cannot compare its data: ${why}`);
+}
+
+/** The position after which the data here differ from the primary's; undefined if they do not. */
+async function partingPoint(
+  instance: Instance,
+  source: string,
+  control: Control,
+): Promise<bigint | undefined> {
+  const last = await lastPosition(instance, control);
+  const [identity, timeline = '', end] = (
+    await askSource(instance, source, 'IDENTIFY_SYSTEM')
+  ).split('|');
+  const offset = offsetOf(end);
+  if (!/^\d+$/.test(timeline) || offset === undefined)
+    throw new Error(`${source} sends text where koi expects its timeline`);
+  if (identity !== control.identity) {
+    throw new Error(
+      `${instance.data} belongs to another database than that of ${source}: move it away`,
+    );
+  }
+  const present = { history: Number(timeline), offset };
+  const isEarlier = last.history < present.history;
+  const history = isEarlier
+    ? await askSource(instance, source, `TIMELINE_HISTORY ${timeline}`)
+    : '';
+  const shared = endOfTimeline(last.history, present, history.replace(/^[^|]*\|/, '')) ?? 0n;
+  return last.offset > shared ? shared : undefined;
+}
+
+async function copied(instance: Instance, why: string): Promise<string> {
+  await checkCopyTarget(instance);
+  const spaces = linkedSpacesOf(instance.data);
+  if (spaces.length === 0) return `copied: ${why}`;
+  const remedy = `first move away the old data in ${instance.data} ${spaces.join(' ')}`;
+  throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
+}
+
+async function verdictOf(instance: Instance): Promise<string> {
+  const { data, invocation } = instance;
+  const { state } = readMark(data, invocation.host === invocation.firstHost);
+  const objection = state === 'none' ? await objectionToTakeover(instance) : undefined;
+  if (isFirst(instance) && state === 'none') {
+    if (objection !== undefined) throw new Error(objection);
+    if (!hasData(data)) return `created: an empty database in ${data}, which the other hosts copy`;
+    return `kept: the data in ${data}. This host becomes the primary, and its server restarts once`;
+  }
+  const master = invocation.isPromoted ? invocation.host : invocation.master?.name;
+  const source = (invocation.value === '' ? undefined : master) ?? invocation.firstHost;
+  const control = await readControl(instance.places);
+  if (!hasData(data)) return copied(instance, `there are no data in ${data}`);
+  if (state !== 'none' && state !== 'broken' && source === invocation.host)
+    return `kept: the data in ${data} are the cluster's`;
+  if (objection !== undefined) {
+    const isOwn =
+      control !== undefined &&
+      identityOf(data, control.identity) === clusterIdentityIn(invocation.value)?.database;
+    if (hasDatabases(data) || isOwn || (await formerSetting(instance, 'primary_conninfo')) !== '')
+      throw new Error(objection);
+    return copied(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);
+  }
+  if (state === 'broken' || control === undefined)
+    return copied(instance, `the data in ${data} are incomplete`);
+  if (state === 'outdated') return copied(instance, `${source} has removed WAL that ${data} needs`);
+  const parted = await partingPoint(instance, source, control);
+  if (parted === undefined)
+    return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;
+  const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They are lost`;
+  if (!control.canBeRewound)
+    return copied(instance, `${changes}. pg_rewind needs data checksums or wal_log_hints = on`);
+  const obstacle = findRewindObstacle(instance);
+  if (obstacle === undefined) return `rewound: ${changes}`;
+  if (!obstacle.allowsCopy) throw new Error(obstacle.text);
+  return copied(instance, `${changes}. ${obstacle.text}`);
+}
+
+/** Rejects with the reason if koi would refuse the data. */
+export async function dryRun(instance: Instance, task: Task): Promise<void> {
+  await checkHost(instance);
+  await requireMounted(instance.data);
+  const verdict = await verdictOf(instance);
+  await tellLostSettings(instance, task);
+  task.say(verdict);
+  if (!verdict.startsWith('kept'))
+    tellForeign(instance.data, surveyData(instance.data).foreign, task);
+  const manager = otherManager(instance);
+  if (manager !== undefined) throw new Error(`not yet: ${manager}`);
+}

@@ -1,0 +1,355 @@
+// Takes one snapshot of this host's PostgreSQL: from its server if that answers, and from its files.
+
+import { existsSync, type FSWatcher, watch } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Check } from '../core/facts/check.ts';
+import { peersOf } from '../core/rules/check-table.ts';
+import { hasUnprovedCopy } from '../io/copy-count.ts';
+import type { Chore } from '../io/database.ts';
+import { namesIn, writtenAt } from '../io/owned-files.ts';
+import { runProgram } from '../io/programs.ts';
+import { Refusal } from '../io/repeated-probe.ts';
+import { awaitFirstResults } from '../io/takeover-probes.ts';
+import { NoAnswer, now } from '../io/waiting.ts';
+import { type FailoverSlots, lacksFailoverSlots, postgresChecks } from './core/checks.ts';
+import type { PostgresServer, PostgresSilent, PostgresSnapshot } from './core/situation.ts';
+import { dataOf } from './data-view.ts';
+import { LinkWatch } from './link-watch.ts';
+import type { PostgresProbes } from './probes.ts';
+import { RecoveryWatch } from './recovery-watch.ts';
+import { ReplayWatch } from './replay-watch.ts';
+import { AUTO_FILE } from './server/auto-settings.ts';
+import type { Instance } from './server/instance.ts';
+import { readRolePassword } from './server/passfile.ts';
+import { PID_FILE, type Postmaster } from './server/postmaster.ts';
+import {
+  type Details,
+  FILES,
+  LOOK,
+  type Look,
+  type ServerFacts,
+  STATE,
+} from './server/questions.ts';
+import { tlsFaultOf } from './server/server-certificate.ts';
+import { codeOf } from './server/session.ts';
+import { primaryOf, standbyOf } from './server-view.ts';
+import { aloneOf, SessionlessView } from './sessionless-view.ts';
+import { dueChores } from './steps/chores.ts';
+import { sourceOf } from './steps/configure.ts';
+import { hasPromotionBegun } from './steps/promote-server.ts';
+import { ownSlot } from './steps/slots.ts';
+import { hasOnlyRemains } from './steps/stop-server.ts';
+
+/** The server reads all its configuration files for the details, so it is asked less often. */
+const detailsAgeMax: Duration = 4_500;
+
+/** A server that is ready drops connections for a moment when it has lost a process, or a conflict with its replay. */
+const ATTEMPTS = 2;
+
+/** Most servers open a session sooner after their start, and need not have their WAL read. */
+const sessionWithin: Duration = 2_000;
+
+/** The error of a server that starts or recovers. */
+const CANNOT_CONNECT_NOW = '57P03';
+
+export interface Observation {
+  readonly snapshot: PostgresSnapshot;
+  readonly facts: ServerFacts;
+  /** The work of the chores that the snapshot names. */
+  readonly chores: ReadonlyMap<string, Chore>;
+}
+
+export type ObserverProbes = Pick<
+  PostgresProbes,
+  'refresh' | 'results' | 'peer' | 'checks' | 'unlogged' | 'raised'
+>;
+
+interface ServerView {
+  readonly server: PostgresServer;
+  readonly look?: Look;
+  /** The main process of a server that says it is in recovery, unless its replay is seen to keep up. */
+  readonly recovering?: number | undefined;
+}
+
+export class PostgresObserver {
+  readonly #instance: Instance;
+  readonly #probes: ObserverProbes;
+  #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
+  readonly #sessionless: SessionlessView;
+  readonly #replay = new ReplayWatch();
+  readonly #recovery = new RecoveryWatch();
+  readonly #links = new LinkWatch();
+  /** Whether the server has answered the last look. */
+  #hasAnswered = false;
+  /** Since when the server has not answered koi, and since when it has served nobody. */
+  #unansweredSince: Instant | undefined;
+  #silentSince: Instant | undefined;
+  /** Whether a look without a session has found a standby with consistent data since the server last answered. */
+  #isConsistent = false;
+  #details: Details | undefined;
+  #detailsLoadedAt = '';
+  /** How far each standby had replayed at the last look. */
+  #replayed = new Map<string, bigint>();
+
+  constructor(instance: Instance, probes: ObserverProbes) {
+    this.#instance = instance;
+    this.#probes = probes;
+    this.#sessionless = new SessionlessView(instance);
+  }
+
+  /** `isThorough`: for a status, which needs the checks and the chores. */
+  async observe(patience: Duration, isThorough: boolean): Promise<Observation> {
+    const instance = this.#instance;
+    const { run } = instance;
+    const view = await this.#viewOf(instance.postmaster, patience, isThorough);
+    const { server, look } = view;
+    const isRecoveryDead = this.#recovery.isDeadAfter(view.recovering);
+    const facts = { look, details: this.#details };
+    this.#hasAnswered = look !== undefined;
+    if (server.kind !== 'silent') {
+      this.#unansweredSince = undefined;
+      this.#silentSince = undefined;
+      this.#isConsistent = false;
+    }
+    const data = await dataOf(instance, look, server.kind === 'stopped');
+    const isTended =
+      isThorough &&
+      server.kind !== 'stopped' &&
+      data.mark.state !== 'none' &&
+      run.has('postgresql.conf');
+    if (isTended) await this.#probe(server, facts);
+    const reachesMaster = this.#probes.peer(instance.invocation.master?.name) !== undefined;
+    const choreFacts = { ...facts, reachesMaster, isConsistent: this.#isConsistent };
+    const chores = isTended ? await dueChores(instance, choreFacts) : new Map<string, Chore>();
+    const readsOwnFile = look === undefined || look.file === run.pathOf('postgresql.conf');
+    const snapshot = {
+      data,
+      server: isRecoveryDead ? { ...server, isRecoveryDead } : server,
+      isStartedByKoi: run.has('up') && readsOwnFile,
+      isConfigured: run.has('postgresql.conf'),
+      hasPromotionBegun: hasPromotionBegun(instance),
+      source: sourceOf(instance),
+      repair: instance.repair.state,
+      hasUnprovedCopy: hasUnprovedCopy(run),
+      probes: this.#probes.results,
+      checks: [...instance.crashes.checks, ...(isTended ? this.#checks(facts) : [])],
+      chores: [...chores.keys()],
+      log: instance.log,
+    };
+    return { snapshot, facts, chores };
+  }
+
+  /** A chore may have changed them. */
+  forgetDetails(): void {
+    this.#details = undefined;
+  }
+
+  async #viewOf(
+    postmaster: Postmaster | undefined,
+    patience: Duration,
+    isThorough: boolean,
+  ): Promise<ServerView> {
+    const instance = this.#instance;
+    this.#watchFiles(postmaster);
+    if (postmaster === undefined || postmaster.status === 'stopping')
+      return { server: await this.#endingServer(postmaster) };
+    const asked = { at: now(), byClock: Date.now() };
+    let look: Look;
+    try {
+      look = await this.#ask(patience, isThorough);
+    } catch (error) {
+      if (instance.postmaster?.id !== postmaster.id)
+        return { server: { kind: 'stopped', hasRemains: false } };
+      // A look that finds an earlier question unanswered waits only for the rest of its time.
+      this.#unansweredSince ??= error instanceof NoAnswer ? now() - patience : asked.at;
+      const server = existsSync(instance.inData('standby.signal'))
+        ? await this.#silentStandby(postmaster, messageOf(error))
+        : await this.#silentPrimary(postmaster, error, asked, isThorough);
+      const isRecovering = codeOf(error) === CANNOT_CONNECT_NOW;
+      return { server, recovering: isRecovering ? postmaster.id : undefined };
+    }
+    instance.crashes.noteAnswer();
+    const answered = { server: postmaster.id, look, details: this.#details };
+    const work = this.#replay.workAfter(look);
+    if (look.isStandby) {
+      const { isReplayBlocked } = look;
+      const server = {
+        ...(await standbyOf(instance, answered, this.#probes)),
+        work,
+        isReplayBlocked,
+      };
+      const keepsUp = server.isReceiving && server.replayed >= server.position.offset;
+      return { look, server, recovering: keepsUp ? undefined : postmaster.id };
+    }
+    const cutOff = this.#links.cutOffSenders(look, instance.settings.port);
+    return { look, server: primaryOf(instance, answered, this.#probes, cutOff) };
+  }
+
+  async #endingServer(postmaster: Postmaster | undefined): Promise<PostgresServer> {
+    this.#instance.local.close();
+    this.#details = undefined;
+    if (postmaster === undefined) return { kind: 'stopped', hasRemains: false };
+    return (await hasOnlyRemains(this.#instance, postmaster))
+      ? { kind: 'stopped', hasRemains: true }
+      : { kind: 'silent', why: 'it is shutting down', servesOthers: false };
+  }
+
+  async #silentPrimary(
+    { id }: Postmaster,
+    error: unknown,
+    asked: { readonly at: Instant; readonly byClock: number },
+    isThorough: boolean,
+  ): Promise<PostgresSilent> {
+    const matters = isThorough || this.#instance.invocation.action === 'promote';
+    const servesOthers = matters && (await this.#servesOthers(error, asked.byClock));
+    this.#silentSince = matters && !servesOthers ? (this.#silentSince ?? asked.at) : undefined;
+    const silentFor = now() - (this.#silentSince ?? now());
+    const alone = servesOthers ? aloneOf(this.#instance, id) : undefined;
+    const why = messageOf(error);
+    return { kind: 'silent', why, servesOthers, silentFor, ...(alone && { alone }) };
+  }
+
+  async #silentStandby({ id }: Postmaster, why: string): Promise<PostgresSilent> {
+    const silent = { kind: 'silent', why, servesOthers: false } as const;
+    const { action } = this.#instance.invocation;
+    const mayMatter = action === 'status' || action === 'master-changed' || action === 'promote';
+    if (!mayMatter || now() - (this.#unansweredSince ?? now()) < sessionWithin) return silent;
+    try {
+      const standby = await this.#sessionless.standbyOf(id);
+      this.#isConsistent ||= standby !== undefined;
+      return { ...silent, ...(standby && { standby }) };
+    } catch (error) {
+      return { ...silent, why: `${why}, and koi cannot read its WAL: ${messageOf(error)}` };
+    }
+  }
+
+  async #ask(patience: Duration, isThorough: boolean): Promise<Look> {
+    const { local } = this.#instance;
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const look = await local.ask(LOOK, undefined, patience);
+        if (this.#needsDetails(look, isThorough)) await this.#readDetails(look, patience);
+        return look;
+      } catch (error) {
+        if (attempt === ATTEMPTS || error instanceof NoAnswer || !this.#hasAnswered) throw error;
+        local.close();
+      }
+    }
+  }
+
+  #needsDetails(look: Look, isThorough: boolean): boolean {
+    const { invocation } = this.#instance;
+    const details = this.#details;
+    if (details === undefined) return isThorough || invocation.action === 'promote';
+    if (!isThorough) return false;
+    const age = now() - details.configuration.readAt;
+    // Clients wait while a standby seals, and the last details are enough for that.
+    if (invocation.isSealing) return age > 2 * detailsAgeMax;
+    return age > detailsAgeMax || look.loadedAt !== this.#detailsLoadedAt;
+  }
+
+  async #readDetails({ loadedAt }: Look, patience: Duration): Promise<void> {
+    const { local } = this.#instance;
+    const files = await local.ask(FILES, undefined, patience);
+    const { role, slots, ...state } = await local.ask(STATE, undefined, patience);
+    this.#details = { role, slots, configuration: { ...files, ...state, readAt: now() } };
+    this.#detailsLoadedAt = loadedAt;
+  }
+
+  /**
+   * It refuses only koi, or a lock blocks koi's statement. A connection for replication needs almost nothing that can
+   * be locked.
+   */
+  async #servesOthers(error: unknown, askedAt: number): Promise<boolean> {
+    const instance = this.#instance;
+    if (error instanceof Refusal) return true;
+    if (instance.postmaster?.status !== 'ready') return false;
+    const { sockets, port } = instance.settings;
+    const target = `host=${sockets} port=${port} user=postgres replication=true`;
+    if (
+      (await runProgram(instance.program('pg_isready'), ['-q', '-t', '3', '-d', target])).succeeded
+    )
+      return true;
+    const segments = namesIn(instance.inData('pg_wal')).filter((name) => name.length === 24);
+    return segments.some((name) => writtenAt(instance.inData('pg_wal', name)) > askedAt);
+  }
+
+  /**
+   * ALTER SYSTEM can take away what commits wait for. The agent then looks before the reload that usually follows.
+   * And a server notes in its pid file that it admits sessions: a standby can then be told whom to follow.
+   */
+  #watchFiles(postmaster: Postmaster | undefined): void {
+    if (this.#watcher?.server === postmaster?.id) return;
+    this.#watcher?.watch?.close();
+    this.#watcher = undefined;
+    if (postmaster === undefined) return;
+    const { agent, data } = this.#instance;
+    const complain = (error: unknown) => {
+      const remedy = 'If the kernel has no watch left, raise fs.inotify.max_user_instances';
+      agent.log(`notices ALTER SYSTEM only within a second: ${messageOf(error)}. ${remedy}`);
+    };
+    try {
+      const watcher = watch(data, (_, name) => {
+        if (name === AUTO_FILE || name === PID_FILE) agent.wake();
+      });
+      this.#watcher = { server: postmaster.id, watch: watcher.on('error', complain).unref() };
+    } catch (error) {
+      this.#watcher = { server: postmaster.id };
+      complain(error);
+    }
+  }
+
+  async #probe(server: PostgresServer, facts: ServerFacts): Promise<void> {
+    const { invocation } = this.#instance;
+    // Nothing depends on a read replica, and a status must not wait for one that is far away.
+    const followers = (server.kind === 'primary' ? server.followers : []).filter(
+      ({ host }) => !invocation.readReplicas.includes(host),
+    );
+    const peers = new Set([
+      ...(invocation.value === '' ? [] : peersOf(invocation)),
+      ...followers.map(({ host }) => host),
+    ]);
+    // A standby that replays nothing may have been paused, and only it can tell.
+    const stuck = followers.filter(
+      ({ host, replayed, flushed }) => replayed < flushed && this.#replayed.get(host) === replayed,
+    );
+    this.#replayed = new Map(followers.map(({ host, replayed }) => [host, replayed]));
+    const lacksSlots = lacksFailoverSlots(this.#failoverSlots(facts));
+    const urgent = [
+      ...stuck.map(({ host }) => host),
+      ...(lacksSlots ? [invocation.master?.name ?? ''] : []),
+    ];
+    await awaitFirstResults(this.#probes.refresh(facts, [...peers], urgent), invocation.isSealing);
+  }
+
+  #failoverSlots({ look, details }: ServerFacts): FailoverSlots | undefined {
+    const instance = this.#instance;
+    const { master } = instance.invocation;
+    if (!look?.isStandby || details === undefined || master === undefined) return undefined;
+    if (ownSlot(instance) === undefined) return undefined;
+    const peer = this.#probes.peer(master.name);
+    const usable = details.slots.filter(({ isSynced, isUsable }) => isSynced && isUsable);
+    return {
+      wanted: peer?.isStandby === false ? peer.failoverSlots : undefined,
+      usable: usable.map(({ name }) => name),
+    };
+  }
+
+  #checks({ look, details }: ServerFacts): readonly Check[] {
+    const instance = this.#instance;
+    if (look === undefined || details === undefined) return [];
+    const facts = {
+      configuration: details.configuration,
+      commits: instance.invocation.commits,
+      isStandby: look.isStandby,
+      log: instance.log,
+      tlsFault: tlsFaultOf(details.configuration, instance.data),
+      passfileFault: readRolePassword(instance).fault,
+      refusedFile: instance.archiving.state && instance.refusedFile,
+      unlogged: this.#probes.unlogged,
+      failoverSlots: this.#failoverSlots({ look, details }),
+    };
+    return [...postgresChecks(facts, details.configuration.readAt), ...this.#probes.checks];
+  }
+}

@@ -1,0 +1,211 @@
+// What the agent tries again and again, as a client or a takeover would: the disk, a new connection, and the logins.
+// It also looks for tables that a takeover would empty, and compares a standby with its primary.
+// And it moves the slots that keep WAL for the other hosts.
+
+import type { Duration } from '@koi/lib/base/time';
+import { type Check, checkOf, type Probes } from '../core/facts/check.ts';
+import { probeDisks } from '../io/disk-probe.ts';
+import { mayAccess, writtenAt } from '../io/owned-files.ts';
+import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
+import { now } from '../io/waiting.ts';
+import { PostgresComparison } from './comparison.ts';
+import type { Unlogged } from './core/checks.ts';
+import { segmentBytesOf } from './core/configuration-facts.ts';
+import type { Instance } from './server/instance.ts';
+import { openLocal } from './server/local-session.ts';
+import {
+  type Look,
+  PEER,
+  type Peer,
+  RECEIVERS,
+  type Receivers,
+  type ServerFacts,
+  textsFrom,
+} from './server/questions.ts';
+import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
+import { databasesWithUnlogged } from './server/unlogged-files.ts';
+import { keepWal } from './steps/keep-wal.ts';
+import { rehearsePromotion } from './steps/rehearse-promotion.ts';
+
+/** With very many tables the search takes long. The pause after it is then so many times as long. */
+const searchEvery: Duration = 5_000;
+const SEARCH_PAUSE_FACTOR = 100;
+
+const DATABASE_NAMES = textsFrom(
+  'select quote_ident(datname) from pg_database where oid = any ($1::oid[]) order by datname',
+);
+
+/** Each login costs both hosts a process and a hash. Changes that koi can see bring the next one at once. */
+const loginEvery: Duration = 20_000;
+
+/** A primary whose main process hangs keeps its old clients, so only a new connection shows that. */
+const primaryClientEvery: Duration = 5_000;
+
+/** While this host waits for something that the other one has to show. */
+const urgentEvery: Duration = 1_000;
+
+/** While this host differs from the master, or lacks its profile: the remedy may be a change there. */
+const differingEvery: Duration = 4_000;
+
+const slotsEvery: Duration = 5_000;
+
+/** Backups and pg_rewind leave out files whose names begin like this. */
+const PROBE_FILE = 'pgsql_tmp.koi';
+
+/** A file behind a closed directory must fail a probe, and not the whole look. */
+function stampOf(file: string): string {
+  return mayAccess(file, 'read') ? `${writtenAt(file)}` : 'unreadable';
+}
+
+export class PostgresProbes {
+  readonly #instance: Instance;
+  readonly #probes: TakeoverProbes<Peer>;
+  readonly #search: RepeatedProbe<readonly string[]>;
+  #searchTime: Duration = 0;
+  readonly #slots: RepeatedProbe<readonly string[]>;
+  #receivers: Receivers = [];
+  /** Those of the last `refresh`, which begins the attempts. */
+  #facts: ServerFacts = { look: undefined, details: undefined };
+  readonly #comparison: PostgresComparison;
+
+  constructor(instance: Instance) {
+    const wake = () => instance.agent.wake();
+    this.#instance = instance;
+    this.#probes = new TakeoverProbes(
+      {
+        disk: () => this.#tryDisks(),
+        client: async () => (await openLocal(instance.address)).close(),
+        logIn: (host) => this.#logIn(host),
+      },
+      wake,
+    );
+    this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
+    this.#slots = new RepeatedProbe(async () => {
+      const { look } = this.#facts;
+      return look === undefined ? [] : await keepWal(instance, look, this.#receivers);
+    });
+    this.#comparison = new PostgresComparison(instance);
+  }
+
+  get results(): Probes {
+    return this.#probes.results;
+  }
+
+  /** How this server differs from the primary, and the warnings about its slots. */
+  get checks(): readonly Check[] {
+    const { value, result } = this.#slots;
+    const text = result?.failure
+      ? `koi cannot keep WAL for the other hosts: ${result.failure.why}`
+      : value?.join('. ');
+    const warnings = text ? [checkOf('replication-slots', 'warning', text, now())] : [];
+    return [...this.#comparison.checks, ...warnings];
+  }
+
+  /** The settings that no restart of this standby would change. */
+  get raised(): readonly string[] {
+    return this.#comparison.raised;
+  }
+
+  /** Undefined until a search on this primary has ended. */
+  get unlogged(): Unlogged | undefined {
+    const { value, result } = this.#search;
+    if (this.#facts.look?.isStandby !== false) return undefined;
+    if (value !== undefined) return { databases: value };
+    return result?.failure && { failure: result.failure.why };
+  }
+
+  /** What a host has answered at the last login. */
+  peer(host: string | undefined): Peer | undefined {
+    return this.#probes.peer(host);
+  }
+
+  /** Resolves when each probe has a result. `urgent`: the hosts whose next answer this one waits for. */
+  refresh(facts: ServerFacts, peers: readonly string[], urgent: readonly string[]): Promise<void> {
+    const { invocation } = this.#instance;
+    const { look } = facts;
+    this.#facts = facts;
+    // No status waits for it.
+    if (look?.isStandby === false)
+      void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
+    else this.#search.forget();
+    if (!invocation.isSealing)
+      void this.#slots.refresh(
+        slotsEvery,
+        `${look?.file} ${look?.senders.length} ${invocation.inSync?.members}`,
+      );
+    const master = peers.find((host) => host === invocation.master?.name);
+    this.#comparison.refresh(look, this.peer(master)?.isStandby === false);
+    return this.#probes.refresh(peers, look && this.#schedulesAfter(look, urgent));
+  }
+
+  #schedulesAfter(look: Look, urgent: readonly string[]): Schedules {
+    const { settings, invocation, places } = this.#instance;
+    const { passfile, tls, tlsCa, tlsDomain } = settings;
+    const { revision, awaitsMaster } = this.#comparison;
+    const circumstances = [
+      stampOf(passfile),
+      passfile,
+      tls,
+      tlsCa,
+      tlsDomain,
+      // The role's password comes to a standby by replication, so a change of it is seen here, too.
+      this.#facts.details?.role?.verifier,
+      invocation.value,
+      revision,
+    ].join(' ');
+    return {
+      client: {
+        every: look.isStandby ? loginEvery : primaryClientEvery,
+        circumstances: `${stampOf(places.rules)} ${look.loadedAt}`,
+      },
+      login: (host) => {
+        const usual =
+          awaitsMaster && host === invocation.master?.name ? differingEvery : loginEvery;
+        return { every: urgent.includes(host) ? urgentEvery : usual, circumstances };
+      },
+    };
+  }
+
+  async #tryDisks(): Promise<void> {
+    const instance = this.#instance;
+    await probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE);
+    const { look, details } = this.#facts;
+    if (look?.isStandby)
+      await rehearsePromotion(instance.data, segmentBytesOf(details?.configuration));
+  }
+
+  async #findUnlogged(): Promise<readonly string[]> {
+    const { data, places, local } = this.#instance;
+    const start = now();
+    const found = await databasesWithUnlogged(data, places.version);
+    this.#searchTime = Math.min(now() - start, searchEvery);
+    return found.length === 0 ? [] : await local.ask(DATABASE_NAMES, [`{${found.join(',')}}`]);
+  }
+
+  async #logIn(host: string): Promise<Peer> {
+    const { settings, run } = this.#instance;
+    const remedies: Readonly<Record<string, string>> = {
+      [WRONG_PASSWORD]: `Put the same password into ${settings.passfile} on all hosts`,
+      [NOT_ADMITTED]:
+        'If this host connects from another address than koi knows, add that to the setting peer-networks',
+    };
+    const peer = await this.#instance
+      .withPeer(host, 5_000, async (session) => {
+        const answer = await session.ask(PEER);
+        const isPrimary = host === this.#instance.invocation.master?.name && !answer.isStandby;
+        if (!isPrimary || !answer.hasRights) return answer;
+        this.#receivers = await session.ask(RECEIVERS);
+        await this.#comparison.hear(host, session);
+        return answer;
+      })
+      .catch((error) => {
+        const remedy = remedies[codeOf(error) ?? ''];
+        throw remedy === undefined ? error : new Refusal(`${error.message}. ${remedy}`);
+      });
+    if (!peer.hasRights)
+      throw new Refusal("the role koi lacks rights there. The master's agent grants them again");
+    if (peer.unarchived !== null) run.setFlags({ unarchived: peer.unarchived });
+    return peer;
+  }
+}

@@ -1,0 +1,68 @@
+// What has to hold on a host before koi starts a server there.
+import { userInfo } from 'node:os';
+import type { Task } from '../io/database.ts';
+import { mayAccess } from '../io/owned-files.ts';
+import { within } from '../io/waiting.ts';
+import { configurationIn, wantsAof } from './configuration.ts';
+import { typedPasswordOf } from './core/decided-settings.ts';
+import { type DiskData, pointText, startPointOf } from './core/disk-data.ts';
+import { diskDataOf } from './data-files.ts';
+import type { RedisInstance } from './instance.ts';
+import { unansweredBy } from './session.ts';
+
+const connectMax = 1_000;
+
+export function inspectHost({ settings }: RedisInstance, task: Task): void {
+  const { password, passwordFile, configuration: file, port } = settings;
+  if (typedPasswordOf(settings) === '')
+    throw new Error(`${passwordFile} has no password in its first line`);
+  if (!mayAccess(file, 'read')) throw new Error(`${userInfo().username} cannot read ${file}`);
+  const configuration = configurationIn(file);
+  // Without a look at the files, koi might start an empty server, which would overwrite them.
+  if (!mayAccess(configuration.directory, 'read')) {
+    throw new Error(
+      `${userInfo().username} cannot read the directory ${configuration.directory}: ` +
+        `check its owner and mode, and dir in ${file}, which must be in UTF-8`,
+    );
+  }
+  if (password.includes('\ufffd')) {
+    task.say(`clients cannot log in with the password of ${passwordFile}: save that file as UTF-8`);
+  }
+  if ((configuration.get('requirepass') ?? password) !== password) {
+    task.say(`requirepass in ${file} has no effect: clients need the password of ${passwordFile}`);
+  }
+  if (configuration.get('port') === '0') {
+    task.say(`port 0 in ${file} has no effect: replicas need port ${port}, without TLS`);
+  }
+}
+
+/** Whoever has the port is not told the password. */
+async function isPortTaken(instance: RedisInstance): Promise<boolean> {
+  using connection = instance.newConnection(instance.endpoint);
+  return await within(connectMax, connection.connect()).then(
+    () => true,
+    (error: unknown) => unansweredBy(error).silence !== 'closed',
+  );
+}
+
+export async function inspectDisk(instance: RedisInstance, task: Task): Promise<DiskData> {
+  const { port, configuration: file, isConfigurationNamed } = instance.settings;
+  if (await isPortTaken(instance)) {
+    throw new Error(`port ${port} is taken: another server runs here, which koi has not started`);
+  }
+  const configuration = configurationIn(file);
+  // Only root sees where another user's process works. It names the process in the log.
+  if (
+    !(await task.asRoot(
+      'has-no-rival',
+      configuration.directory,
+      configuration.get('port') ?? '6379',
+    ))
+  ) {
+    throw new Error('two servers must not have the same files');
+  }
+  const usual = isConfigurationNamed ? undefined : `/var/lib/${userInfo().username}`;
+  const disk = diskDataOf(configuration, usual);
+  instance.run.write('start-point', pointText(startPointOf(disk, wantsAof(configuration))));
+  return disk;
+}

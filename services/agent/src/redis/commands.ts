@@ -1,0 +1,148 @@
+// The steps that are commands to this host's server.
+import { createHash } from 'node:crypto';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { Declined, type Task } from '../io/database.ts';
+import { isFull } from '../io/owned-files.ts';
+import { becomesTrue, unlessAborted } from '../io/waiting.ts';
+import { typedPasswordOf } from './core/decided-settings.ts';
+import { NOBODY } from './core/snapshot.ts';
+import type { RedisStep } from './core/step.ts';
+import { type Promotion, promotionText } from './core/value.ts';
+import type { RedisInstance } from './instance.ts';
+import { type RedisConnection, unlessRefused } from './session.ts';
+
+const answerMax: Duration = 5_000;
+const askEvery: Duration = 20;
+
+/** T2: a full /run stops only a promotion that would endanger the data of another host. */
+function notePromotion({ run }: RedisInstance, promotion: Promotion, task: Task): void {
+  try {
+    run.write('promotion', promotionText(promotion));
+  } catch (error) {
+    if (!isFull(error) || promotion.passedOver.length > 0) throw error;
+    task.say(`koi cannot note the promotion, and continues: ${messageOf(error)}`);
+  }
+}
+
+export async function promote(
+  instance: RedisInstance,
+  promotion: Promotion,
+  task: Task,
+): Promise<void> {
+  const { connection, run } = instance;
+  if (!(await task.hasLease())) throw new Declined('its lease has ended before the promotion');
+  notePromotion(instance, promotion, task);
+  await connection.use(answerMax, async (own) => {
+    task.signal.throwIfAborted();
+    // Redis 7 does not show a pause, which would hold all writes. The check has-rights reports a refusal.
+    await Promise.all([
+      own.send('CLIENT', 'UNPAUSE').catch(unlessRefused),
+      own.send('REPLICAOF', 'NO', 'ONE'),
+    ]);
+  });
+  run.remove('loaded', 'foreign', 'writable');
+}
+
+/** Subscribers, too: a replica sends them nothing while it has no master, and they would not notice that. */
+export async function dropClients(own: Pick<RedisConnection, 'send'>): Promise<void> {
+  await Promise.all(['normal', 'pubsub'].map((type) => own.send('CLIENT', 'KILL', 'TYPE', type)));
+}
+
+export async function demote(
+  { connection }: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const work = async (own: RedisConnection) => {
+    // Without the command CONFIG, nobody can have changed it.
+    await own.send('CONFIG', 'SET', 'replica-read-only', 'yes').catch(unlessRefused);
+    await own.send('REPLICAOF', NOBODY.address, `${NOBODY.port}`);
+    // Its clients connect to the next master.
+    await Promise.all([dropClients(own), own.send('CLIENT', 'UNPAUSE')]);
+  };
+  await unlessAborted(connection.use(patience, work), signal);
+}
+
+export function noteOrigin(
+  { run }: RedisInstance,
+  { origin }: Extract<RedisStep, { kind: 'note-origin' }>,
+): void {
+  if (origin === 'cluster') run.remove('loaded', 'foreign');
+  else run.write(origin === 'foreign' ? 'foreign' : 'writable');
+}
+
+/** A master starts a new history. In a transaction, no client can write to it meanwhile. */
+export async function dropHistory({ connection, run }: RedisInstance): Promise<void> {
+  const commands = [
+    ['REPLICAOF', 'NO', 'ONE'],
+    ['REPLICAOF', NOBODY.address, `${NOBODY.port}`],
+  ];
+  await connection.use(answerMax, async (own) => {
+    await own.send('MULTI');
+    const queued = commands.map((words) => own.send(...words));
+    await Promise.all([...queued, own.send('EXEC')]);
+  });
+  run.write('foreign');
+  run.remove('writable');
+}
+
+export async function dropReplicas(
+  { connection }: RedisInstance,
+  addresses: readonly string[],
+): Promise<void> {
+  const list = String(await connection.send('CLIENT', 'LIST', 'TYPE', 'replica'));
+  for (const [, id = '', address = ''] of list.matchAll(/^id=(\d+) addr=\[?([^\s\]]+)\]?:\d+ /gm))
+    if (addresses.includes(address)) await connection.send('CLIENT', 'KILL', 'ID', id);
+}
+
+async function acceptPassword({ connection, settings }: RedisInstance): Promise<void> {
+  const forms = new Set([settings.password, typedPasswordOf(settings)]);
+  // An empty password would let everybody in.
+  forms.delete('');
+  const rules = [...forms].map((form) => `#${createHash('sha256').update(form).digest('hex')}`);
+  await connection.send('ACL', 'SETUSER', settings.user || 'default', ...rules);
+}
+
+export async function giveTypedPassword(instance: RedisInstance, task: Task): Promise<void> {
+  await acceptPassword(instance).catch((error: unknown) => {
+    unlessRefused(error);
+    const file = instance.settings.passwordFile;
+    task.say(`the password includes the byte-order mark or Windows line end of ${file}: remove it`);
+  });
+}
+
+export async function givePassword(instance: RedisInstance, task: Task): Promise<void> {
+  const { connection, settings, run } = instance;
+  const { password, passwordFile } = settings;
+  await acceptPassword(instance);
+  // Without the command CONFIG, the server logs in to its master with the old password until its restart.
+  await connection.send('CONFIG', 'SET', 'masterauth', password).catch(unlessRefused);
+  run.write('old-password');
+  run.write('password', password);
+  task.say(`gives the server the new password in ${passwordFile}`);
+}
+
+/** Only one of the two commands fits the script, and Redis 6.2 has only the first. */
+export async function endScript({ connection }: RedisInstance): Promise<void> {
+  await connection
+    .send('SCRIPT', 'KILL')
+    .catch((error: unknown) =>
+      connection.send('FUNCTION', 'KILL').catch(() => Promise.reject(error)),
+    );
+}
+
+export async function writeAof(
+  { connection }: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const ask = () => connection.use(answerMax, (own) => own.ask());
+  await connection.send('BGREWRITEAOF');
+  const isDone = await becomesTrue(async () => !(await ask()).isRewritingAof, {
+    limit: patience,
+    signal,
+    every: askEvery,
+  });
+  if (!isDone || (await ask()).hasRewriteFailed) throw new Error('the server cannot write its log');
+}

@@ -1,0 +1,152 @@
+// Asks this host's server and the master what clients depend on, and compares the answers (T5).
+import { resolve } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import * as v from 'valibot';
+import type { Comparison, Difference } from '../core/rules/differences.ts';
+import { readTlsFiles } from '../io/certificate-facts.ts';
+import { movableAmong, unboundAmong } from '../io/listening-addresses.ts';
+import { RepeatedComparison } from '../io/primary-comparison.ts';
+import { addressesIn, type RedisProfile, redisDifferences } from './core/differences.ts';
+import type { RedisInstance } from './instance.ts';
+import { withConnection } from './peers.ts';
+import { type RedisConnection, ServerError, unlessRefused } from './session.ts';
+
+const compareEvery: Duration = 20_000;
+
+/** So that koi is ready soon after the remedy. */
+const differingEvery: Duration = 4_000;
+
+const answerMax: Duration = 4_000;
+
+const Texts = v.array(v.string());
+
+/** Each starts with: name, NAME, ver, NUMBER. */
+const Modules = v.array(v.looseTuple([v.string(), v.string(), v.string(), v.number()]));
+
+/** A server that is busy refuses only for the moment, and leaving its answer out would hide a known difference. */
+function unlessLacking(error: unknown): undefined {
+  if (error instanceof ServerError && ['BUSY', 'LOADING'].includes(error.code)) throw error;
+  return unlessRefused(error);
+}
+
+async function answerTo<Answer>(
+  connection: RedisConnection,
+  form: v.GenericSchema<unknown, Answer>,
+  ...words: readonly string[]
+): Promise<Answer | undefined> {
+  const { success, output } = v.safeParse(
+    form,
+    await connection.send(...words).catch(unlessLacking),
+  );
+  return success ? output : undefined;
+}
+
+/** The list has a renamed command under its old name, but the server knows nothing about that name. */
+async function commandsOf(connection: RedisConnection): Promise<ReadonlySet<string> | undefined> {
+  const listed = await answerTo(connection, Texts, 'COMMAND', 'LIST');
+  const names = listed?.filter((name) => !name.includes('|')).toSorted();
+  const known =
+    names && (await answerTo(connection, v.array(v.unknown()), 'COMMAND', 'INFO', ...names));
+  return known && new Set(names?.filter((_, place) => known[place] !== null));
+}
+
+interface Described extends RedisProfile {
+  /** The commands change only with this. */
+  readonly start: string;
+}
+
+async function describe(
+  connection: RedisConnection,
+  host: string,
+  before: Described | undefined,
+): Promise<Described> {
+  const [info, config, users, modules] = await Promise.all([
+    connection.send('INFO', 'server'),
+    connection.config(),
+    answerTo(connection, Texts, 'ACL', 'LIST'),
+    answerTo(connection, Modules, 'MODULE', 'LIST'),
+  ]);
+  const fields = (form: RegExp) => String(info).match(form)?.join() ?? '';
+  const start = `${fields(/^run_id:\w+/gm)} ${modules?.join()}`;
+  return {
+    host,
+    start,
+    version: fields(/^(redis|valkey)_version:\S+/gm),
+    config,
+    users,
+    modules: modules && new Map(modules.map(([, name, , version]) => [name, version])),
+    commands: start === before?.start ? before.commands : await commandsOf(connection),
+  };
+}
+
+async function expiredFileOf({ config }: RedisProfile): Promise<string | undefined> {
+  const name = config?.get('tls-cert-file');
+  if (!name || config?.get('tls-port') === '0') return undefined;
+  const { certificate } = await readTlsFiles(resolve(config?.get('dir') ?? '/', name), undefined);
+  return certificate?.isExpired ? certificate.file : undefined;
+}
+
+/** With one master. */
+export class RedisComparison {
+  readonly master: string;
+  readonly #instance: RedisInstance;
+  readonly #comparison: RepeatedComparison;
+  #last: { readonly here: Described; readonly master: Described } | undefined;
+
+  constructor(instance: RedisInstance, master: string) {
+    this.master = master;
+    this.#instance = instance;
+    this.#comparison = new RepeatedComparison(
+      master,
+      () => this.#findDifferences(),
+      () => instance.agent.wake(),
+    );
+  }
+
+  get result(): Comparison {
+    const { result, lastAttempt } = this.#comparison;
+    return { ...result, failure: lastAttempt?.failure?.why };
+  }
+
+  /** It does not start before the replica follows: a takeover comes first. */
+  refresh(isLinked: boolean): void {
+    const { invocation, settings } = this.#instance;
+    const { master, isSealing } = invocation;
+    const hasPrimary = isLinked && master !== undefined && !isSealing;
+    this.#comparison.countLook(hasPrimary);
+    if (!hasPrimary) return;
+    const differs = this.result.differences.some(
+      ({ name, turnsAway }) => turnsAway && !settings.differs.includes(name),
+    );
+    this.#comparison.refresh(differs ? differingEvery : compareEvery, `${master.epoch}`);
+  }
+
+  async #findDifferences(): Promise<readonly Difference[]> {
+    const { invocation, settings, connection, login } = this.#instance;
+    const { address } = invocation.master ?? {};
+    if (address === undefined) throw new Error('no other host is master');
+    const master = await withConnection(
+      this.#instance,
+      { address, login, limit: answerMax },
+      (peer) => describe(peer, this.master, this.#last?.master),
+    ).catch((error: unknown) => {
+      throw new Error(`${this.master}: ${messageOf(error)}`);
+    });
+    const here = await connection.use(answerMax, (own) =>
+      describe(own, invocation.host, this.#last?.here),
+    );
+    const user = settings.user || 'default';
+    const addresses = addressesIn(here.config?.get('bind'));
+    const differences = redisDifferences({
+      here,
+      master,
+      user,
+      expiredFile: await expiredFileOf(here),
+      movable: movableAmong(addresses, invocation.members),
+      unbound: await unboundAmong(addresses, settings.port, invocation.members),
+    });
+    this.#last = { here, master };
+    return differences;
+  }
+}

@@ -1,0 +1,89 @@
+// Reads the host's own configuration of Redis, and makes the one with which koi starts the server.
+import { readdirSync, readFileSync, realpathSync } from 'node:fs';
+import {
+  type ConfigurationFiles,
+  type ConfigurationLine,
+  configurationLinesIn,
+} from './core/configuration-lines.ts';
+import { loginSettings, roleSettings } from './core/decided-settings.ts';
+import { NOBODY, type ServerSettings } from './core/snapshot.ts';
+
+/** The addresses in `bind` at which koi reaches the server over loopback. */
+const LOOPBACK = /^-?(\*|0\.0\.0\.0|127\.0\.0\.1|localhost)$/;
+
+export interface Configuration {
+  /** With one character for each byte. */
+  readonly lines: readonly ConfigurationLine[];
+  /** The directory with the server's files, with links resolved. */
+  readonly directory: string;
+  /** The last value of a setting. */
+  get(name: string): string | undefined;
+}
+
+/** The running server does not need a file that cannot be read, and Redis itself complains at its next start. */
+function orElse<Value>(fallback: Value, path: string, read: (path: Buffer) => Value): Value {
+  try {
+    return read(Buffer.from(path, 'latin1'));
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) return fallback;
+    throw error;
+  }
+}
+
+const FILES: ConfigurationFiles = {
+  textOf: (path) => orElse(undefined, path, (bytes) => readFileSync(bytes, 'latin1')),
+  namesIn: (path) => orElse([], path, (bytes) => readdirSync(bytes, 'latin1')),
+  realPathOf: (path) => orElse(path, path, (bytes) => realpathSync.native(bytes, 'latin1')),
+};
+
+/** The text of which each character is a byte in UTF-8. */
+export function decoded(bytes: string): string {
+  return Buffer.from(bytes, 'latin1').toString();
+}
+
+/** A file with those that it includes. */
+export function configurationIn(file: string): Configuration {
+  const { lines, directory } = configurationLinesIn(Buffer.from(file).toString('latin1'), FILES);
+  const values = new Map(lines.map((line) => [line.name, decoded(line.values.join(' '))]));
+  return { lines, directory: decoded(directory), get: (name) => values.get(name) };
+}
+
+export function wantsAof(configuration: Configuration): boolean {
+  return configuration.get('appendonly')?.toLowerCase() === 'yes';
+}
+
+/** Otherwise the server logs to its output, which goes to koi's log. */
+export function hasOwnLog(configuration: Configuration): boolean {
+  const output = /^(|\/dev\/std(out|err)|\/(dev|proc\/self)\/fd\/[12])$/;
+  return !output.test(configuration.get('logfile') ?? '');
+}
+
+function quoted(text: string): string {
+  const bytes = [...Buffer.from(text)].map((byte) => `\\x${byte.toString(16).padStart(2, '0')}`);
+  return `"${bytes.join('')}"`;
+}
+
+/** koi's settings follow the host's own. They are in no file, since they have the password. */
+export function configurationText(settings: ServerSettings, writesAof: boolean): string {
+  const configuration = configurationIn(settings.configuration);
+  const bind = configuration.get('bind') ?? '* -::*';
+  const addresses = bind.split(' ').filter((address) => address !== '');
+  if (!addresses.some((address) => LOOPBACK.test(address))) addresses.push('127.0.0.1');
+  const decided = [
+    ['requirepass', settings.password] as const,
+    ...loginSettings(settings),
+    ...roleSettings(settings),
+  ];
+  const lines = [
+    `include ${quoted(settings.configuration)}`,
+    'daemonize no',
+    'supervised no',
+    ...(hasOwnLog(configuration) ? [] : ['logfile ""']),
+    `port ${settings.port}`,
+    `bind ${addresses.map(quoted).join(' ')}`,
+    `replicaof ${NOBODY.address} ${NOBODY.port}`,
+    `appendonly ${writesAof ? 'yes' : 'no'}`,
+    ...decided.map(([name, value]) => `${name} ${quoted(value)}`),
+  ];
+  return `${lines.join('\n')}\n`;
+}

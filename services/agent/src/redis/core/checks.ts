@@ -1,0 +1,190 @@
+// The checks of a Redis server that have to pass for READY (A4). Each says what is wrong and what helps.
+import type { Duration } from '@koi/lib/base/time';
+import { type Check, checkOf } from '../../core/facts/check.ts';
+import { isMaster } from '../../core/facts/invocation.ts';
+import {
+  type CheckRule,
+  checksBy,
+  clientResult,
+  isFull,
+  loginResult,
+  resultOf,
+} from '../../core/rules/check-table.ts';
+import { differenceChecks } from '../../core/rules/differences.ts';
+import { isReadReplica } from '../../core/rules/read-replica.ts';
+import { hasUnboundedBuffer } from './read-replica-rules.ts';
+import { lagResult } from './replica-lag.ts';
+import { whyKeepsData } from './replica-rules.ts';
+import { whyOutdated } from './restarted-data.ts';
+import { followersOf, keepsUp, masterToFollow, type RedisSituation } from './situation.ts';
+import type { Answering } from './snapshot.ts';
+
+/** A short pause is harmless. Redis drops what it has not applied when its master ends. */
+const stuckMax: Duration = 1_900;
+
+export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
+  { name: 'answers', failure: () => undefined },
+  {
+    name: 'accepts-clients',
+    prevents: 'serving',
+    // A takeover disconnects the readers of a full replica.
+    isWarning: isFull,
+    result: ({ probes, now }) => clientResult(probes, now),
+  },
+  {
+    name: 'has-rights',
+    result: ({ probes, now }) =>
+      probes.rights &&
+      resultOf(
+        probes.rights,
+        now,
+        (why) => `${why}. Give koi's user all rights, and rename none of its commands`,
+      ),
+  },
+  { name: 'logs-in-to-peers', result: loginResult },
+  {
+    name: 'saves',
+    prevents: 'serving',
+    failure: ({ server: { refusal } }) => refusal && `the server refuses writes: ${refusal}`,
+  },
+  {
+    name: 'settings-in-force',
+    failure: ({ memory }) =>
+      memory.outcomes.flatMap(({ step, failure: why }) =>
+        step.kind === 'correct' && why !== undefined ? [`koi cannot set ${step.name}: ${why}`] : [],
+      )[0],
+  },
+  {
+    name: 'own-history',
+    failure: ({ hasForeignData }) => {
+      const text =
+        "the server has copied one that is not koi's, or has taken writes as a replica. It copies the master again";
+      return hasForeignData ? text : undefined;
+    },
+  },
+  {
+    name: 'refuses-writes',
+    isWarning: true,
+    result: ({ server: { source, isWritableReplica } }) => {
+      const text = 'clients can write to this replica: type CONFIG SET replica-read-only yes there';
+      return source && { failure: isWritableReplica ? text : undefined };
+    },
+  },
+  {
+    name: 'has-all-writes',
+    result: ({ server, memory: { keyDifference, failedBeforeLink }, settings }) => {
+      if (!server.isLinked) return undefined;
+      const copy =
+        'Then have this replica copy the master again, by these four commands in one connection: ' +
+        'MULTI, REPLICAOF NO ONE, REPLICAOF 127.0.0.1 0, EXEC';
+      if (keyDifference !== undefined)
+        return { failure: `${keyDifference}. End the use of redis.set_repl or DEBUG. ${copy}` };
+      const failed = server.failedWrites - failedBeforeLink;
+      const text =
+        `${failed} of the master's writes have failed here. ` +
+        `Make ${settings.configuration} and the modules the same on all hosts. ${copy}`;
+      return { failure: failed > 0n ? text : undefined };
+    },
+  },
+  {
+    // A paused replica still answers its master, and so stays in sync.
+    name: 'applies-writes',
+    result: ({ server, memory: { stuckOffset }, now }) => {
+      if (!server.isLinked) return undefined;
+      const text =
+        "the server receives the master's writes, but does not apply them. If somebody has paused it, " +
+        'type CLIENT UNPAUSE there';
+      const isStuck = stuckOffset !== undefined && now - stuckOffset.since >= stuckMax;
+      return { failure: isStuck ? text : undefined };
+    },
+  },
+  {
+    // Only the master sees all replicas. A failure on them would also make them less eligible than it.
+    name: 'has-spare-replica',
+    result: (situation) => {
+      const { minReplicasToWrite } = situation.settings;
+      if (minReplicasToWrite === 0 || !isMaster(situation) || situation.server.source !== undefined)
+        return undefined;
+      const left = Math.max(0, followersOf(situation).length - 1);
+      const text =
+        `the next master would refuse writes: min-replicas-to-write is ${minReplicasToWrite}, ` +
+        `and a failover would leave it ${left}. ` +
+        'Bring a replica back, add a host, or lower that setting and type koi-admin restart';
+      return { failure: left < minReplicasToWrite ? text : undefined };
+    },
+  },
+  {
+    name: 'takes-writes',
+    prevents: 'serving',
+    result: (situation) => {
+      const { server, settings } = situation;
+      const needed = settings.minReplicasToWrite;
+      if (needed === 0 || !isMaster(situation) || server.source !== undefined) return undefined;
+      const text = `the server refuses writes, since min-replicas-to-write is ${needed}. Bring a replica back`;
+      const good = server.replicas.filter(keepsUp);
+      return { failure: good.length < needed ? text : undefined };
+    },
+  },
+  { name: 'replicas-keep-up', result: lagResult },
+  { name: 'newest-data', failure: whyOutdated },
+  {
+    name: 'takes-new-password',
+    isWarning: true,
+    result: ({ memory }) => {
+      const why = memory.outcomes.find(({ step }) => step.kind === 'give-password')?.failure;
+      return why === undefined
+        ? undefined
+        : { failure: `the server needs a restart for the new password: ${why}` };
+    },
+  },
+  {
+    name: 'finds-its-files',
+    isWarning: true,
+    result: ({ server: { config }, nextFiles, settings }) => {
+      if (config === undefined) return undefined;
+      const [name, next] =
+        [...nextFiles].find(([one, value]) => (config.get(one) ?? value) !== value) ?? [];
+      const text =
+        `the server has ${name} ${config.get(name ?? '')}, but its next start would load from ${next}. ` +
+        `Correct ${settings.configuration}, or move the files while the server is stopped`;
+      return { failure: name && text };
+    },
+  },
+  {
+    name: 'limits-replica-buffers',
+    isWarning: true,
+    result: ({ server, invocation, settings }) => {
+      if (invocation.readReplicas.length === 0) return undefined;
+      const text =
+        "a slow read replica can use up the master's memory: " +
+        `set client-output-buffer-limit replica in ${settings.configuration}`;
+      return { failure: hasUnboundedBuffer(server) ? text : undefined };
+    },
+  },
+  {
+    // koi decides by the hosts in sync whether it can still take over.
+    name: 'follows',
+    isWarning: true,
+    result: (situation) => {
+      const master = masterToFollow(situation);
+      if (master === undefined) return undefined;
+      if (situation.server.isLinked) return { failure: undefined };
+      const why = whyKeepsData(situation, master) ?? `does not follow ${master.name} yet`;
+      return { failure: `the server ${why}` };
+    },
+  },
+];
+
+export function redisChecksOf(situation: RedisSituation): readonly Check[] {
+  const { server, now, probes, settings, invocation } = situation;
+  if (server.kind === 'stopped') return [];
+  if (server.kind === 'silent')
+    return [
+      checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now, 'serving'),
+    ];
+  const own = checksBy(REDIS_CHECKS, { ...situation, server }, now);
+  const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
+  return probes.comparison
+    ? [...own, ...differenceChecks(probes.comparison, intentions, now)]
+    : own;
+}

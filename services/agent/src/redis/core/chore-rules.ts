@@ -1,0 +1,144 @@
+// What each status corrects in a server of any role (A3).
+import type { Duration } from '@koi/lib/base/time';
+import { once } from '../../core/rules/rule-moves.ts';
+import { loginSettings, roleSettings, SURVIVE_FULL_DISK } from './decided-settings.ts';
+import { isSetBack } from './restarted-data.ts';
+import {
+  masterToFollow,
+  type RedisMove,
+  type RedisRule,
+  type RedisSituation,
+  savesDumps,
+} from './situation.ts';
+import { type Answering, NOBODY } from './snapshot.ts';
+
+/** Each attempt forks the server. */
+const saveEvery: Duration = 5_000;
+
+/** Corrects the first of these settings that the server knows, and has with another value. */
+export function correct(
+  situation: RedisSituation<Answering>,
+  wanted: Iterable<readonly [string, string]>,
+  explain?: (name: string) => string,
+): RedisMove | undefined {
+  return [...wanted]
+    .filter(([name, value]) => (situation.server.config?.get(name) ?? value) !== value)
+    .map(([name, value]) => once(situation, { kind: 'correct', name, value }, explain?.(name)))
+    .find(Boolean);
+}
+
+function putsBack(name: string): string {
+  return `somebody has changed ${name}, which koi decides: koi puts it back`;
+}
+
+/** Whether the server is told to follow one that is not koi's. */
+function hasForeignSource(situation: RedisSituation<Answering>): boolean {
+  const { server, invocation, settings, lastSource } = situation;
+  const { source } = server;
+  if (source === undefined || source.port === NOBODY.port) return false;
+  if (source.port !== settings.port) return true;
+  const addresses = invocation.members.map(({ address }) => address);
+  // It may be a host whose address koi does not know at the moment.
+  if (addresses.length === 0 || addresses.includes('')) return false;
+  return ![...addresses, invocation.master?.address, lastSource].includes(source.address);
+}
+
+export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
+  {
+    // The server accepts the old one, too, until it restarts. So clients and other hosts can change at their own pace.
+    name: 'give-a-new-password',
+    about: 'If the password in the file is new, the server accepts it too.',
+    move: (situation) =>
+      situation.password === 'new' ? once(situation, { kind: 'give-password' }) : undefined,
+  },
+  {
+    name: 'note-a-writable-replica',
+    about: 'If somebody has made a replica writable, koi notes that it may have writes of its own.',
+    move: (situation) =>
+      situation.server.isWritableReplica && !situation.mayHaveOwnWrites
+        ? once(situation, { kind: 'note-origin', origin: 'clients' })
+        : undefined,
+  },
+  {
+    name: 'put-settings-back',
+    about: 'If somebody has changed a setting that koi decides, koi puts it back.',
+    move: (situation) =>
+      correct(situation, [...roleSettings(situation.settings), SURVIVE_FULL_DISK], putsBack),
+  },
+  {
+    // If this server refuses koi's password, somebody may have changed it on all of them, and the replicas' with it.
+    name: 'put-the-login-back',
+    about: 'If the server accepts the password, koi also puts back its login at the master.',
+    move: (situation) => {
+      const { password, probes, settings } = situation;
+      const isAccepted =
+        password !== 'new' && probes.client !== undefined && probes.client.failure === undefined;
+      return isAccepted ? correct(situation, loginSettings(settings), putsBack) : undefined;
+    },
+  },
+  {
+    // Redis itself would turn its log on at its next start, and ignore the dump.
+    name: 'turn-the-log-on',
+    about: 'If the configuration has appendonly yes now, koi turns the log on.',
+    move: (situation) => {
+      const { server, wantsAof, settings } = situation;
+      if (!wantsAof || server.loading !== undefined || isSetBack(situation)) return undefined;
+      const why = `${settings.configuration} has appendonly yes now, so koi turns the log on`;
+      return correct(situation, [['appendonly', 'yes']], () => why);
+    },
+  },
+  {
+    name: 'note-where-the-data-are-from',
+    about: "After a copy, koi notes whether the data are the cluster's or a foreign server's.",
+    move: (situation) => {
+      const { server, loaded, hasForeignData } = situation;
+      if (hasForeignSource(situation)) {
+        const hasCopied = server.isLinked || server.loading !== undefined;
+        return hasCopied ? once(situation, { kind: 'note-origin', origin: 'foreign' }) : undefined;
+      }
+      // The master may have died before a status has seen the link.
+      const hasFollowed = server.isLinked || (server.wasLinked && !hasForeignData);
+      const isNews = hasFollowed && (loaded !== undefined || hasForeignData);
+      return isNews ? once(situation, { kind: 'note-origin', origin: 'cluster' }) : undefined;
+    },
+  },
+  {
+    // Redis would keep those writes for ever, and a failover would make them count. A link proves that it can copy.
+    name: 'drop-own-writes',
+    about: 'A replica that may have writes of its own copies the master again.',
+    move: (situation) => {
+      const { server, mayHaveOwnWrites } = situation;
+      const canCopy = server.isLinked && masterToFollow(situation) !== undefined;
+      if (!mayHaveOwnWrites || server.isWritableReplica || !canCopy) return undefined;
+      const why = 'clients could write to this replica, so it copies the master again';
+      return once(situation, { kind: 'drop-history' }, why);
+    },
+  },
+  {
+    name: 'leave-a-foreign-master',
+    about: "A server that follows one that is not koi's stops that.",
+    move: (situation) => {
+      const { source, loading } = situation.server;
+      if (!hasForeignSource(situation) || loading !== undefined) return undefined;
+      const why = `the server follows ${source?.address} port ${source?.port}, which is not koi's: koi ends that`;
+      return once(situation, { kind: 'follow', source: NOBODY }, why);
+    },
+  },
+  {
+    // A server notices that its disk is full, or has room again, only when it saves next, perhaps an hour later.
+    name: 'save-to-try-the-disk',
+    about: "If the disk's free space contradicts the last save, the server saves again.",
+    move: (situation) => {
+      const { server, memory, now } = situation;
+      // An empty server must not replace its dump.
+      const maySave =
+        savesDumps(server) && server.hasKeys && !server.isSaving && server.loading === undefined;
+      const isDue = memory.savedAt === undefined || now - memory.savedAt >= saveEvery;
+      const seemsWrong = server.hasRoom === server.hasSaveFailed;
+      // An election would wait for the fork.
+      const mayWait = !situation.invocation.isSealing;
+      const isWanted = maySave && isDue && seemsWrong && mayWait && !isSetBack(situation);
+      return isWanted ? once(situation, { kind: 'save' }) : undefined;
+    },
+  },
+];

@@ -1,0 +1,194 @@
+// `promote`: the server takes writes, unless another host has more data.
+import type { Duration } from '@koi/lib/base/time';
+import { whyNoSet } from '../../core/earlier/earlier-leader.ts';
+import { isListedInSync } from '../../core/earlier/earlier-redis.ts';
+import { lastOutcome } from '../../core/facts/call-memory.ts';
+import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
+import { masterReports } from './reports.ts';
+import { askDataHolders, passedOverBy, unstoredPassedOver, whyOutdated } from './restarted-data.ts';
+import {
+  acceptsLoss,
+  hasLostData,
+  hasOtherInSync,
+  ofAnswering,
+  ofSilent,
+  type RedisMove,
+  type RedisRule,
+  type RedisSituation,
+  waitWhileSilent,
+} from './situation.ts';
+import type { Answering, Unanswered } from './snapshot.ts';
+
+const answerMax: Duration = 2_000;
+const promotionMax: Duration = 5_000;
+
+/** T2: a script on a replica only reads, so it gives way. */
+export function endScriptForTakeover(situation: RedisSituation<Unanswered>): RedisMove | undefined {
+  if (situation.server.silence !== 'busy') return undefined;
+  if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
+  const why = 'a script blocks the server, and would delay a takeover: koi ends the script';
+  return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, answerMax);
+}
+
+/** T2: the server's readers give way to the application. If that fails, the server stays promoted. */
+function admitClients(situation: RedisSituation<Answering>): RedisMove | undefined {
+  const why = 'the server has no connection left for the application: koi disconnects its readers';
+  // The other hosts take the last connections.
+  const isFull = situation.server.freeConnections <= situation.invocation.members.length;
+  return isFull ? once(situation, { kind: 'drop-clients' }, why) : undefined;
+}
+
+/** koi's demand was for the first promotion in this epoch. */
+function isRepeated({ clusterValue, invocation }: RedisSituation): boolean {
+  return clusterValue?.epoch === invocation.epoch;
+}
+
+/** koi demands position 0 if an administrator has accepted the loss of all data. */
+function needsData(situation: RedisSituation): boolean {
+  const isWaived = situation.needed?.data === '0' && !isRepeated(situation);
+  return situation.clusterValue !== undefined && !isWaived && !acceptsLoss(situation);
+}
+
+function lacksWrites(situation: RedisSituation<Answering>): boolean {
+  const { needed, invocation, server } = situation;
+  if (needed === undefined || needed.data === '0') return false;
+  if (isRepeated(situation) || needed.host === invocation.host) return false;
+  // A position of three numbers is that of data loaded from a disk, which no offset can be compared with.
+  const [, offset] = /^\d+\.(\d+)$/.exec(needed.data) ?? [];
+  return offset === undefined || server.offset < BigInt(offset);
+}
+
+function objection(
+  name: string,
+  about: string,
+  why: (situation: RedisSituation<Answering>) => string | false,
+): RedisRule<Answering> {
+  return {
+    name,
+    about,
+    move: (situation) => {
+      const text = why(situation);
+      return text === false ? undefined : end('declined', text);
+    },
+  };
+}
+
+const OBJECTIONS: readonly RedisRule<Answering>[] = [
+  objection(
+    'loading',
+    'A host whose server still loads its data declines.',
+    ({ server }) => server.loading !== undefined && 'its server is still loading its data',
+  ),
+  objection(
+    'restarted',
+    'If its server has restarted within this epoch and another host is in sync, the host declines.',
+    (situation) =>
+      isRepeated(situation) &&
+      situation.loaded !== undefined &&
+      hasOtherInSync(situation) &&
+      'its server has restarted: other hosts may have more data',
+  ),
+  objection(
+    'lacks-writes',
+    'A host without the position that koi demands declines.',
+    (situation) =>
+      lacksWrites(situation) && `it does not have all writes of ${situation.needed?.host}`,
+  ),
+  objection(
+    'foreign-data',
+    'A host with the data of a foreign server declines.',
+    (situation) =>
+      needsData(situation) &&
+      situation.hasForeignData &&
+      "it has the data of a server that is not koi's",
+  ),
+  objection(
+    'lost-data',
+    'A host without data declines if the last master had some.',
+    (situation) =>
+      needsData(situation) &&
+      hasLostData(situation) &&
+      'it has no data, and the last master had some',
+  ),
+  objection(
+    'earlier-leader',
+    'While the leader keeps no set, a host declines unless the stored value shows that it has kept up.',
+    (situation) => {
+      const { invocation, clusterValue, loaded } = situation;
+      return (
+        needsData(situation) &&
+        invocation.inSync === undefined &&
+        (loaded !== undefined || !isListedInSync(clusterValue, invocation)) &&
+        whyNoSet(situation)
+      );
+    },
+  ),
+  {
+    name: 'ask-who-has-more',
+    about: 'If other hosts may have more data than it has loaded, koi asks them.',
+    move: (situation) => (needsData(situation) ? askDataHolders(situation) : undefined),
+  },
+  objection(
+    'outdated',
+    'A host whose data are older than those of another host declines.',
+    (situation) => whyOutdated(situation) ?? false,
+  ),
+];
+
+export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
+  {
+    name: 'after-the-promotion',
+    about:
+      'After the promotion the call succeeds if the server takes writes, and makes room for clients.',
+    move: (situation) => {
+      const { server } = situation;
+      const outcome = lastOutcome(situation, 'promote');
+      if (outcome === undefined) return undefined;
+      if (outcome.isHarmless) return end('declined', outcome.failure);
+      if (outcome.failure !== undefined)
+        return end('failed', `the server cannot be promoted: ${outcome.failure}`);
+      if (server.kind === 'answering' && server.source === undefined) {
+        const promoted = { ...situation, server };
+        return (
+          admitClients(promoted) ??
+          end('ok', lastOutcome(situation, 'drop-clients')?.failure, masterReports(promoted))
+        );
+      }
+      const wait = server.kind === 'silent' ? waitUpTo(situation, promotionMax) : undefined;
+      return wait ?? end('failed', 'the server takes no writes after its promotion');
+    },
+  },
+  ...ofAnswering([
+    ...OBJECTIONS,
+    {
+      name: 'promote',
+      about: 'The server is promoted.',
+      move: (situation) => {
+        const unasked = needsData(situation) ? passedOverBy(situation) : [];
+        const passedOver = [...unstoredPassedOver(situation), ...unasked];
+        const { epoch } = situation.invocation;
+        return once(situation, { kind: 'promote', promotion: { epoch, passedOver } });
+      },
+    },
+  ]),
+  ...ofSilent([
+    {
+      name: 'end-a-script',
+      about: 'If a script blocks the server, koi ends the script.',
+      move: endScriptForTakeover,
+    },
+  ]),
+  {
+    name: 'no-answer',
+    about:
+      'Otherwise the host declines after a short wait, or the call fails if it may have promoted the server before.',
+    move: (situation) => {
+      const { server } = situation;
+      const wait =
+        server.kind === 'silent' && server.silence === 'mute'
+          ? waitWhileSilent(situation, answerMax)
+          : undefined;
+      return wait ?? end('declined', 'its server does not answer');
+    },
+  },
+];

@@ -1,0 +1,176 @@
+// `status`: whether the server has failed depends on what its clients notice.
+import type { Duration } from '@koi/lib/base/time';
+import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
+import { isMaster } from '../../core/facts/invocation.ts';
+import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
+import { UPKEEP_RULES } from './chore-rules.ts';
+import { NOTE_BEING_ALONE } from './lone-master.ts';
+import { endScriptForTakeover } from './promote-rules.ts';
+import { REPLICA_RULES } from './replica-rules.ts';
+import { masterReports } from './reports.ts';
+import {
+  followersOf,
+  ofAnswering,
+  ofSilent,
+  type RedisMove,
+  type RedisRule,
+  type RedisSituation,
+  refusesKoi,
+  silentFor,
+  waitWhileSilent,
+} from './situation.ts';
+import type { Answering, Unanswered } from './snapshot.ts';
+import { stallMax } from './stalled-server.ts';
+
+/** A server that runs a long command answers nobody until that is done, but has not failed. */
+const commandMax: Duration = 30_000;
+
+/** The time for a script to end after koi has told it to. */
+const scriptEndMax: Duration = 5_000;
+
+/** So long a master may admit no new client while it writes nothing. A full one may soon have room again. */
+const unreachableMax: Duration = 10_000;
+const fullMax: Duration = 30_000;
+
+const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
+  {
+    name: 'serves-others',
+    about: 'A server that refuses only koi keeps its role, but cannot take over.',
+    move: (situation) => {
+      if (!refusesKoi(situation)) return undefined;
+      const why = `the server serves others, but not koi: ${situation.server.why}`;
+      return end(situation.invocation.isPromoted ? 'ok' : 'live', why);
+    },
+  },
+  {
+    name: 'gone-or-stalled',
+    about: 'A server whose port is closed, or whose process stands still, has failed.',
+    move: (situation) => {
+      const { server } = situation;
+      const hangs = server.isStalled && silentFor(situation) >= stallMax;
+      return hangs || server.silence === 'closed'
+        ? end('failed', `the server does not answer: ${server.why}`)
+        : undefined;
+    },
+  },
+  {
+    name: 'end-a-script-for-the-takeover',
+    about: 'If a script blocks a replica that has to seal, koi ends the script.',
+    move: (situation) => {
+      const { isSealing, isPromoted } = situation.invocation;
+      return isSealing && !isPromoted ? endScriptForTakeover(situation) : undefined;
+    },
+  },
+  {
+    // A status that waited for the script would not learn that the master has died.
+    name: 'replica-runs-a-script',
+    about: 'A replica may run a script for 30 s, and cannot take over meanwhile.',
+    move: (situation) => {
+      const { server, invocation } = situation;
+      const mayContinue = server.silence === 'busy' && silentFor(situation) < commandMax;
+      return mayContinue && !invocation.isPromoted ? end('live') : undefined;
+    },
+  },
+  {
+    name: 'wait-for-a-long-command',
+    about: 'koi waits up to 30 s for a long command.',
+    move: (situation) => waitWhileSilent(situation, commandMax),
+  },
+  {
+    // If the script has written nothing, the server continues.
+    name: 'end-a-long-script',
+    about: 'Then koi tries to end a script that blocks the server.',
+    move: (situation) => {
+      if (situation.server.silence !== 'busy') return undefined;
+      if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
+      const why = `a script has blocked the server for ${commandMax / 1_000} s: koi ends the script`;
+      return (
+        once(situation, { kind: 'end-script' }, why) ??
+        waitWhileSilent(situation, commandMax + scriptEndMax) ??
+        waitUpTo(situation, scriptEndMax)
+      );
+    },
+  },
+  {
+    name: 'silent',
+    about: 'A server that still does not answer has failed.',
+    move: ({ server }) => end('failed', `the server does not answer: ${server.why}`),
+  },
+];
+
+/** Fails this master if a replica that keeps up admits a new client, and can save. */
+function giveWay(
+  situation: RedisSituation<Answering>,
+  explain: (host: string) => string,
+): RedisMove | undefined {
+  if (situation.server.source !== undefined || !isMaster(situation)) return undefined;
+  for (const { name, address } of followersOf(situation)) {
+    const step = { kind: 'ask-peer', address, patience: 0 } as const;
+    const outcome = outcomeOf(situation, step);
+    if (outcome === undefined) return once(situation, step);
+    if (outcome.peer?.kind === 'answering' && outcome.peer.refusal === undefined)
+      return end('failed', explain(name));
+  }
+  return undefined;
+}
+
+/** T6: a server that still gets writes or reads, or that refuses only koi's login, serves its clients. */
+function whyNobodyIsServed({
+  server,
+  probes,
+  memory,
+  now,
+}: RedisSituation<Answering>): string | undefined {
+  const failure = probes.client?.failure;
+  const isFull = server.freeConnections <= 0;
+  if (failure === undefined || (failure.kind === 'refused' && !isFull)) return undefined;
+  const limit = isFull ? fullMax : unreachableMax;
+  if (now - Math.max(failure.since, memory.keyAccesses?.since ?? now) < limit) return undefined;
+  return `the server has admitted no new client and has served nobody for ${limit / 1_000} s (${failure.why})`;
+}
+
+const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
+  {
+    name: 'give-way-to-a-replica-that-can-save',
+    about: 'A master that refuses writes has failed if a replica can save them.',
+    move: (situation) =>
+      situation.server.refusal === undefined
+        ? undefined
+        : giveWay(situation, (host) => `${host} can save them, and takes over`),
+  },
+  {
+    name: 'give-way-to-a-replica-that-admits-clients',
+    about: 'A master that serves nobody has failed if a replica admits clients.',
+    move: (situation) => {
+      const why = whyNobodyIsServed(situation);
+      return why === undefined
+        ? undefined
+        : giveWay(situation, (host) => `${why}, so ${host} takes over`);
+    },
+  },
+  NOTE_BEING_ALONE,
+  {
+    // If somebody else has promoted it, koi demotes it after this.
+    name: 'takes-writes',
+    about:
+      'A server that takes writes reports that it is promoted, and as master also its replicas.',
+    move: (situation) => {
+      if (situation.server.source !== undefined) return undefined;
+      return end('promoted', undefined, isMaster(situation) ? masterReports(situation) : {});
+    },
+  },
+];
+
+export const REDIS_STATUS_RULES: readonly RedisRule[] = [
+  {
+    name: 'no-server',
+    about:
+      'Without a server, the service is stopped, or has failed if the server has ended by itself.',
+    move: ({ server }) => {
+      if (server.kind !== 'stopped') return undefined;
+      return server.hasEnded ? end('failed', 'the server has ended') : end('stopped');
+    },
+  },
+  ...ofSilent(SILENT_RULES),
+  ...ofAnswering([...UPKEEP_RULES, ...WRITABLE_RULES, ...REPLICA_RULES]),
+];

@@ -1,0 +1,118 @@
+// `before-demote`: the replicas catch up while clients can still write. If the successor cannot do that quickly, the
+// switchover ends before any client is paused (T4).
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { lastOutcome } from '../../core/facts/call-memory.ts';
+import type { Invocation, Member } from '../../core/facts/invocation.ts';
+import { end, waitUpTo } from '../../core/rules/rule-moves.ts';
+import {
+  followersOf,
+  ofAnswering,
+  ofSilent,
+  type RedisMemory,
+  type RedisRule,
+  type RedisSituation,
+  refusesKoi,
+} from './situation.ts';
+import type { Answering } from './snapshot.ts';
+
+/** Clients would be paused for as long as a replica needs to catch up. */
+const quickMax: Duration = 1_000;
+
+/** The share of the script's time after which no further attempt ends. */
+const TIME_SHARE = 0.8;
+
+const answerMax: Duration = 2_000;
+
+/** Other services and the proxies prepare between `before-demote` and `demote`. */
+const laggardsAgeMax: Duration = 60_000;
+
+export function laggardsAfter(
+  { action }: Invocation,
+  memory: RedisMemory,
+  now: Instant,
+): RedisMemory['laggards'] {
+  if (action !== 'before-demote') return memory.laggards;
+  return { hosts: memory.outcomes.at(-1)?.awaited?.behind ?? [], at: now };
+}
+
+/** Clients wait only for these. The others get the last writes from the next master. */
+export function quickFollowersOf(situation: RedisSituation<Answering>): readonly Member[] {
+  const { memory, now } = situation;
+  const { hosts = [], at = now } = memory.laggards ?? {};
+  const followers = followersOf(situation);
+  const quick = followers.filter(({ name }) => !hosts.includes(name));
+  return quick.length === 0 || now - at > laggardsAgeMax ? followers : quick;
+}
+
+function awaitedReplicas(situation: RedisSituation<Answering>): readonly Member[] {
+  const { invocation, successor } = situation;
+  const followers = followersOf(situation);
+  const isAwaited = (member: Member) =>
+    followers.includes(member) || (member.name === successor && successor !== invocation.host);
+  return invocation.members.filter(isAwaited);
+}
+
+/** The host for which the last attempt has waited in vain, if the switchover needs it. */
+function slowHostOf(situation: RedisSituation): string | undefined {
+  const { step, awaited } = lastOutcome(situation, 'wait-for-replicas') ?? {};
+  if (step?.kind !== 'wait-for-replicas' || awaited === undefined) return undefined;
+  const { successor } = situation;
+  if (successor !== '') return awaited.behind.includes(successor) ? successor : undefined;
+  return awaited.behind.length === step.replicas.length ? awaited.behind[0] : undefined;
+}
+
+export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
+  ...ofAnswering([
+    {
+      name: 'let-replicas-catch-up',
+      about: 'koi waits for the replicas while clients still write, until the successor is quick.',
+      move: (situation) => {
+        const { elapsed, invocation } = situation;
+        const isFirst = lastOutcome(situation, 'wait-for-replicas') === undefined;
+        const hasTime = elapsed + quickMax <= TIME_SHARE * invocation.timeLimit;
+        if (!isFirst && !(hasTime && slowHostOf(situation) !== undefined)) return undefined;
+        const replicas = awaitedReplicas(situation);
+        return {
+          kind: 'step',
+          step: { kind: 'wait-for-replicas', replicas, pausesWrites: false, patience: quickMax },
+        };
+      },
+    },
+  ]),
+  {
+    name: 'successor-is-slow',
+    about: 'If the successor stays slow, the switchover is given up.',
+    move: (situation) => {
+      const host = slowHostOf(situation);
+      if (host === undefined) return undefined;
+      const remedy =
+        'End a CLIENT PAUSE or a long command there, or wait for fewer writes, and try again';
+      const fault = `${host} needs more than ${quickMax / 1_000} s to get the newest writes`;
+      return end('declined', `${fault}, and clients would wait for that. ${remedy}`);
+    },
+  },
+  ...ofSilent([
+    {
+      // A demotion would have to kill the server, with the writes that only it has.
+      name: 'server-is-blocked',
+      about:
+        'If the server does not answer, the switchover is given up, or the call fails if it only refuses koi.',
+      move: (situation) => {
+        const why = `the server does not answer: ${situation.server.why}`;
+        if (refusesKoi(situation)) return end('failed', why);
+        return (
+          waitUpTo(situation, answerMax) ??
+          end('declined', `${why}. Try again when its command or script has ended`)
+        );
+      },
+    },
+  ]),
+  {
+    name: 'prepared',
+    about: 'Otherwise the switchover continues.',
+    move: (situation) => {
+      const failure = lastOutcome(situation, 'wait-for-replicas')?.failure;
+      return end(failure === undefined ? 'ok' : 'failed', failure);
+    },
+  },
+];

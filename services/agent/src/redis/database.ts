@@ -1,0 +1,126 @@
+// Redis and Valkey for the resident agent: which file takes which step.
+import { uptime } from 'node:os';
+import type { Duration } from '@koi/lib/base/time';
+import type { Invocation } from '../core/facts/invocation.ts';
+import type { CallSettings } from '../io/call-settings.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import { inspectDisk, inspectHost } from './check-host.ts';
+import {
+  demote,
+  dropClients,
+  dropHistory,
+  dropReplicas,
+  endScript,
+  givePassword,
+  giveTypedPassword,
+  noteOrigin,
+  promote,
+  writeAof,
+} from './commands.ts';
+import type { RedisSnapshot } from './core/snapshot.ts';
+import type { RedisFindings, RedisStep } from './core/step.ts';
+import { RedisInstance } from './instance.ts';
+import { RedisObserver } from './observer.ts';
+import { askPeer, askPeers, isReachable, waitForReplicas } from './peers.ts';
+import { startServer, stopServer, tellErrors } from './process.ts';
+
+type Change = Exclude<
+  RedisStep,
+  {
+    kind:
+      | 'inspect-disk'
+      | 'find-point'
+      | 'ask-peer'
+      | 'ask-peers'
+      | 'reach-peer'
+      | 'wait-for-replicas';
+  }
+>;
+
+export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
+  readonly #instance: RedisInstance;
+  readonly #observer: RedisObserver;
+
+  /** `directory` belongs to the server's user, and a boot removes it. */
+  constructor(agent: Agent, directory: string) {
+    // The agent's files have the password, and the server's have the data.
+    process.umask(0o077);
+    this.#instance = new RedisInstance(agent, directory);
+    this.#observer = new RedisObserver(this.#instance);
+  }
+
+  get runningFile(): string {
+    return this.#instance.run.pathOf('server');
+  }
+
+  assign(invocation: Invocation, settings: CallSettings): Promise<void> {
+    this.#instance.assign(invocation, settings);
+    this.#instance.run.reserveRoom();
+    return Promise.resolve();
+  }
+
+  observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    return this.#observer.observe(patience, isThorough);
+  }
+
+  async perform(step: RedisStep, task: Task): Promise<RedisFindings | undefined> {
+    const instance = this.#instance;
+    if (step.kind === 'inspect-disk') return { disk: await inspectDisk(instance, task) };
+    if (step.kind === 'ask-peer') return { peer: await askPeer(instance, step, task) };
+    if (step.kind === 'ask-peers') return { peers: await askPeers(instance, step, task) };
+    if (step.kind === 'reach-peer') return { isReached: await isReachable(instance, step, task) };
+    if (step.kind === 'find-point') return { point: await this.#observer.point() };
+    if (step.kind === 'wait-for-replicas') return await waitForReplicas(instance, step, task);
+    await this.#change(step, task);
+    return undefined;
+  }
+
+  async #change(step: Change, task: Task): Promise<unknown> {
+    const instance = this.#instance;
+    const { connection, run } = instance;
+    switch (step.kind) {
+      case 'inspect-host':
+        return inspectHost(instance, task);
+      case 'take-from-systemd':
+        if (await task.asRoot('take-from-systemd')) return;
+        throw new Error("koi cannot stop and disable the package's systemd unit");
+      case 'start-server':
+        return await startServer(instance, step.writesAof, task);
+      case 'stop-server':
+        return await stopServer(instance, step.patience, task);
+      case 'write-log':
+        return await writeAof(instance, step.patience, task);
+      case 'correct':
+        return await connection.send('CONFIG', 'SET', step.name, step.value);
+      case 'give-password':
+        return await givePassword(instance, task);
+      case 'give-typed-password':
+        return await giveTypedPassword(instance, task);
+      case 'save':
+        return await connection.send('BGSAVE', 'SCHEDULE');
+      case 'end-script':
+        return await endScript(instance);
+      case 'unpause':
+        return await connection.send('CLIENT', 'UNPAUSE');
+      case 'drop-clients':
+        return await dropClients(connection);
+      case 'follow':
+        run.write('source', step.source.address);
+        return await connection.send('REPLICAOF', step.source.address, `${step.source.port}`);
+      case 'note-origin':
+        return noteOrigin(instance, step);
+      case 'note-silence':
+        return run.write('unreached', `${step.epoch} ${Math.round(uptime() * 1_000)}`);
+      case 'drop-history':
+        return await dropHistory(instance);
+      case 'promote':
+        return await promote(instance, step.promotion, task);
+      case 'demote':
+        return await demote(instance, step.patience, task);
+      case 'drop-replicas':
+        return await dropReplicas(instance, step.addresses);
+      case 'tell-errors':
+        return tellErrors(instance, task);
+    }
+  }
+}

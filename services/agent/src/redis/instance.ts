@@ -1,0 +1,159 @@
+// One host's Redis server: its settings, its process, and what the agent remembers of it until the host boots.
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { assert } from '@koi/lib/base/assert';
+import type { Invocation } from '../core/facts/invocation.ts';
+import { REDIS_SETTINGS } from '../io/agent-settings.ts';
+import { BootFiles } from '../io/boot-files.ts';
+import { type CallSettings, settingsOf } from '../io/call-settings.ts';
+import type { Agent } from '../io/database.ts';
+import { processText } from '../io/server-processes.ts';
+import type { Endpoint, ServerSettings } from './core/snapshot.ts';
+import { LocalConnection } from './local-session.ts';
+import { type DriverFor, type Login, RedisConnection, socketDriverFor } from './session.ts';
+
+/**
+ * agents/redis knows the first three, too:
+ * - server: its process number, the start time of that process, and its process group.
+ * - loaded: exists while it has only the data from its disk. It has the milliseconds from the boot to the start, and
+ *   whether the log was loaded: yes or no.
+ * - password: the one that it was last given. A new agent needs it if the file has another one by then.
+ * - old-password: exists while it accepts an earlier one, too.
+ * - source: the address that it was last told to follow.
+ * - foreign: exists while it has the data of a server that is not koi's.
+ * - writable: exists while it may have writes that clients have made to it as a replica.
+ * - promotion: the epoch of the last promotion that koi has begun, and the hosts that it has passed over.
+ * - unreached: the epoch of the last master that has not answered, and the milliseconds from the boot until then.
+ * - start-point: how far the data on its disk were at its start.
+ * - errors: its error output, in which it quotes a line of its configuration that it refuses.
+ */
+type RunFile =
+  | 'server'
+  | 'loaded'
+  | 'password'
+  | 'old-password'
+  | 'source'
+  | 'foreign'
+  | 'writable'
+  | 'promotion'
+  | 'unreached'
+  | 'start-point'
+  | 'errors';
+
+export interface ServerProcess {
+  readonly id: number;
+  readonly group: number;
+  /** As in /proc, such as S; undefined if it has ended. */
+  readonly state: string | undefined;
+  /** Another process has its number by now. */
+  readonly isReplaced: boolean;
+}
+
+/** Undefined if there is no such process. No other process with the same number has the same start time. */
+export function statOf(id: number): { state: string; group: number; start: string } | undefined {
+  const text = processText(id, 'stat');
+  // The name is in parentheses, and may have spaces and parentheses.
+  const [state = '', , group, ...rest] = text.slice(text.lastIndexOf(') ') + 2).split(' ');
+  return text === '' ? undefined : { state, group: Number(group), start: rest[16] ?? '' };
+}
+
+export function hasEnded(state: string): boolean {
+  return state === 'Z' || state === 'X';
+}
+
+/** Distributions use one name for the user and the files. Older packages of Red Hat's family have no directory. */
+export function packagedConfigurationOf(program: string): string {
+  const name = basename(program).replace(/-server$/, '');
+  const usual = `/etc/${name}/${name}.conf`;
+  // The agent may be unable to enter that directory, and then has to name this file as unreadable.
+  return existsSync(usual) || !existsSync(`/etc/${name}.conf`) ? usual : `/etc/${name}.conf`;
+}
+
+function serverSettingsIn({ values, password }: CallSettings): ServerSettings {
+  const settings = settingsOf(REDIS_SETTINGS, values);
+  const { configuration, program } = settings;
+  return {
+    ...settings,
+    password,
+    configuration: configuration || packagedConfigurationOf(program),
+    isConfigurationNamed: configuration !== '',
+  };
+}
+
+interface LastCall extends Pick<CallSettings, 'needed' | 'successor'> {
+  readonly invocation: Invocation;
+  readonly settings: ServerSettings;
+}
+
+export class RedisInstance {
+  readonly agent: Agent;
+  readonly run: BootFiles<RunFile>;
+  readonly connection: LocalConnection;
+  readonly #driverFor: DriverFor;
+  #call: LastCall | undefined;
+
+  constructor(agent: Agent, directory: string, driverFor: DriverFor = socketDriverFor) {
+    this.agent = agent;
+    this.run = new BootFiles(directory);
+    this.#driverFor = driverFor;
+    this.connection = new LocalConnection(
+      {
+        connection: (onEnd) => this.newConnection(this.endpoint, onEnd),
+        logins: () => [this.login, this.settings],
+      },
+      () => agent.wake(),
+    );
+  }
+
+  /** To this host's server or to a peer. It is not connected yet. */
+  newConnection(endpoint: Endpoint, onEnd = () => {}): RedisConnection {
+    return new RedisConnection(this.#driverFor(endpoint, onEnd));
+  }
+
+  assign(invocation: Invocation, call: CallSettings): void {
+    const { needed, successor } = call;
+    this.#call = { invocation, needed, successor, settings: serverSettingsIn(call) };
+  }
+
+  get call(): LastCall {
+    assert(this.#call !== undefined, 'the agent looks and acts only after a call');
+    return this.#call;
+  }
+
+  get invocation(): Invocation {
+    return this.call.invocation;
+  }
+
+  /** While the password file is empty or cannot be read, the server keeps its password. */
+  get settings(): ServerSettings {
+    const { settings, invocation } = this.call;
+    const keepsPassword = settings.password === '' && invocation.action !== 'start';
+    return keepsPassword ? { ...settings, password: this.run.read('password') } : settings;
+  }
+
+  get endpoint(): Endpoint {
+    return { address: '127.0.0.1', port: this.settings.port };
+  }
+
+  /** With the password that the server was last given. */
+  get login(): Login {
+    const { user, password } = this.settings;
+    return { user, password: this.run.read('password') || password };
+  }
+
+  /** The one that koi has started and not stopped. */
+  get process(): ServerProcess | undefined {
+    const [, id, start, group] =
+      /^([1-9]\d*) (\d+) ([1-9]\d*)$/m.exec(this.run.read('server')) ?? [];
+    if (id === undefined) return undefined;
+    const stat = statOf(Number(id));
+    const isReplaced = stat !== undefined && stat.start !== start;
+    const runs = stat !== undefined && !isReplaced && !hasEnded(stat.state);
+    return {
+      id: Number(id),
+      group: Number(group),
+      state: runs ? stat.state : undefined,
+      isReplaced,
+    };
+  }
+}

@@ -1,0 +1,151 @@
+// Takes the snapshot of a Redis server.
+import { access, constants, stat, statfs } from 'node:fs/promises';
+import { uptime } from 'node:os';
+import { join } from 'node:path';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { now } from '../io/waiting.ts';
+import { configurationIn, wantsAof } from './configuration.ts';
+import { type DiskPoint, pointIn } from './core/disk-data.ts';
+import type { RedisServer, RedisSnapshot } from './core/snapshot.ts';
+import { patienceInStall } from './core/stalled-server.ts';
+import { promotionIn } from './core/value.ts';
+import { fileSettingsIn, pointOf } from './data-files.ts';
+import type { RedisInstance } from './instance.ts';
+import { RedisProbes } from './probes.ts';
+import { unansweredBy } from './session.ts';
+
+/** The rules wait longer where that is right, and see meanwhile whether the server's process runs. */
+const answerMax: Duration = 1_000;
+const sampleEvery: Duration = 100;
+
+/** A dump may be so many bytes larger than the last one. */
+const GROWTH = 65_536;
+
+/** The states of a process that is stopped, or waits for a disk. */
+const STALLED = ['D', 'T', 't'];
+
+function unreachedMasterIn(text: string): RedisSnapshot['unreachedMaster'] {
+  const [, epoch, at] = /^(\d+) (\d+)$/.exec(text) ?? [];
+  if (epoch === undefined) return undefined;
+  return { epoch: Number(epoch), age: uptime() * 1_000 - Number(at) };
+}
+
+export class RedisObserver {
+  readonly #instance: RedisInstance;
+  readonly #probes: RedisProbes;
+  /** A probe, since a look must not wait for a disk that hangs. */
+  readonly #room = new RepeatedProbe(() => this.#hasRoom());
+  #config: ReadonlyMap<string, string> | undefined;
+  /** The first of the looks in a row that have found the process stalled. */
+  #stall: { readonly since: Instant; readonly why: string } | undefined;
+
+  constructor(instance: RedisInstance) {
+    this.#instance = instance;
+    this.#probes = new RedisProbes(instance);
+  }
+
+  async observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    const { settings, call, run, login, invocation } = this.#instance;
+    const server = await this.#lookInTime(Math.min(patience, answerMax));
+    if (server.kind === 'stopped') this.#probes.forget();
+    if (server.kind === 'answering' && isThorough) {
+      void this.#room.refresh(answerMax);
+      await this.#probes.refresh(server);
+    }
+    const [since, fromAof] = run.read('loaded').trim().split(' ');
+    const given = run.has('old-password') ? 'both' : 'given';
+    const isNeeded = isThorough ? server.kind === 'answering' : invocation.action === 'start';
+    const configuration = isNeeded ? configurationIn(settings.configuration) : undefined;
+    return {
+      settings,
+      needed: call.needed,
+      successor: call.successor,
+      server,
+      loaded: run.has('loaded')
+        ? {
+            age: uptime() * 1_000 - Number(since),
+            isFromAof: fromAof === 'yes',
+            point: pointIn(run.read('start-point')),
+          }
+        : undefined,
+      promotion: promotionIn(run.read('promotion')),
+      unreachedMaster: unreachedMasterIn(run.read('unreached')),
+      lastSource: run.read('source'),
+      hasForeignData: run.has('foreign'),
+      mayHaveOwnWrites: run.has('writable'),
+      wantsAof: configuration !== undefined && wantsAof(configuration),
+      nextFiles: configuration === undefined ? new Map() : fileSettingsIn(configuration),
+      password: login.password === settings.password ? given : 'new',
+      probes: this.#probes.results,
+    };
+  }
+
+  /** The server reports the paths of its files, unless it lacks the command CONFIG. */
+  async point(): Promise<DiskPoint> {
+    const { connection, settings } = this.#instance;
+    const { writesAof } = await connection.use(answerMax, (own) => own.ask());
+    const config = this.#config;
+    const names = config && { directory: config.get('dir') ?? '', get: config.get.bind(config) };
+    return pointOf(names ?? configurationIn(settings.configuration), writesAof);
+  }
+
+  async #lookInTime(usual: Duration): Promise<RedisServer> {
+    const { invocation } = this.#instance;
+    const before = this.#stall;
+    const server = await this.#look(
+      before ? patienceInStall(invocation, now() - before.since, usual) : usual,
+    );
+    if (server.kind !== 'silent' || !server.isStalled) {
+      this.#stall = undefined;
+      return server;
+    }
+    this.#stall ??= { since: now(), why: server.why };
+    // The length of a shortened look would mislead.
+    return { ...server, why: this.#stall.why };
+  }
+
+  async #look(patience: Duration): Promise<RedisServer> {
+    const instance = this.#instance;
+    if (instance.process?.state === undefined)
+      return { kind: 'stopped', hasEnded: instance.run.has('server') };
+    let isStalled = true;
+    const sample = () => {
+      isStalled &&= STALLED.includes(instance.process?.state ?? '');
+    };
+    const sampler = setInterval(sample, sampleEvery);
+    try {
+      const [answer, config] = await instance.connection.use(patience, (own) =>
+        Promise.all([own.ask(), own.config()]),
+      );
+      this.#config = config;
+      return { kind: 'answering', ...answer, config, hasRoom: this.#knownRoom };
+    } catch (error) {
+      sample();
+      if (instance.process?.state === undefined) return { kind: 'stopped', hasEnded: true };
+      return { ...unansweredBy(error), isStalled };
+    } finally {
+      clearInterval(sampler);
+    }
+  }
+
+  /** After an error, as for a directory that is gone, the server tries to save and so reports the cause itself. */
+  get #knownRoom(): boolean | undefined {
+    const failure = this.#room.result?.failure;
+    if (failure === undefined) return this.#room.value;
+    return failure.hasWaited ? undefined : false;
+  }
+
+  async #hasRoom(): Promise<boolean | undefined> {
+    const [directory, name] = [this.#config?.get('dir'), this.#config?.get('dbfilename')];
+    if (directory === undefined || name === undefined) return undefined;
+    const { bavail, bsize } = await statfs(directory);
+    const isWritable = await access(directory, constants.W_OK).then(
+      () => true,
+      () => false,
+    );
+    // There may be no dump yet.
+    const dump = await stat(join(directory, name)).catch(() => undefined);
+    return isWritable && bavail * bsize > (dump?.size ?? 0) + GROWTH;
+  }
+}

@@ -1,0 +1,122 @@
+// Asks servers over new connections: the peers', and for a probe this host's own.
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../io/database.ts';
+import { becomesTrue, now, pause, unlessAborted, within } from '../io/waiting.ts';
+import type { Peer, RedisFindings, RedisStep } from './core/step.ts';
+import type { RedisInstance } from './instance.ts';
+import { type Login, type RedisConnection, unansweredBy } from './session.ts';
+
+const answerMax: Duration = 2_000;
+const askEvery: Duration = 10;
+
+/** An election waits for this. */
+const comparisonMax: Duration = 1_000;
+
+/** A pause outlasts the wait for the replicas by so much. The demotion ends it. */
+const pauseMargin: Duration = 10_000;
+
+interface Target {
+  readonly address: string;
+  /** By default, with the password in the file. */
+  readonly login?: Login;
+  readonly limit?: Duration;
+}
+
+/** Logs in, does the work and closes the connection, all within the limit. */
+export async function withConnection<Value>(
+  instance: RedisInstance,
+  { address, login = instance.settings, limit = answerMax }: Target,
+  work: (connection: RedisConnection) => Promise<Value>,
+): Promise<Value> {
+  using connection = instance.newConnection({ address, port: instance.settings.port });
+  const all = async () => {
+    await connection.connect();
+    await connection.logIn(login);
+    return await work(connection);
+  };
+  return await within(limit, all());
+}
+
+/** A server that takes no writes is asked again until it does, for as long as `patience`. */
+export async function askPeer(
+  instance: RedisInstance,
+  { address, patience }: Extract<RedisStep, { kind: 'ask-peer' }>,
+  { signal }: Task,
+): Promise<Peer> {
+  const deadline = now() + patience;
+  const ask = async (connection: RedisConnection): Promise<Peer> => {
+    for (;;) {
+      const answer = await connection.ask();
+      if (answer.source === undefined || now() >= deadline) return { kind: 'answering', ...answer };
+      await pause(askEvery, signal);
+    }
+  };
+  return await unlessAborted(
+    withConnection(instance, { address }, ask).catch(unansweredBy),
+    signal,
+  );
+}
+
+export async function isReachable(
+  instance: RedisInstance,
+  { source }: Extract<RedisStep, { kind: 'reach-peer' }>,
+  { signal }: Task,
+): Promise<boolean> {
+  using connection = instance.newConnection(source);
+  const attempt = within(answerMax, connection.connect()).then(
+    () => true,
+    () => false,
+  );
+  return await unlessAborted(attempt, signal);
+}
+
+export async function askPeers(
+  instance: RedisInstance,
+  { members }: Extract<RedisStep, { kind: 'ask-peers' }>,
+  { signal }: Task,
+): Promise<ReadonlyMap<string, Peer>> {
+  const ask = async (connection: RedisConnection): Promise<Peer> => ({
+    kind: 'answering',
+    ...(await connection.ask()),
+  });
+  const answers = members
+    .filter(({ address }) => address !== '')
+    .map(async ({ name, address }) => {
+      const answer = withConnection(instance, { address, limit: comparisonMax }, ask);
+      return [name, await answer.catch(unansweredBy)] as const;
+    });
+  return new Map(await unlessAborted(Promise.all(answers), signal));
+}
+
+export async function waitForReplicas(
+  instance: RedisInstance,
+  { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'wait-for-replicas' }>,
+  { signal }: Task,
+): Promise<RedisFindings> {
+  const pauseAndAsk = async (own: RedisConnection) => {
+    if (pausesWrites) await own.send('CLIENT', 'PAUSE', `${patience + pauseMargin}`, 'WRITE');
+    return await own.ask();
+  };
+  const { offset } = await unlessAborted(instance.connection.use(answerMax, pauseAndAsk), signal);
+  const deadline = now() + patience;
+  const waiting = () => ({ limit: deadline - now(), signal, every: askEvery });
+  const catchUp = (replica: RedisConnection) =>
+    becomesTrue(async () => (await replica.ask()).offset >= offset, waiting());
+  // A replica that cannot be asked counts as behind, and the decision says so.
+  const hasAll = (address: string) =>
+    becomesTrue(
+      () =>
+        withConnection(instance, { address, limit: deadline - now() }, catchUp).catch(() => false),
+      waiting(),
+    );
+  const results = await unlessAborted(
+    Promise.all(replicas.map(({ address }) => hasAll(address))),
+    signal,
+  );
+  return {
+    awaited: {
+      offset,
+      behind: replicas.filter((_, place) => !results[place]).map(({ name }) => name),
+    },
+  };
+}

@@ -1,0 +1,128 @@
+// Tries again and again what a takeover needs of Redis (A4).
+import type { Duration } from '@koi/lib/base/time';
+import { peersOf } from '../core/rules/check-table.ts';
+import { Refusal, RepeatedProbe, ServerFull } from '../io/repeated-probe.ts';
+import { awaitFirstResults, type FirstResultMax, TakeoverProbes } from '../io/takeover-probes.ts';
+import { RedisComparison } from './comparison.ts';
+import type { Answer, Answering, RedisSnapshot } from './core/snapshot.ts';
+import type { RedisInstance } from './instance.ts';
+import { withConnection } from './peers.ts';
+import { ServerError, unansweredBy } from './session.ts';
+
+const probeEvery: Duration = 5_000;
+
+const FIRST_RESULT_MAX: FirstResultMax = { usual: 300, inSeal: 0 };
+
+/** What koi and the replicas send. */
+const COMMANDS = [
+  ['REPLICAOF', 'NO', 'ONE'],
+  ['CLIENT', 'PAUSE', '1', 'WRITE'],
+  ['CLIENT', 'UNPAUSE'],
+  ['CLIENT', 'KILL', 'TYPE', 'normal'],
+  ['PSYNC', '?', '-1'],
+  ['REPLCONF'],
+] as const;
+
+export class RedisProbes {
+  readonly #instance: RedisInstance;
+  readonly #probes: TakeoverProbes<Answer>;
+  readonly #rights: RepeatedProbe<boolean>;
+  #comparison: RedisComparison | undefined;
+  #passwords = '';
+
+  constructor(instance: RedisInstance) {
+    this.#instance = instance;
+    const remedy = () =>
+      `Let koi's user in with the password of ${instance.settings.passwordFile}, or write the new one there`;
+    const wake = () => instance.agent.wake();
+    this.#probes = new TakeoverProbes(
+      {
+        client: () => this.#logIn(instance.endpoint.address, remedy()),
+        logIn: (host) => this.#logInAt(host),
+      },
+      wake,
+    );
+    this.#rights = new RepeatedProbe(() => this.#tryRights(), wake);
+  }
+
+  get results(): RedisSnapshot['probes'] {
+    const { client, logins } = this.#probes.results;
+    const rights = this.#rights.value === false ? undefined : this.#rights.result;
+    const master = this.#probes.peer(this.#instance.invocation.master?.name);
+    return { client, rights, logins, master, comparison: this.#comparison?.result };
+  }
+
+  /** If somebody has changed the server's passwords, the last results say nothing. */
+  async refresh({ config, isLinked }: Answering): Promise<void> {
+    const { invocation, login } = this.#instance;
+    this.#compare(isLinked);
+    const peers = peersOf(invocation);
+    const passwords = JSON.stringify([
+      login,
+      config?.get('requirepass'),
+      config?.get('masterauth'),
+    ]);
+    if (passwords !== this.#passwords) this.#probes.forgetClient();
+    this.#passwords = passwords;
+    const schedule = { every: probeEvery, circumstances: passwords };
+    const refreshing = Promise.all([
+      this.#probes.refresh(peers, { client: schedule, login: () => schedule }),
+      this.#rights.refresh(probeEvery, passwords),
+    ]);
+    await awaitFirstResults(refreshing, invocation.isSealing, FIRST_RESULT_MAX);
+  }
+
+  forget(): void {
+    this.#probes.forgetClient();
+    this.#rights.forget();
+    this.#comparison = undefined;
+  }
+
+  #compare(isLinked: boolean): void {
+    const { master, isPromoted } = this.#instance.invocation;
+    if (isPromoted) this.#comparison = undefined;
+    else if (master !== undefined && master.name !== this.#comparison?.master)
+      this.#comparison = new RedisComparison(this.#instance, master.name);
+    this.#comparison?.refresh(isLinked);
+  }
+
+  async #logInAt(host: string): Promise<Answer> {
+    const { invocation, settings } = this.#instance;
+    const address = invocation.members.find(({ name }) => name === host)?.address;
+    if (!address) throw new Error('its address is not known');
+    const remedy = `${settings.passwordFile} must be the same on all hosts`;
+    return await this.#logIn(address, remedy);
+  }
+
+  async #logIn(address: string, remedy: string): Promise<Answer> {
+    const { login } = this.#instance;
+    try {
+      return await withConnection(this.#instance, { address, login }, (own) => own.ask());
+    } catch (error) {
+      const { silence, why } = unansweredBy(error);
+      if (silence === 'denied') throw new Refusal(`${why.replace(/\.$/, '')}. ${remedy}`);
+      if (silence === 'error') throw new Refusal(why);
+      throw silence === 'full' ? new ServerFull(`${why}. Raise maxclients`) : error;
+    }
+  }
+
+  /** Resolves with whether the server can tell. */
+  async #tryRights(): Promise<boolean> {
+    const { connection, login } = this.#instance;
+    const tryOut = (words: readonly string[]) =>
+      connection
+        .send('ACL', 'DRYRUN', login.user || 'default', ...words)
+        .catch((error: unknown) => {
+          if (!(error instanceof ServerError)) throw error;
+          return error.message;
+        });
+    // Redis 6.2 cannot try a command without running it, and ACL may be renamed.
+    const isUnknown = /^ERR unknown (sub)?command/i;
+    for (const words of COMMANDS) {
+      const answer = String(await tryOut(words));
+      if (isUnknown.test(answer)) return false;
+      if (answer !== 'OK') throw new Refusal(answer);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,98 @@
+// Starts and ends the server's process.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { uptime } from 'node:os';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../io/database.ts';
+import { signalQuietly } from '../io/server-processes.ts';
+import { becomesTrue } from '../io/waiting.ts';
+import { configurationIn, configurationText, hasOwnLog } from './configuration.ts';
+import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
+import { lastWarnings } from './data-files.ts';
+import { hasEnded, type RedisInstance, statOf } from './instance.ts';
+
+/** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
+const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
+
+/** For a server that writes to koi's log. The filter is in its process group, and so outlives the agent. */
+const FILTERED_LAUNCH = `${LAUNCH} > >(exec sed -uE "$1")`;
+const FILTER = `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`;
+
+/** A server that still runs is killed first. */
+export async function startServer(
+  instance: RedisInstance,
+  writesAof: boolean,
+  task: Task,
+): Promise<void> {
+  const { run, settings, agent } = instance;
+  await stopServer(instance, 0, task);
+  const text = configurationText(settings, writesAof);
+  await using errors = await open(run.pathOf('errors'), 'w');
+  task.signal.throwIfAborted();
+  const words = hasOwnLog(configurationIn(settings.configuration))
+    ? [LAUNCH, settings.program]
+    : [FILTERED_LAUNCH, settings.program, FILTER];
+  // With a socket as its input, bash would read the user's start file.
+  const server = spawn('/bin/bash', ['--norc', '-c', ...words], {
+    detached: true,
+    stdio: ['pipe', 'inherit', errors.fd],
+  });
+  await once(server, 'spawn');
+  server.once('exit', () => agent.wake());
+  // The next look finds a server that has ended before it has read everything.
+  server.stdin?.on('error', () => {});
+  try {
+    const id = server.pid ?? 0;
+    run.write('password', settings.password);
+    run.write('loaded', `${Math.round(uptime() * 1_000)} ${writesAof ? 'yes' : 'no'}\n`);
+    // From here on, a shell can find and kill it.
+    run.write('server', `${id} ${statOf(id)?.start} ${id}\n`);
+    server.stdin?.write(`\n${text}`);
+  } finally {
+    server.stdin?.end();
+  }
+}
+
+/** Only a group that still exists needs the search of all processes, since its members may all have ended. */
+function hasMembers(group: number): boolean {
+  try {
+    process.kill(-group, 0);
+  } catch (error) {
+    if (hasCode(error, 'ESRCH')) return false;
+    throw error;
+  }
+  const stats = readdirSync('/proc').map(Number).filter(Number.isInteger).map(statOf);
+  return stats.some((stat) => stat?.group === group && !hasEnded(stat.state));
+}
+
+/** Resolves only if none of its processes is left. */
+export async function stopServer(
+  instance: RedisInstance,
+  patience: Duration,
+  { signal }: Task,
+): Promise<void> {
+  const { process: server, run, invocation } = instance;
+  instance.connection.close();
+  if (server?.state !== undefined && patience > 0) {
+    signalQuietly(server.id, 'SIGTERM');
+    await becomesTrue(() => instance.process?.state === undefined, { limit: patience, signal });
+  }
+  if (server !== undefined && !server.isReplaced) {
+    // A process that saves the data outlives a server that was killed.
+    signalQuietly(-server.group, 'SIGKILL');
+    const waiting = { limit: invocation.timeLimit * 0.4, signal };
+    const isGone = () => instance.process?.state === undefined && !hasMembers(server.group);
+    if (!(await becomesTrue(isGone, waiting))) {
+      throw new Error(`process ${server.id} outlives SIGKILL`);
+    }
+  }
+  run.remove('server', 'loaded', 'password', 'old-password', 'errors');
+}
+
+export function tellErrors({ settings, run }: RedisInstance, task: Task): void {
+  const configuration = configurationIn(settings.configuration);
+  for (const line of lastWarnings(configuration, run.pathOf('errors'))) task.say(line);
+}

@@ -1,0 +1,142 @@
+// One connection to a Redis server, this host's or a peer's.
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { ErrorReply, RedisClient } from '@redis/client';
+import { infoIn } from './core/info.ts';
+import { publicReply } from './core/public-texts.ts';
+import type { Answer, Endpoint, Silence, Unanswered } from './core/snapshot.ts';
+
+const connectMax: Duration = 2_000;
+
+/** An error that a server has answered. */
+export class ServerError extends Error {
+  /** Its first word, such as NOPERM. */
+  readonly code: string;
+
+  constructor(reply: string) {
+    super(reply);
+    this.code = reply.split(' ', 1)[0] ?? '';
+  }
+}
+
+export interface Login {
+  /** Empty for the user `default`. */
+  readonly user: string;
+  readonly password: string;
+}
+
+/** For `catch`: a command that the server refuses has no answer, while any other error stays one. */
+export function unlessRefused(error: unknown): undefined {
+  if (!(error instanceof ServerError)) throw error;
+  return undefined;
+}
+
+function silenceOf(error: unknown): Silence {
+  if (hasCode(error, 'ECONNREFUSED')) return 'closed';
+  if (!(error instanceof ServerError)) return 'mute';
+  if (error.code === 'BUSY') return 'busy';
+  if (['NOAUTH', 'WRONGPASS', 'NOPERM'].includes(error.code)) return 'denied';
+  // This error has no code of its own.
+  return error.message.startsWith('ERR max number of clients') ? 'full' : 'error';
+}
+
+export function unansweredBy(error: unknown): Unanswered {
+  return { kind: 'silent', silence: silenceOf(error), why: messageOf(error), isStalled: false };
+}
+
+/** One socket. Tests put recorded answers in its place. */
+export interface Driver {
+  connect(): Promise<unknown>;
+  /** Rejects with an `ErrorReply` if the server answers with an error. */
+  send(words: readonly string[]): Promise<unknown>;
+  close(): void;
+}
+
+/** `onEnd` is called when the server has closed the socket. */
+export type DriverFor = (endpoint: Endpoint, onEnd: () => void) => Driver;
+
+/** Not `createClient`, which makes a class with all commands for each new address: that takes 20 MB each time. */
+export function socketDriverFor({ address, port }: Endpoint, onEnd: () => void): Driver {
+  // The client sends nothing by itself, repeats nothing, and gives up no command: callers limit their own waits.
+  const client = new RedisClient({
+    RESP: 2,
+    socket: { host: address, port, connectTimeout: connectMax, reconnectStrategy: false },
+    disableClientInfo: true,
+    disableOfflineQueue: true,
+    commandOptions: { timeout: 0 },
+  });
+  // The commands that are under way get the error.
+  client.on('error', onEnd);
+  return {
+    connect: () => client.connect(),
+    send: (words) => client.sendCommand(words),
+    close: () => {
+      if (client.isOpen) client.destroy();
+    },
+  };
+}
+
+export class RedisConnection implements Disposable {
+  readonly #driver: Driver;
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  async connect(): Promise<void> {
+    await this.#driver.connect();
+  }
+
+  async logIn({ user, password }: Login): Promise<void> {
+    await this.send('AUTH', user || 'default', password);
+  }
+
+  async send(...words: readonly string[]): Promise<unknown> {
+    try {
+      return await this.#driver.send(words);
+    } catch (error) {
+      throw error instanceof ErrorReply
+        ? new ServerError(publicReply(words, error.message))
+        : error;
+    }
+  }
+
+  /** The server's state. */
+  async ask(): Promise<Answer> {
+    const [text, refusal] = await Promise.all([this.send('INFO'), this.#refusal()]);
+    const info = typeof text === 'string' ? infoIn(text) : undefined;
+    if (info === undefined) throw new Error('its answer to INFO is not that of Redis');
+    return { ...info, refusal };
+  }
+
+  /** Its settings; undefined without the command CONFIG. */
+  async config(): Promise<ReadonlyMap<string, string> | undefined> {
+    const words = await this.send('CONFIG', 'GET', '*').catch(unlessRefused);
+    if (!Array.isArray(words)) return undefined;
+    return new Map(
+      words.flatMap((name, place) =>
+        place % 2 === 0 ? [[`${name}`, `${words[place + 1] ?? ''}`] as const] : [],
+      ),
+    );
+  }
+
+  /** A server that cannot save its data says so in its answer to PING. Its other errors there are no faults. */
+  async #refusal(): Promise<string | undefined> {
+    try {
+      await this.send('PING');
+      return undefined;
+    } catch (error) {
+      return error instanceof ServerError && error.code === 'MISCONF'
+        ? error.message
+        : unlessRefused(error);
+    }
+  }
+
+  close(): void {
+    this.#driver.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
