@@ -1,9 +1,6 @@
-// Takes one step of the copy of a configuration for koi-setup, as the database's user. The request is JSON on the
-// standard input, and the answer on the standard output.
-import { text } from 'node:stream/consumers';
-import { messageOf } from '@koi/lib/base/caught-error';
-import { type CopyAnswer, CopyRequest, parseMessage } from '@koi/lib/services/configuration-copy';
+import { type CopyAnswer, CopyRequest } from '@koi/lib/services/configuration-copy';
 import * as v from 'valibot';
+import { answerSetup } from '../io/setup-request.ts';
 import type { ConfiguredServer } from './configured-server.ts';
 import { readTree } from './core/configuration-tree.ts';
 import { DISK } from './disk-files.ts';
@@ -33,14 +30,6 @@ async function answerOf(
   return { findings, forRoot: [...(await putInPlace(comparison))] };
 }
 
-export async function answerCopyRequest(findServer: FindServer): Promise<void> {
-  try {
-    const request = parseMessage(CopyRequest, await text(process.stdin));
-    if (request === undefined) throw new Error('the request is not valid: install koi again');
-    const answer = await answerOf(request, await findServer(request));
-    process.stdout.write(`${JSON.stringify(answer)}\n`);
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n`);
-    process.exitCode = 1;
-  }
+export function answerCopyRequest(findServer: FindServer): Promise<void> {
+  return answerSetup(CopyRequest, async (request) => answerOf(request, await findServer(request)));
 }

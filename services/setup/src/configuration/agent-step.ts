@@ -1,75 +1,19 @@
-// Lets the agent's program take a step on the configuration, as the database's user. Root itself only replaces the
-// files that this user cannot (A1).
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, lstatSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { lstatSync } from 'node:fs';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
 import {
   type CopiedService,
   CopyAnswer,
   type CopyRequest,
-  parseMessage,
   type RootChange,
 } from '@koi/lib/services/configuration-copy';
 import { replaceKeepingFormer } from '@koi/lib/services/former-file';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 
-/** From this program's directory: in a package, and in a checkout. */
-const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
-
-interface User {
-  readonly name: string;
-  readonly uid: number;
-  readonly gid: number;
-}
-
-function userNamed(name: string): User | undefined {
-  const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8' });
-  const [, , uid, gid] = stdout.split(':');
-  return status === 0 ? { name, uid: Number(uid), gid: Number(gid) } : undefined;
-}
-
-/** As in agents/NAME/definitions. */
-function ownerOf({ agent, settings }: CopiedService): User {
-  const hasPoolerUser = () => !existsSync('/etc/debian_version') && userNamed('pgbouncer');
-  const name = {
-    postgresql: () => 'postgres',
-    mariadb: () => 'mysql',
-    mysql: () => 'mysql',
-    redis: () => basename(`${settings['program']}`).replace(/-server$/, ''),
-    pgbouncer: () => (hasPoolerUser() ? 'pgbouncer' : 'postgres'),
-  }[agent]();
-  const user = userNamed(name);
-  if (user !== undefined && user.uid !== 0) return user;
-  throw refused(`this host has no user ${name} for the server: install the package of ${agent}`);
-}
-
-export async function askAgent(
+export function askAgent(
   request: Pick<CopyRequest, 'step' | 'service'> & Partial<CopyRequest>,
 ): Promise<CopyAnswer> {
-  const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
-  const bundle = places.find((place) => existsSync(place));
-  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
-  const { name } = ownerOf(request.service);
-  const agent = spawn(process.execPath, [bundle, 'configuration', '/', name], {
-    // Not the administrator's own: the database's programs obey variables such as PGHOST.
-    env: { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
-  });
-  // If it ends before it has read the request, its error output says why.
-  agent.stdin.on('error', () => {}).end(JSON.stringify(request));
-  const [out, errors] = await Promise.all([
-    text(agent.stdout),
-    text(agent.stderr),
-    once(agent, 'exit'),
-  ]);
-  const answer = parseMessage(CopyAnswer, out);
-  if (answer === undefined)
-    throw refused(
-      `${request.service.name}: ${errors.trim() || 'koi-agent has ended without an answer'}`,
-    );
-  return answer;
+  return askProgram('configuration', request, CopyAnswer);
 }
 
 /** A file of the database's user stays that user's. Any other must be one that this user has had no say in. */

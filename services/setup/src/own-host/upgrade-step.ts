@@ -2,8 +2,6 @@
 // the service's settings. The agent's program does all work on the data, as postgres.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Config } from '@koi/lib/config/config';
 import {
@@ -23,12 +21,10 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { replaceFile } from '../pki/pki-directory.ts';
+import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
 import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
-
-/** From this program's directory: in a package, and in a checkout. */
-const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
 
 function store(upgrade: Upgrade, expected: string): void {
   const stored = storedUpgrade();
@@ -39,22 +35,22 @@ function store(upgrade: Upgrade, expected: string): void {
 }
 
 async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
-  const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
-  const bundle = places.find((place) => existsSync(place));
-  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
   const directory = `/run/koi-${config.cluster}-${config.name}-${service.name}`;
   const { settings } = await readAgent(service.agent);
   const values = settings.map((one) => [propertyOf(one), valueOfSetting(one, service.variables)]);
-  const agent = spawn(process.execPath, [bundle, 'postgresql-upgrade', directory, 'postgres'], {
-    // Not the administrator's own: PostgreSQL's programs obey variables such as PGHOST.
-    env: {
-      PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
-      AGENT_SETTINGS: JSON.stringify(Object.fromEntries(values)),
-      KOI_NODE: config.name,
-      AGENT_REQUEST: request,
+  const agent = spawn(
+    process.execPath,
+    [agentBundle(), 'postgresql-upgrade', directory, 'postgres'],
+    {
+      env: {
+        ...AGENT_ENVIRONMENT,
+        AGENT_SETTINGS: JSON.stringify(Object.fromEntries(values)),
+        KOI_NODE: config.name,
+        AGENT_REQUEST: request,
+      },
+      stdio: 'inherit',
     },
-    stdio: 'inherit',
-  });
+  );
   const [code] = await once(agent, 'exit');
   return code === 0;
 }

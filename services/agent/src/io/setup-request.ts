@@ -1,0 +1,21 @@
+// Answers one request of koi-setup, which has started this process for it. The request is JSON on the standard input.
+// The standard output has the answer, or the refusal with its hints.
+import { text } from 'node:stream/consumers';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { parseMessage } from '@koi/lib/services/configuration-copy';
+import { Failure } from '@koi/lib/terminal/command-failure';
+import type * as v from 'valibot';
+
+export async function answerSetup<Schema extends v.GenericSchema>(
+  schema: Schema,
+  work: (request: v.InferOutput<Schema>) => Promise<unknown>,
+): Promise<void> {
+  const print = (reply: object) => process.stdout.write(`${JSON.stringify(reply)}\n`);
+  try {
+    const request = parseMessage(schema, await text(process.stdin));
+    if (request === undefined) throw new Error('the request is not valid: install koi again');
+    print({ answer: await work(request) });
+  } catch (error) {
+    print({ error: messageOf(error), hints: error instanceof Failure ? error.hints : [] });
+  }
+}

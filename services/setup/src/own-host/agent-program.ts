@@ -1,0 +1,78 @@
+// Asks the agent's program, which has all knowledge of the databases. It works as the database's user, so its answers
+// are that user's word, and root trusts no path in them (A1).
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { type CopiedService, parseMessage } from '@koi/lib/services/configuration-copy';
+import { refused } from '@koi/lib/terminal/command-failure';
+import * as v from 'valibot';
+
+/** From this program's directory: in a package, and in a checkout. */
+const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
+
+/** Not the administrator's own: the database's programs obey variables such as PGHOST. */
+export const AGENT_ENVIRONMENT = {
+  PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+};
+
+const Refusal = v.object({ error: v.string(), hints: v.array(v.string()) });
+
+interface User {
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+}
+
+function userNamed(name: string): User | undefined {
+  const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8' });
+  const [, , uid, gid] = stdout.split(':');
+  return status === 0 ? { name, uid: Number(uid), gid: Number(gid) } : undefined;
+}
+
+/** As in agents/NAME/definitions. */
+export function ownerOf({ agent, settings }: CopiedService): User {
+  const hasPoolerUser = () => !existsSync('/etc/debian_version') && userNamed('pgbouncer');
+  const name = {
+    postgresql: () => 'postgres',
+    mariadb: () => 'mysql',
+    mysql: () => 'mysql',
+    redis: () => basename(`${settings['program']}`).replace(/-server$/, ''),
+    pgbouncer: () => (hasPoolerUser() ? 'pgbouncer' : 'postgres'),
+  }[agent]();
+  const user = userNamed(name);
+  if (user !== undefined && user.uid !== 0) return user;
+  throw refused(`this host has no user ${name} for the server: install the package of ${agent}`);
+}
+
+export function agentBundle(): string {
+  const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
+  const bundle = places.find((place) => existsSync(place));
+  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
+  return bundle;
+}
+
+/** `task`: as in the agent's main.ts. Throws the program's refusal. */
+export async function askProgram<Schema extends v.GenericSchema>(
+  task: string,
+  request: { readonly service: CopiedService },
+  answer: Schema,
+): Promise<v.InferOutput<Schema>> {
+  const { service } = request;
+  const agent = spawn(process.execPath, [agentBundle(), task, '/', ownerOf(service).name], {
+    env: AGENT_ENVIRONMENT,
+  });
+  // If it ends before it has read the request, its error output says why.
+  agent.stdin.on('error', () => {}).end(JSON.stringify(request));
+  const [out, errors] = await Promise.all([
+    text(agent.stdout),
+    text(agent.stderr),
+    once(agent, 'exit'),
+  ]);
+  const refusal = parseMessage(Refusal, out);
+  if (refusal !== undefined) throw refused(`${service.name}: ${refusal.error}`, ...refusal.hints);
+  const reply = parseMessage(v.object({ answer: answer as v.GenericSchema }), out);
+  if (reply !== undefined) return reply.answer;
+  throw refused(`${service.name}: ${errors.trim() || 'koi-agent has ended without an answer'}`);
+}
