@@ -16,7 +16,15 @@ import {
   wanted,
 } from '../config/config-value.ts';
 
-const TYPES = ['text', 'number', 'duration', 'boolean', 'choice', 'path', 'address'] as const;
+export const SETTING_TYPES = [
+  'text',
+  'number',
+  'duration',
+  'boolean',
+  'choice',
+  'path',
+  'address',
+] as const;
 
 export const prose = v.pipe(
   v.string(wanted('text')),
@@ -30,7 +38,7 @@ export const sentence = mapped(prose, (written) => written.replaceAll(/\s+/g, ' 
 /** A setting as agent.yaml describes it. */
 export const settingSchema = section({
   summary: sentence,
-  type: v.picklist(TYPES, wanted(`one of ${TYPES.join(', ')}`)),
+  type: v.picklist(SETTING_TYPES, wanted(`one of ${SETTING_TYPES.join(', ')}`)),
   /** Whether it is a list. A single value is then accepted, too. */
   many: v.optional(flag, 'no'),
   /** Whether an address has a prefix length. */

@@ -1,7 +1,8 @@
 // What `add-service` decides for the hosts that it finds, and what it refuses before it has changed anything.
+
+import type { FoundServer } from '@koi/lib/services/host-inventory';
 import test from 'ava';
 import type { AddingOptions } from '../../../services/setup/src/adding/add-service.ts';
-import type { Server } from '../../../services/setup/src/adding/host-inventory.ts';
 import { type HostSketch, MIB, SHOP, type Sketch, server, withServers } from './adding-world.ts';
 import { tryAdding } from './memory-adding.ts';
 
@@ -29,14 +30,14 @@ const ADDRESS = { '60-address': 'agent: virtual-ip\ninterface: eth0\naddresses: 
 const APPLICATIONS = { runner: { mode: 'passive', differs: ['postgresql'] } };
 const RED_HAT = { installer: 'dnf' } as const;
 
-function other(key: string, version: string, port: number, changes: Partial<Server> = {}) {
+function other(key: string, version: string, port: number, changes: Partial<FoundServer> = {}) {
   return withServers(
     server({ key, version, port, directory: `/var/lib/${key}`, settings: {}, ...changes }),
   );
 }
 
-const mariadb = (changes?: Partial<Server>) => other('mariadb', '10.11', 3306, changes);
-const redis = (changes?: Partial<Server>) =>
+const mariadb = (changes?: Partial<FoundServer>) => other('mariadb', '10.11', 3306, changes);
+const redis = (changes?: Partial<FoundServer>) =>
   other('redis-server', '7.0', 6379, { isLocalOnly: true, ...changes });
 const network = (name: string, last: number) => ({
   interfaces: { lo: ['127.0.0.1/8'], [name]: [`192.0.2.${last}/24`] },

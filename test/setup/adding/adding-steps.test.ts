@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import type { AddingRequest } from '@koi/lib/services/adding-request';
+import type { FoundServer } from '@koi/lib/services/host-inventory';
 import test from 'ava';
-import type { Request } from '../../../services/setup/src/adding/adding-work.ts';
-import type { Server } from '../../../services/setup/src/adding/host-inventory.ts';
 import { mysqlDataIn } from '../../../services/setup/src/adding/mysql-inventory.ts';
 import { makePassword } from '../../../services/setup/src/adding/new-password.ts';
 import { whyNotOffered } from '../../../services/setup/src/adding/package-installer.ts';
@@ -24,7 +24,7 @@ import { hasSavedKeys } from '../../../services/setup/src/adding/redis-inventory
 import { builtPrograms } from '../../cluster/built-programs.ts';
 import { type Files, HostDirectory } from '../host-directory.ts';
 
-function step(host: HostDirectory, request: Request) {
+function step(host: HostDirectory, request: AddingRequest) {
   return host.setup(['add-service-step', JSON.stringify(request)]);
 }
 
@@ -48,7 +48,7 @@ test("a new cluster of PostgreSQL has no contents, and a user's objects count wh
 
 test('the files of MariaDB and MySQL show databases and replicas', (t) => {
   const host = new HostDirectory(t);
-  const rows: readonly (readonly [Files, Server['data']])[] = [
+  const rows: readonly (readonly [Files, FoundServer['data']])[] = [
     [filesOf('lost+found/x'), 'none'],
     [filesOf('mysql/x', 'sys/x', 'test/db.opt', '#innodb_redo/x', 'ibdata1'), 'empty'],
     [filesOf('mysql/x', 'test/t.ibd'), 'own'],

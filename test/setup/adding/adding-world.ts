@@ -7,11 +7,11 @@ import { CheckResult, type ServiceSchema, ServiceState } from '@koi/gen/koi/clus
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import type {
-  Findings,
+  AgentInventory,
+  FoundServer,
   InstalledService,
   Inventory,
-  Server,
-} from '../../../services/setup/src/adding/host-inventory.ts';
+} from '@koi/lib/services/host-inventory';
 import { writtenIn } from '../../../services/setup/src/adding/own-inventory.ts';
 import type { Moments } from '../memory/interruptions.ts';
 
@@ -22,7 +22,7 @@ const COPIES_IN: Duration = 1_500;
 
 /** What a host has at the start. */
 export interface HostSketch
-  extends Findings,
+  extends AgentInventory,
     Partial<Pick<Inventory, 'installer' | 'ports' | 'passwords'>> {
   /** The texts of koi-service.yaml, by the paths of the services. */
   readonly services?: Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ export interface PlacedService extends InstalledService {
 }
 
 /** Debian's PostgreSQL 15, as its package creates it. */
-export function server(changes: Partial<Server> = {}): Server {
+export function server(changes: Partial<FoundServer> = {}): FoundServer {
   const { key = '15/main' } = changes;
   return {
     key,
@@ -74,7 +74,7 @@ export function server(changes: Partial<Server> = {}): Server {
   };
 }
 
-export function withServers(...servers: readonly Server[]): HostSketch {
+export function withServers(...servers: readonly FoundServer[]): HostSketch {
   return { servers, versions: [...new Set(servers.map(({ version }) => version))] };
 }
 

@@ -1,5 +1,6 @@
 // The executor of `add-service` for hosts in memory, and a way to type the command there.
 import { join } from 'node:path';
+import type { Catalog } from '@koi/lib/services/host-inventory';
 import { describeFailure, Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { ROOT } from '../../../packaging/bundles.ts';
@@ -12,7 +13,6 @@ import type {
   AddingExecutor,
   HostRequest,
 } from '../../../services/setup/src/adding/adding-work.ts';
-import type { Catalog } from '../../../services/setup/src/adding/host-inventory.ts';
 import { catalogOf } from '../../../services/setup/src/adding/own-inventory.ts';
 import { factsIn } from '../../../services/setup/src/hosts/host-facts.ts';
 import { type Host, overSsh } from '../../../services/setup/src/hosts/shell-host.ts';

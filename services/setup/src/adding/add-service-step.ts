@@ -1,11 +1,12 @@
 // `koi-setup add-service-step REQUEST`: one question or step of `add-service` on this host.
 import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import { AddingRequest } from '@koi/lib/services/adding-request';
+import { parseMessage } from '@koi/lib/services/configuration-copy';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { call, demand } from '../own-host/local-programs.ts';
-import type { Request } from './adding-work.ts';
 import { readGuarded, writeGuarded } from './guarded-file.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
@@ -28,7 +29,7 @@ function stopCluster(cluster: string): void {
 }
 
 /** Does the work, and returns the answer for the command that has asked. */
-async function serve(session: CommandRun, request: Request): Promise<string | undefined> {
+async function serve(session: CommandRun, request: AddingRequest): Promise<string | undefined> {
   const { name, runner } = await readConfig(session);
   const services = runner.servicesDirectory;
   switch (request.kind) {
@@ -81,14 +82,14 @@ async function serve(session: CommandRun, request: Request): Promise<string | un
       return void (await checkService(session, services, request));
     case 'place':
       return void (await placeService(session, services, request));
-    default:
-      throw misused('this release of koi does not know that step');
   }
 }
 
-export const run: Run = async (session, [request = '']) => {
+export const run: Run = async (session, [json = '']) => {
+  const request = parseMessage(AddingRequest, json);
+  if (request === undefined) throw misused('this release of koi does not know that step');
   // A package manager that is interrupted leaves more work than one that ends.
   outlastTerminal();
-  const answer = await serve(session, JSON.parse(request));
+  const answer = await serve(session, request);
   if (answer !== undefined) session.terminal.out(`${answer}\n`);
 };

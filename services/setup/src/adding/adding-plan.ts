@@ -3,6 +3,8 @@
 import { join } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration } from '@koi/lib/base/time';
+import type { DataCheck, NewService } from '@koi/lib/services/adding-request';
+import type { Written } from '@koi/lib/services/host-inventory';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -11,18 +13,11 @@ import { remark } from '../hosts/setup-steps.ts';
 import { agentStageOf } from '../own-host/stage-agents.ts';
 import { type AddingSurvey, canBeMaster, groupOf, passwordFilesOf } from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
-import {
-  type AddingStep,
-  type DataCheck,
-  type FirstPrimary,
-  type NewService,
-  requestStep,
-} from './adding-work.ts';
+import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
 import { addressRecipe } from './address-recipe.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { databaseRecipe } from './database-recipe.ts';
 import { dnsRecipe } from './dns-recipe.ts';
-import type { Written } from './host-inventory.ts';
 import { poolerRecipe } from './pooler-recipe.ts';
 import { ADDRESS_AGENTS, pathOf, serviceTextOf } from './service-draft.ts';
 import {

@@ -2,6 +2,8 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { fullName } from '@koi/lib/base/host-names';
+import type { InventoryQuestion } from '@koi/lib/services/adding-request';
+import { listIn, textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
@@ -15,8 +17,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
-import type { AddingExecutor, InventoryQuestion } from './adding-work.ts';
-import { listIn, textIn } from './host-inventory.ts';
+import type { AddingExecutor } from './adding-work.ts';
 import { type Draft, draftService, pooledService, type Wish } from './service-draft.ts';
 import { namesOf, type Situation, type Target } from './service-recipe.ts';
 

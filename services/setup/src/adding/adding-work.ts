@@ -1,55 +1,18 @@
 // The kinds of steps of `add-service`, and what an executor must be able to do for them.
+
+import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
+import type { Catalog, Inventory } from '@koi/lib/services/host-inventory';
 import type { NewStandby } from '../configuration/new-standby.ts';
 import type { Surveyor } from '../hosts/cluster-survey.ts';
 import type { Action } from '../hosts/host-work.ts';
 import type { Clock, StepOf } from '../hosts/setup-steps.ts';
 import type { Host, Said } from '../hosts/shell-host.ts';
-import type { Catalog, Inventory, Written } from './host-inventory.ts';
 
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind } & Fields>;
 
 type Names = readonly string[];
 
-/** `path`: the service's directory, relative to the services directory. `text`: its koi-service.yaml. */
-export type NewService = Readonly<{ path: string; text: string }>;
-
-/**
- * What the agent's dry run must say about a host's data. `unasked`: it has none. `shown`: anything. `accepted`: that it
- * can manage them. `kept`: also that it leaves them as they are.
- */
-export type DataCheck = 'unasked' | 'shown' | 'accepted' | 'kept';
-
-export type Peer = Readonly<{ name: string; address: string }>;
-
-export type InventoryQuestion = Of<
-  'inventory',
-  /** `database`: the settings of the PostgreSQL service that a pooler is for. */
-  { agent: string; settings: Written; passwords: Names; database?: Written | undefined }
->;
-
-/** What `koi-setup add-service-step` does on its own host. Each can be repeated. */
-export type Request =
-  | Of<'catalog', { agent: string }>
-  | InventoryQuestion
-  /** `version`: the one that the first package must have. Empty: any. */
-  | Of<'install', { packages: Names; version: string }>
-  | Of<'create-cluster', { cluster: string; port: number }>
-  /** Stops an empty cluster of Debian's PostgreSQL, also for the next boot. */
-  | Of<'stop-cluster', { cluster: string }>
-  | Of<'create-data', { agent: string }>
-  /** Does nothing if the file has a password. */
-  | Of<'make-password', { file: string; agent: string; settings: Written }>
-  | Of<'open-redis', { settings: Written }>
-  /** It prints secrets, for `configure-pooler`. */
-  | Of<'pack-logins', { database: Written }>
-  | Of<'configure-pooler', { file: string }>
-  | Of<'disable-unit', { unit: string; stops: boolean }>
-  | Of<'try-port', { port: number; address: string; peers: readonly Peer[] }>
-  /** `passwords`: files that need not exist yet, as in a dry run. */
-  | Of<'check', NewService & { agent: string; passwords: Names; data: DataCheck }>
-  | Of<'place', NewService>;
-
-export type HostRequest = Readonly<{ host: Host; request: Request }>;
+export type HostRequest = Readonly<{ host: Host; request: AddingRequest }>;
 
 type SharedKind =
   | 'copy-passwords'
@@ -99,6 +62,6 @@ export interface AddingExecutor extends Surveyor {
   act(action: AddingAction): Promise<Said>;
 }
 
-export function requestStep(host: Host, request: Request, title: string): AddingStep {
+export function requestStep(host: Host, request: AddingRequest, title: string): AddingStep {
   return { kind: 'request', host, request, title };
 }

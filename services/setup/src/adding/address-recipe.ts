@@ -1,7 +1,7 @@
 // The recipe for virtual addresses: it finds their interface, and refuses an address that a host has.
 import { BlockList, isIPv4 } from 'node:net';
+import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { textIn } from './host-inventory.ts';
 import {
   installSteps,
   newcomersOf,

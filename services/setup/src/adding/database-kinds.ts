@@ -1,5 +1,5 @@
 // What differs between the databases that koi ships: their packages, and how clients connect.
-import type { Database, Inventory } from './host-inventory.ts';
+import type { Inventory, UserDatabase } from '@koi/lib/services/host-inventory';
 
 export interface Endpoint {
   /** The hosts that can be the primary. */
@@ -7,7 +7,7 @@ export interface Endpoint {
   /** The virtual address, or a word in its place. */
   readonly address: string;
   readonly port: number;
-  readonly databases: readonly Database[];
+  readonly databases: readonly UserDatabase[];
 }
 
 /** What a host has to install. */
@@ -39,7 +39,7 @@ const LIBPQ_SETTINGS = [
 ].join('&');
 
 /** With several databases, people have to choose. */
-export function loginOf(databases: readonly Database[]) {
+export function loginOf(databases: readonly UserDatabase[]) {
   const [only] = databases.length === 1 ? databases : [];
   return {
     user: encodeURIComponent(only?.owner || 'USER'),

@@ -1,13 +1,13 @@
 // The recipe for PostgreSQL, MariaDB, MySQL and Redis.
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
+import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import { type Goal, judgeHost, prepareHost, serverOn } from './database-targets.ts';
 import { type Choice, chooseFirst, describeData } from './first-server.ts';
-import { listIn, textIn, type Written } from './host-inventory.ts';
 import { type Draft, withAgent } from './service-draft.ts';
 import { newcomersOf, type Recipe, type Situation, type Target } from './service-recipe.ts';
 import { textInForce } from './typed-settings.ts';

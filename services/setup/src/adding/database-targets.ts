@@ -1,11 +1,11 @@
 // Judges whether a host can get a database's service, and plans the packages and the cluster that it lacks.
 
+import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
 import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import { type Choice, describeData, moveAway } from './first-server.ts';
-import { type Server, textIn } from './host-inventory.ts';
 import type { Draft } from './service-draft.ts';
 import { installSteps, type Target } from './service-recipe.ts';
 
@@ -21,7 +21,7 @@ export interface Goal extends Choice {
   readonly port: number;
 }
 
-export function serverOn({ inventory }: Target, { key }: Goal): Server | undefined {
+export function serverOn({ inventory }: Target, { key }: Goal): FoundServer | undefined {
   const fitting = inventory.servers?.filter((server) => server.key === key) ?? [];
   return fitting.find(({ data }) => data === 'own') ?? fitting[0];
 }
@@ -32,8 +32,8 @@ function hasClusters({ inventory }: Target, { draft }: Goal): boolean {
 }
 
 /** The empty clusters of Debian's packages that are in the way. */
-function spareClusters(host: Target, goal: Goal): readonly Server[] {
-  const isInTheWay = ({ key, port, isRunning, startsAtBoot }: Server) =>
+function spareClusters(host: Target, goal: Goal): readonly FoundServer[] {
+  const isInTheWay = ({ key, port, isRunning, startsAtBoot }: FoundServer) =>
     key === goal.key
       ? port !== goal.port && isRunning
       : port === goal.port && (isRunning || startsAtBoot);
@@ -41,7 +41,7 @@ function spareClusters(host: Target, goal: Goal): readonly Server[] {
   return servers.filter((one) => one.data === 'empty' && !one.isMarked && isInTheWay(one));
 }
 
-function requireSpareData(host: Target, server: Server, { first, draft }: Goal): void {
+function requireSpareData(host: Target, server: FoundServer, { first, draft }: Goal): void {
   const placed = { host, server };
   if (server.isMarked) {
     if (draft.existing !== undefined) return;
@@ -79,7 +79,7 @@ function requireSameVersion(host: Target, goal: Goal): void {
   if (version === '' || hasClusters(host, goal) || model?.isPgdg) return;
   const isSame = versions.includes(version) && servers.some((one) => one.key === key);
   if (versions.length === 0 || isSame) return;
-  const nameOf = (server: Server | undefined) => server?.settings['program'] ?? kind.title;
+  const nameOf = (server: FoundServer | undefined) => server?.settings['program'] ?? kind.title;
   throw refused(
     `${host.name} has ${nameOf(servers[0])} ${versions.join(', ')}, and needs ${nameOf(model)} ${version}`,
     `koi replaces no installed server: give ${host.name} the version of ${first.name}`,
@@ -87,7 +87,7 @@ function requireSameVersion(host: Target, goal: Goal): void {
 }
 
 /** Returns a remark if there is room for one copy only. */
-function judgeRoom(host: Target, server: Server, { first, model }: Goal): readonly string[] {
+function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): readonly string[] {
   if (host === first || model?.data !== 'own' || server.data === 'standby') return [];
   const room = `${host.name} has ${writeBytes(server.freeBytes)} free for ${server.directory}`;
   if (server.freeBytes < model.bytes + ROOM_MARGIN) {

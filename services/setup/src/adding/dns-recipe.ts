@@ -1,6 +1,7 @@
 // The recipe for a DNS name: the key comes from the user, and each host proves it before the service starts on any.
+
+import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { textIn } from './host-inventory.ts';
 import { withAgent } from './service-draft.ts';
 import { installSteps, newcomersOf, type Recipe, type Situation } from './service-recipe.ts';
 import { missingSetting } from './typed-settings.ts';

@@ -1,19 +1,19 @@
 // Finds the server whose data all hosts get. koi never chooses between two that have data, and replaces neither.
 
+import type { FoundServer } from '@koi/lib/services/host-inventory';
 import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Server } from './host-inventory.ts';
 import type { Target } from './service-recipe.ts';
 
 export interface Placed {
   readonly host: Target;
-  readonly server: Server;
+  readonly server: FoundServer;
 }
 
 export interface Choice {
   readonly first: Target;
   /** The server that all hosts are to be like. Undefined: no host has one yet. */
-  readonly model: Server | undefined;
+  readonly model: FoundServer | undefined;
 }
 
 const CONTENTS_SHOWN = 5;
@@ -48,9 +48,9 @@ function refuseSeveral(all: readonly Placed[]): never {
   );
 }
 
-function newestOf(all: readonly Placed[]): Server | undefined {
+function newestOf(all: readonly Placed[]): FoundServer | undefined {
   const servers = all.map(({ server }) => server);
-  const byVersion = (one: Server, other: Server) =>
+  const byVersion = (one: FoundServer, other: FoundServer) =>
     other.version.localeCompare(one.version, 'en', { numeric: true }) || one.port - other.port;
   return servers.toSorted(byVersion)[0];
 }

@@ -1,8 +1,13 @@
 // Finds this host's server of MariaDB or MySQL, as its own program reads the configuration.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  type AgentInventory,
+  type FoundServer,
+  textIn,
+  type Written,
+} from '@koi/lib/services/host-inventory';
 import { becomeUser, call, findProgram } from '../own-host/local-programs.ts';
-import { type Findings, type Server, textIn, type Written } from './host-inventory.ts';
 import { listeningPorts, namesIn, runningAmong, sizesOf, textOf } from './server-facts.ts';
 
 const OF_THE_SERVER = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
@@ -13,7 +18,9 @@ const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
 const MARIADB_TOOLS = { 'mariadb-backup': 'mariadb-backup', openssl: 'openssl' };
 
 /** What the files in a data directory are. Some installations create an empty database `test`. */
-export function mysqlDataIn(directory: string): Pick<Server, 'data' | 'databases' | 'isMarked'> {
+export function mysqlDataIn(
+  directory: string,
+): Pick<FoundServer, 'data' | 'databases' | 'isMarked'> {
   const names = namesIn(directory);
   const inside = (name: string) => join(directory, name);
   const databases = names
@@ -35,7 +42,7 @@ export function mysqlDataIn(directory: string): Pick<Server, 'data' | 'databases
   };
 }
 
-export function mysqlFindings(agent: string, written: Written): Findings {
+export function mysqlFindings(agent: string, written: Written): AgentInventory {
   const programs = textIn(written, 'programs');
   const lacked = Object.entries(MARIADB_TOOLS).filter(([program]) => !findProgram(program));
   const packages = agent === 'mariadb' ? lacked.map(([, name]) => name) : [];
@@ -65,7 +72,7 @@ export function mysqlFindings(agent: string, written: Written): Findings {
   const hasProcess = runningAmong(['mariadbd', 'mysqld']) !== undefined;
   const isGalera = option('wsrep-on') === 'TRUE';
   const bind = option('bind-address');
-  const server: Server = {
+  const server: FoundServer = {
     key: agent,
     version,
     directory,

@@ -5,6 +5,16 @@ import { basename, dirname, join } from 'node:path';
 import { fromJsonString } from '@bufbuild/protobuf';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { groupOfFolder } from '@koi/lib/base/group-name';
+import type { InventoryQuestion } from '@koi/lib/services/adding-request';
+import {
+  type AgentFacts,
+  type AgentInventory,
+  type Catalog,
+  type Inventory,
+  listIn,
+  textIn,
+  type Written,
+} from '@koi/lib/services/host-inventory';
 import { parseName } from '@koi/lib/services/service-entry';
 import { readAgent } from '@koi/lib/settings/agent-file';
 import { type AgentPlace, agentFoldersOf, findAgents } from '@koi/lib/settings/agent-folders';
@@ -16,17 +26,7 @@ import { parseDocument } from 'yaml';
 import { call, findProgram } from '../own-host/local-programs.ts';
 import { accountOf } from '../own-host/pack-passwords.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
-import type { InventoryQuestion } from './adding-work.ts';
 import { guardedText } from './guarded-file.ts';
-import {
-  type AgentFacts,
-  type Catalog,
-  type Findings,
-  type Inventory,
-  listIn,
-  textIn,
-  type Written,
-} from './host-inventory.ts';
 import { mysqlFindings } from './mysql-inventory.ts';
 import { digestOfPassword } from './new-password.ts';
 import { installerHere, unfinishedPackages } from './package-installer.ts';
@@ -74,7 +74,7 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
   return { agents: places.map(({ name }) => name), agent, services };
 }
 
-function poolerFindings({ settings, database = {} }: InventoryQuestion): Findings {
+function poolerFindings({ settings, database = {} }: InventoryQuestion): AgentInventory {
   const file = textIn(settings, 'configuration') || '/etc/pgbouncer/pgbouncer.ini';
   const ini = guardedText(file);
   const isInstalled = findProgram(textIn(settings, 'program') || 'pgbouncer') !== undefined;
@@ -87,7 +87,7 @@ function poolerFindings({ settings, database = {} }: InventoryQuestion): Finding
   };
 }
 
-function addressFindings({ settings }: InventoryQuestion): Findings {
+function addressFindings({ settings }: InventoryQuestion): AgentInventory {
   const addresses = networkInterfaces();
   // That list lacks the interfaces without an address.
   const names = new Set([...Object.keys(addresses), ...namesIn('/sys/class/net')]);
@@ -103,12 +103,12 @@ function addressFindings({ settings }: InventoryQuestion): Findings {
   };
 }
 
-function dnsFindings(): Findings {
+function dnsFindings(): AgentInventory {
   if (findProgram('dig') && findProgram('nsupdate')) return {};
   return { packages: [installerHere() === 'apt-get' ? 'bind9-dnsutils' : 'bind-utils'] };
 }
 
-function unitFindings({ settings }: InventoryQuestion): Findings {
+function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   const property = (unit: string, name: string) =>
     call(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
   const unit = textIn(settings, 'unit');
@@ -129,7 +129,7 @@ function unitFindings({ settings }: InventoryQuestion): Findings {
   };
 }
 
-function commandFindings({ settings }: InventoryQuestion): Findings {
+function commandFindings({ settings }: InventoryQuestion): AgentInventory {
   const [program = ''] = listIn(settings, 'command');
   const user = textIn(settings, 'user');
   // A relative path starts at the working directory.
@@ -144,7 +144,7 @@ function commandFindings({ settings }: InventoryQuestion): Findings {
   return isKnown ? {} : { obstacle: `there is no user ${user}: create it` };
 }
 
-function ocfFindings({ settings }: InventoryQuestion): Findings {
+function ocfFindings({ settings }: InventoryQuestion): AgentInventory {
   const top = '/usr/lib/ocf/resource.d';
   const name = textIn(settings, 'resource-agent');
   if (existsSync(join(top, name))) return {};
@@ -152,7 +152,7 @@ function ocfFindings({ settings }: InventoryQuestion): Findings {
   return isPackaged ? { packages: ['resource-agents'] } : { obstacle: `${top} has no ${name}` };
 }
 
-const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => Findings>> = {
+const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInventory>> = {
   postgresql: ({ settings }) => postgresqlFindings(settings),
   mariadb: ({ agent, settings }) => mysqlFindings(agent, settings),
   mysql: ({ agent, settings }) => mysqlFindings(agent, settings),

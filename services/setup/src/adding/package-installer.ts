@@ -1,9 +1,9 @@
 // Installs packages of this host's distribution.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import type { Inventory } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { call, demand, findProgram } from '../own-host/local-programs.ts';
 import { replaceFile } from '../pki/pki-directory.ts';
-import type { Inventory } from './host-inventory.ts';
 
 /** It names the packages, and exists until they are installed. Half of an installation looks like a whole one. */
 const UNFINISHED = '/etc/koi/unfinished-installation';

@@ -1,9 +1,9 @@
 // Gives a new installation of PgBouncer its first configuration. The users go into userlist.txt next to pgbouncer.ini:
 // the pooler's user may change that file, so root follows no path in it (A1).
 import { dirname, join } from 'node:path';
+import type { FoundPooler } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readGuarded, writeGuarded } from './guarded-file.ts';
-import type { Pooler } from './host-inventory.ts';
 
 /** With md5, PgBouncer uses SCRAM for each user that has such a hash. */
 const FIRST_SETTINGS = { pool_mode: 'transaction', auth_type: 'md5' };
@@ -19,7 +19,7 @@ function statementsIn(text: string): readonly string[] {
     .filter((line) => /^[^#;]/.test(line));
 }
 
-export function poolerIn(ini: string): Pooler {
+export function poolerIn(ini: string): FoundPooler {
   const statements = statementsIn(ini);
   const afterHeading =
     statements[statements.findIndex((line) => line.startsWith('[databases]')) + 1];

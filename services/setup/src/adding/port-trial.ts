@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import type { Peer } from './adding-work.ts';
+import type { Peer } from '@koi/lib/services/adding-request';
 
 /** The other hosts may start much later, as on a busy machine. */
 const TRIAL_MAX: Duration = 30_000;

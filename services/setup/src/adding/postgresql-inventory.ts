@@ -1,16 +1,16 @@
 // Finds this host's PostgreSQL servers in the places of Debian, of Red Hat's family, and of postgresql.org's packages.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import {
+  type AgentInventory,
+  type FoundServer,
+  textIn,
+  type UserDatabase,
+  type Written,
+} from '@koi/lib/services/host-inventory';
 import { oldestMain } from '@koi/lib/settings/usual-cluster';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { becomeUser, call } from '../own-host/local-programs.ts';
-import {
-  type Database,
-  type Findings,
-  type Server,
-  textIn,
-  type Written,
-} from './host-inventory.ts';
 import { namesIn, runningAmong, sizesOf, textOf } from './server-facts.ts';
 
 /** The object identifier of the first database, table or role that a user creates. */
@@ -37,7 +37,7 @@ interface Layout {
   readonly bin: string;
   readonly configuration: string;
   readonly usual: string;
-  readonly settings?: Server['settings'];
+  readonly settings?: FoundServer['settings'];
 }
 
 function hasServer(bin: string): boolean {
@@ -174,7 +174,7 @@ function query(layout: Layout, place: ReturnType<typeof locate>, statement: stri
   });
 }
 
-function serverIn(layout: Layout, written: Written): Server {
+function serverIn(layout: Layout, written: Written): FoundServer {
   const { key, version, bin, configuration } = layout;
   const place = locate(layout, written);
   const { directory, isRunning, port, sockets } = place;
@@ -184,7 +184,7 @@ function serverIn(layout: Layout, written: Written): Server {
   const has = (name: string) => namesIn(directory).includes(name);
   // The agent's own check names the cause if the server does not answer.
   const answer = isRunning ? query(layout, place, OBJECTS) : undefined;
-  const { databases = [], roles = [] }: { databases?: Database[]; roles?: string[] } =
+  const { databases = [], roles = [] }: { databases?: UserDatabase[]; roles?: string[] } =
     answer?.succeeded ? JSON.parse(answer.out) : {};
   const contents =
     databases.length > 0
@@ -219,7 +219,7 @@ function serverIn(layout: Layout, written: Written): Server {
   };
 }
 
-export function postgresqlFindings(written: Written): Findings {
+export function postgresqlFindings(written: Written): AgentInventory {
   const manager = runningAmong(['patroni', 'repmgrd', 'pg_autoctl']);
   if (!becomeUser('postgres')) return { servers: [], versions: [] };
   const layouts = layoutsFor(written);
@@ -245,7 +245,7 @@ function layoutOfService(written: Written): Layout | undefined {
 }
 
 /** The server of a service, if this host has it. */
-export function pooledServers(written: Written): readonly Server[] {
+export function pooledServers(written: Written): readonly FoundServer[] {
   const layout = becomeUser('postgres') ? layoutOfService(written) : undefined;
   return layout === undefined ? [] : [serverIn(layout, written)];
 }

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { existsSync, globSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { textIn, type Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { guardedText, readGuarded, writeGuarded } from './guarded-file.ts';
-import { textIn, type Written } from './host-inventory.ts';
 
 const INCLUDE_DEPTH_MAX = 10;
 const LOOPBACK = /^-?(127\.[\d.]+|::1|localhost)$/;

@@ -1,10 +1,15 @@
 // Finds this host's server of Redis or Valkey. A running one may have keys that are in no file yet.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import {
+  type AgentInventory,
+  type FoundServer,
+  textIn,
+  type Written,
+} from '@koi/lib/services/host-inventory';
 import { becomeUser, call, findProgram } from '../own-host/local-programs.ts';
 import { accountOf } from '../own-host/pack-passwords.ts';
 import { guardedText } from './guarded-file.ts';
-import { type Findings, type Server, textIn, type Written } from './host-inventory.ts';
 import { digestOfPassword } from './new-password.ts';
 import {
   isLocalOnly,
@@ -38,7 +43,7 @@ export function hasSavedKeys(directory: string, conf: RedisConf): boolean {
   });
 }
 
-type Memory = Pick<Server, 'data' | 'contents' | 'obstacle'> & { readonly bytes?: number };
+type Memory = Pick<FoundServer, 'data' | 'contents' | 'obstacle'> & { readonly bytes?: number };
 
 /** What a running server has. `passwords`: those that it may have. */
 function askServer(
@@ -94,7 +99,7 @@ function placeOf(conf: RedisConf, directory: string, port: number): readonly str
   return listeningPorts().includes(port) ? ['-h', address, '-p', `${port}`] : undefined;
 }
 
-function serverOf(written: Written, version: string): Server {
+function serverOf(written: Written, version: string): FoundServer {
   const program = textIn(written, 'program');
   const user = textIn(written, 'user');
   const passwordFile = textIn(written, 'password-file');
@@ -140,7 +145,7 @@ function serverOf(written: Written, version: string): Server {
   };
 }
 
-export function redisFindings(written: Written): Findings {
+export function redisFindings(written: Written): AgentInventory {
   const named = textIn(written, 'program');
   // Valkey's packages may have Redis' programs as links, but not its user.
   const [program, second] = (named === '' ? [USUAL_PROGRAM, 'valkey-server'] : [named]).filter(

@@ -3,10 +3,6 @@
 import { basename } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { folderOfGroup } from '@koi/lib/base/group-name';
-import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
-import { notAChoice } from '@koi/lib/settings/setting';
-import { misused, refused } from '@koi/lib/terminal/command-failure';
-import { Document, isCollection, visit } from 'yaml';
 import {
   type AgentFacts,
   type Catalog,
@@ -14,7 +10,11 @@ import {
   listIn,
   textIn,
   type Written,
-} from './host-inventory.ts';
+} from '@koi/lib/services/host-inventory';
+import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
+import { notAChoice } from '@koi/lib/settings/setting';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { Document, isCollection, visit } from 'yaml';
 import { differingSettings, missingSetting, readTypedSettings } from './typed-settings.ts';
 
 const USUAL_PRIORITY = 50;

@@ -3,6 +3,7 @@ import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import { syncPath } from '@koi/lib/base/sync-path';
+import type { AddingRequest, NewService } from '@koi/lib/services/adding-request';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { configFile } from '@koi/lib/terminal/config-choice';
@@ -10,7 +11,6 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts';
 import { call } from '../own-host/local-programs.ts';
 import { replaceFile } from '../pki/pki-directory.ts';
-import type { NewService, Request } from './adding-work.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
 /** They have no data to ask about, but their dry run refuses a container that koi could not control. */
@@ -51,7 +51,7 @@ async function withStage(
 export function checkService(
   session: CommandRun,
   services: string,
-  request: Request & { kind: 'check' },
+  request: AddingRequest & { kind: 'check' },
 ): Promise<void> {
   const { path, data } = request;
   const admin = (...words: readonly string[]) =>

@@ -1,9 +1,9 @@
 // What a recipe gets and returns. A recipe is the part of the plan that depends on the agent.
 
+import type { Inventory, Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Member } from '../hosts/cluster-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
-import type { Inventory, Written } from './host-inventory.ts';
 import type { Draft } from './service-draft.ts';
 
 /** A host that is to have the service. */

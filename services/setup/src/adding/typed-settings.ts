@@ -2,10 +2,10 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import { nearest } from '@koi/lib/config/config-value';
+import type { AgentFacts, Written } from '@koi/lib/services/host-inventory';
 import { valueSchema } from '@koi/lib/settings/setting';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { parseDocument } from 'yaml';
-import type { AgentFacts, Written } from './host-inventory.ts';
 
 type Rule = AgentFacts['settings'][number];
 

@@ -1,7 +1,8 @@
 // The recipe for a systemd unit: only koi may start it, and a host on which it runs alone keeps it.
+
+import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { requestStep } from './adding-work.ts';
-import { textIn } from './host-inventory.ts';
 import { withAgent } from './service-draft.ts';
 import { newcomersOf, type Recipe, type Situation } from './service-recipe.ts';
 

@@ -1,0 +1,161 @@
+// What a host tells `add-service` about itself. It has no secrets. The host may have another release than the command,
+// so each new key is optional.
+import * as v from 'valibot';
+import { SETTING_TYPES } from '../settings/setting.ts';
+
+export function listOf<Entry extends v.GenericSchema>(entry: Entry) {
+  return v.pipe(v.array(entry), v.readonly());
+}
+
+export const Names = listOf(v.string());
+
+/** The keys of a koi-service.yaml, with texts, lists and sections as their values. */
+export const Written = v.pipe(v.record(v.string(), v.unknown()), v.readonly());
+
+export type Written = v.InferOutput<typeof Written>;
+
+const DescribedSetting = v.object({
+  summary: v.string(),
+  type: v.picklist(SETTING_TYPES),
+  choices: v.array(v.string()),
+  default: v.optional(v.unknown()),
+  example: v.optional(v.unknown()),
+  name: v.string(),
+  many: v.boolean(),
+  prefix: v.boolean(),
+  required: v.boolean(),
+  unset: v.string(),
+  range: v.optional(v.object({ from: v.number(), to: v.optional(v.number()) })),
+});
+
+const AgentFacts = v.object({
+  /** The value of `agent` in a koi-service.yaml. */
+  name: v.string(),
+  folder: v.string(),
+  settings: listOf(DescribedSetting),
+  /** The settings that name a password file. */
+  passwords: Names,
+  /** The key `status` of its example. */
+  status: v.optional(v.unknown()),
+});
+
+export type AgentFacts = v.InferOutput<typeof AgentFacts>;
+
+const InstalledService = v.object({
+  name: v.string(),
+  /** Empty: it is in no group. */
+  group: v.string(),
+  priority: v.optional(v.number()),
+  /** Its koi-service.yaml. Empty: it has none. */
+  text: v.string(),
+  written: Written,
+});
+
+export type InstalledService = v.InferOutput<typeof InstalledService>;
+
+/** The answer to the first question, which needs no settings. */
+export const Catalog = v.object({
+  agents: Names,
+  /** Absent: the host lacks the agent that was asked for. */
+  agent: v.optional(AgentFacts),
+  services: listOf(InstalledService),
+});
+
+export type Catalog = v.InferOutput<typeof Catalog>;
+
+/** An empty `owner` is unknown. */
+export const UserDatabase = v.object({ name: v.string(), owner: v.string() });
+
+export type UserDatabase = v.InferOutput<typeof UserDatabase>;
+
+/** A database server, whether it runs or not. */
+const FoundServer = v.object({
+  /** Tells the servers of one host apart: PostgreSQL's setting `cluster`, or the server's program. */
+  key: v.string(),
+  /** The part of the version that all hosts must have in common. */
+  version: v.string(),
+  directory: v.string(),
+  port: v.number(),
+  isRunning: v.boolean(),
+  startsAtBoot: v.optional(v.boolean()),
+  /** `none`: the directory has no server's files. `empty`: it has only those that a new installation has. */
+  data: v.picklist(['none', 'empty', 'own', 'standby']),
+  /** What the data are, for people: "the database shop". */
+  contents: Names,
+  databases: listOf(UserDatabase),
+  /** Whether koi has managed these data. */
+  isMarked: v.boolean(),
+  bytes: v.number(),
+  freeBytes: v.number(),
+  /** The settings by which the agent finds this server, besides `port`. */
+  settings: v.record(v.string(), v.string()),
+  /** Why koi cannot take it over, with the remedy. */
+  obstacle: v.optional(v.string()),
+  /** Whether it is from the packages of postgresql.org for Red Hat's family. */
+  isPgdg: v.optional(v.boolean()),
+  /** PostgreSQL: whether it is a standby that names no primary, as after a hand-back. */
+  isParked: v.optional(v.boolean()),
+  /** PostgreSQL: whether it archives its WAL. */
+  archives: v.optional(v.boolean()),
+  /** The addresses on which it will listen under koi. Absent: all, or they are unknown. */
+  bind: v.optional(Names),
+  /** PostgreSQL and Redis: whether it listens on loopback alone. */
+  isLocalOnly: v.optional(v.boolean()),
+  /** Redis: the digest of the password in its configuration. Absent: it has none. */
+  password: v.optional(v.string()),
+});
+
+export type FoundServer = v.InferOutput<typeof FoundServer>;
+
+const FoundPooler = v.object({
+  port: v.number(),
+  /** Whether its configuration names a database. That of a new installation does not. */
+  isConfigured: v.boolean(),
+});
+
+export type FoundPooler = v.InferOutput<typeof FoundPooler>;
+
+/** The part of an inventory that depends on the agent. */
+const AgentInventory = v.object({
+  servers: v.optional(listOf(FoundServer)),
+  /** The versions of the server's programs that are installed. */
+  versions: v.optional(Names),
+  /** Why the service cannot work on this host, with the remedy. */
+  obstacle: v.optional(v.string()),
+  pooler: v.optional(FoundPooler),
+  /** The packages of further programs that the agent needs, and this host lacks. */
+  packages: v.optional(Names),
+  /** Another cluster manager that runs, such as Patroni. */
+  manager: v.optional(v.string()),
+  unit: v.optional(v.object({ isActive: v.boolean(), isEnabled: v.boolean() })),
+  /** The addresses of each interface, with their prefix lengths. */
+  interfaces: v.optional(v.record(v.string(), Names)),
+});
+
+export type AgentInventory = v.InferOutput<typeof AgentInventory>;
+
+export const Inventory = v.object({
+  ...AgentInventory.entries,
+  installer: v.optional(v.picklist(['apt-get', 'dnf'])),
+  /** The packages of an installation that was interrupted. */
+  unfinished: Names,
+  /** The services for which the cluster has stored a value, such as the identity of a database. */
+  remembered: Names,
+  /** The TCP ports on which something listens. */
+  ports: listOf(v.number()),
+  /** A digest for each password file that exists, by its path. */
+  passwords: v.record(v.string(), v.string()),
+});
+
+export type Inventory = v.InferOutput<typeof Inventory>;
+
+/** The value of a setting that is no list. Empty: it is not set. */
+export function textIn(written: Written, name: string): string {
+  const value = written[name];
+  return typeof value === 'string' ? value : '';
+}
+
+/** The values of a setting that may be a list. */
+export function listIn(written: Written, name: string): readonly string[] {
+  return [written[name] ?? []].flat().map(String);
+}
