@@ -95,6 +95,24 @@ asRoot('root makes a data directory only where its own files say so', (t) => {
   t.is(statSync(join(folder, 'data')).uid, 1);
 });
 
+asRoot("root gives a directory away through its own link, but not through the user's", (t) => {
+  const cwd = folderFor(t);
+  const layout = `mkdir disk other && ln -s disk direct
+    ln -s ../other home/data && ln -s home/data indirect`;
+  execFileSync('sh', ['-ec', layout], { cwd });
+  const make = (data: string) =>
+    inScript('may_hold_data() { :; }; make_data_directory "$1"', [join(cwd, data)]).status;
+  t.deepEqual([make('direct'), statSync(join(cwd, 'disk')).uid], [0, 1]);
+  t.deepEqual([make('indirect'), statSync(join(cwd, 'other')).uid], [1, 0]);
+});
+
+asRoot("a file that root replaces gets no rights from the target of a user's link", (t) => {
+  const cwd = folderFor(t);
+  execFileSync('sh', ['-c', 'chmod 666 private/key && ln -s home/last rules'], { cwd });
+  t.is(inScript('cd "$1" && replace_here rules text', [cwd]).status, 0);
+  t.is(statSync(join(cwd, 'rules')).mode & 0o777, 0o640);
+});
+
 asRoot("MariaDB's and MySQL's data may be where any usual spelling of datadir leads", (t) => {
   const folder = folderFor(t);
   // As the real ones, MariaDB's knows the groups of its server, and MySQL's tells its version.
