@@ -14,8 +14,8 @@ for (const name of transcriptNames()) {
 
 test('every command and alias is in a transcript', (t) => {
   const given = commandsGiven();
-  // completion.test.ts tests completion.
-  for (const name of COMMANDS.flatMap(namesOf).filter((one) => one !== 'completion')) {
+  const withOwnTests = ['completion', 'is-master'];
+  for (const name of COMMANDS.flatMap(namesOf).filter((one) => !withOwnTests.includes(one))) {
     t.true(
       given.some((line) => `${line} `.startsWith(`${name} `)),
       name,

@@ -69,6 +69,10 @@ export class TestHost {
     return this.#daemons.has(daemon);
   }
 
+  get runnerFile(): string {
+    return this.#options.runnerFile;
+  }
+
   /** The runner's state directory. */
   get stateDirectory(): string {
     return this.#options.stateDirectory ?? join(this.#options.directory, 'run');

@@ -1,10 +1,11 @@
 // Tests two service groups on three hosts: each has its own master, and a failure in one does not affect the other.
 
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, statSync } from 'node:fs';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
+import { koiAdmin } from '../cli/koi-admin.ts';
 import { GroupFolders } from '../cluster/group-folders.ts';
 import { describeOverlap, overlapsIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { killedLine } from '../cluster/promotion-log.ts';
@@ -78,6 +79,18 @@ test.serial('load balancers and Prometheus can ask about a group', async (t) => 
   const metrics = await (await fetch(`http://${cluster.httpAddress(group)}/metrics`)).text();
   t.regex(metrics, /^koi_master\{[^}]*group="web"[^}]*\} 1$/m);
   t.regex(metrics, /^koi_service_state\{[^}]*group="web"[^}]*state="promoted"\} 1$/m);
+});
+
+test.serial('the jobs of every user can ask whether their host is master', async (t) => {
+  const { main, group } = await untilBothSettled();
+  for (const name of ['a', 'b', 'c']) {
+    const { runnerFile, stateDirectory } = cluster.host(name);
+    const ask = async (...words: readonly string[]) =>
+      (await koiAdmin(['is-master', '--config', runnerFile, ...words])).exit;
+    t.is(await ask(), name === main ? 0 : 1);
+    t.is(await ask('--group', 'web'), name === group ? 0 : 1);
+    t.is(statSync(`${stateDirectory}.role`).mode & 0o777, 0o666);
+  }
 });
 
 test.serial('the master of one group dies: the other group is not affected', async (t) => {

@@ -13,7 +13,7 @@ const SOCKET_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
 /** Prepares a socket file at `path`. Fails if a living process serves it, or if the path is not a socket. */
-export async function claimSocket(path: string) {
+export async function claimSocket(path: string, mode = SOCKET_MODE) {
   const temporaryPath = `${path}.${process.pid}`;
   if (Buffer.byteLength(temporaryPath) > SOCKET_PATH_BYTES_MAX) {
     const max = SOCKET_PATH_BYTES_MAX - Buffer.byteLength(`.${process.pid}`);
@@ -33,7 +33,7 @@ export async function claimSocket(path: string) {
     temporaryPath,
     /** Sets the mode of the new socket and gives it its real name. */
     async publish() {
-      await chmod(temporaryPath, SOCKET_MODE);
+      await chmod(temporaryPath, mode);
       await rename(temporaryPath, path);
     },
     release: () => rm(path, { force: true }),

@@ -16,6 +16,8 @@ export const EXIT = {
   NOT_YET: 75,
   /** Ctrl-C while a command followed a change: the code that a shell gives a program that SIGINT ended. */
   INTERRUPTED: 130,
+  /** `is-master` has no answer. With any lower code, systemd's ExecCondition= would skip the job in silence. */
+  CANNOT_TELL: 255,
 } as const;
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];

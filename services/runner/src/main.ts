@@ -18,6 +18,7 @@ import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
 import type { MetricsListener } from './io/metrics-listener.ts';
+import { openRoleSocket } from './io/role-socket.ts';
 import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
 import { manageServiceGroups } from './io/service-groups.ts';
@@ -97,6 +98,7 @@ async function start(context: DaemonContext): Promise<() => void> {
   addStandardServices(server, health);
   const listener = await openLocalSocket(server, config.runner.socket, { clock, log });
   await groups.review();
+  const roles = await openRoleSocket({ ...config.runner, groups: all, clock, log });
   main.start();
   reload.onChange((changed) => {
     for (const group of all()) group.configure(changed);
@@ -122,6 +124,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     const { detached } = await main.ended;
     await groups.ended();
     await listener.stop(0);
+    await roles?.stop(0);
     await (await metrics)?.stop(0);
     await lock.release();
     log.info(

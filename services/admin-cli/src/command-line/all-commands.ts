@@ -4,7 +4,7 @@ import { GENERAL_OPTIONS } from '@koi/lib/terminal/koi-command';
 import type { Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, Option } from 'commander';
 import * as change from '../changes/change-goal.ts';
-import { readNumber } from '../terminal/option-values.ts';
+import { readNumber, readTimeout } from '../terminal/option-values.ts';
 import { AdminCommand, ELECTOR_OPTIONS } from './admin-command.ts';
 
 /** The kinds of names that `completion --names` prints. */
@@ -74,6 +74,17 @@ function addQueries(program: AdminCommand): void {
     .description("show this host's own daemons, even if the cluster is down")
     .examples('local', 'local -o json')
     .asks(() => import('../commands/local.ts'));
+  program
+    .command('is-master')
+    .description('exit with 0 only if this host is master: for cron jobs and timers')
+    .option(...GROUP)
+    .option('--timeout <duration>', 'wait so long for koi-runner (default: 5s)', readTimeout)
+    .details(`
+Every user may ask. Put \`koi-admin is-master &&\` before a cron job's command, or
+\`ExecCondition=koi-admin is-master\` into a timer's service. The answer is
+printed only on a terminal. Exit codes: 0 yes, 1 no, 255 cannot tell.`)
+    .examples('is-master', 'is-master --group web', 'is-master -o json')
+    .runs(() => import('../commands/is-master.ts'));
   program
     .command('watch')
     .description('show the cluster live; without a terminal, print a line for each change')

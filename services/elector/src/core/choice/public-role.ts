@@ -2,7 +2,7 @@
 // any elector, and electors do not tell each other when to stop. So a host is called master only for a short time after
 // each report, and a new master only after that time is over on all electors.
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { isEstablished, readReplicaStates } from '@koi/lib/protocol/report';
+import { isEstablished, readReplicaStates, servesAsMaster } from '@koi/lib/protocol/report';
 import type { Times } from '../facts/options.ts';
 import type { ReportedEntry, Roster } from './roster.ts';
 
@@ -50,12 +50,7 @@ export class PublicRoles {
     const { epoch, runner } = this.#newest;
     const entry = this.#roster.get(runner);
     if (!this.#roster.heard(entry, now) || entry.report.epoch !== epoch) return undefined;
-    const { state, services } = entry.report;
-    // A service that is added or removed must not send away the clients of the others.
-    const established = services.filter(isEstablished);
-    const awaited = established.length > 0 ? established : services;
-    const isPromoted = awaited.every((service) => service.state === 'promoted');
-    return state === 'master' && isPromoted ? entry : undefined;
+    return servesAsMaster(entry.report) ? entry : undefined;
   }
 
   /** The host that is called master. Undefined if there is none. */
