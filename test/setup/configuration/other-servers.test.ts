@@ -61,21 +61,52 @@ having('/usr/sbin/mariadbd', 'mariadb-server')(
   },
 );
 
-having(`${MYSQL_PROGRAMS}/mysqld`, 'mysql-server')(
-  'MySQL checks its files, and what SET PERSIST has stored',
-  (t) => {
-    const files = mysqlFiles(t, 'mysql', `mysql\nprograms: ${MYSQL_PROGRAMS}`);
-    const standby = { 'my.cnf': MY_CNF, 'conf.d/.keep': '', 'data/mysql/.keep': '' };
-    const stored = '{"Version":2,"mysql_dynamic_variables":{"sql_mode":{"Value":"#more"}}}';
-    const own = '[mysqld]\nrpl_semi_sync_source_timeout = 5\n';
-    files.lay({ ...standby, 'conf.d/a.cnf': own, 'data/mysqld-auto.cnf': stored });
-    refuses(t, files.pack().lay(standby), [
-      ['hunter2', /mysqld-auto.cnf:1: sql_mode cannot have this value/],
-    ]);
-    t.is(files.takeWith('#more', 'ANSI').err, '');
-    t.is(files.textOf('data/mysqld-auto.cnf'), stored.replace('#more', 'ANSI'));
-  },
-);
+const withMysql = having(`${MYSQL_PROGRAMS}/mysqld`, 'mysql-server');
+
+/** A server that reads HERE/etc/my.cnf by default. `edit`: what sed does to its help. */
+function withDefaultFile(t: ExecutionContext, edit: string): DatabaseFiles {
+  const settings = 'first-host: a\npassword-file: HERE/password\nprograms: HERE/etc\n';
+  const files = new DatabaseFiles(t, 'root', `agent: mysql\n${settings}`);
+  const mysqld = `#!/bin/sh
+case $1 in --defaults-file=*) exec ${MYSQL_PROGRAMS}/mysqld "$@"; esac
+${MYSQL_PROGRAMS}/mysqld --defaults-file=HERE/etc/my.cnf "$@" | sed '${edit}'`;
+  files.lay({ mysqld, 'my.cnf': MY_CNF, 'conf.d/a.cnf': '[mysqld]\nevent_scheduler = ON\n' });
+  chmodSync(files.pathOf('mysqld'), 0o755);
+  return files;
+}
+
+const naming = (file: string) => `/^Default options are read/{n;s|.*|HERE/etc/${file}|}`;
+
+withMysql('the default files are found in a help as long as that of MariaDB 11.8', (t) => {
+  const files = withDefaultFile(t, `${naming('my.cnf')};/^  --/p`);
+  t.is(files.pack().add({ 'conf.d/a.cnf': '' }).take().err, '');
+  t.regex(files.textOf('conf.d/a.cnf'), /event_scheduler = ON/);
+});
+
+withMysql('a program that names no default files is refused', (t) => {
+  const files = withDefaultFile(t, '/^Default options are read/d');
+  t.throws(() => files.pack(), { message: /names no configuration files.*setting configuration/ });
+});
+
+withMysql('a primary without files is no copy, and the standby keeps its own', (t) => {
+  const files = withDefaultFile(t, naming('other.cnf')).pack().add({ 'other.cnf': MY_CNF });
+  t.regex(files.take().err, /found no configuration file on the primary/);
+  t.regex(files.take('--new').out, /^keeps its own configuration, since koi has found no/);
+  t.is(files.textOf('other.cnf'), MY_CNF);
+});
+
+withMysql('MySQL checks its files, and what SET PERSIST has stored', (t) => {
+  const files = mysqlFiles(t, 'mysql', `mysql\nprograms: ${MYSQL_PROGRAMS}`);
+  const standby = { 'my.cnf': MY_CNF, 'conf.d/.keep': '', 'data/mysql/.keep': '' };
+  const stored = '{"Version":2,"mysql_dynamic_variables":{"sql_mode":{"Value":"#more"}}}';
+  const own = '[mysqld]\nrpl_semi_sync_source_timeout = 5\n';
+  files.lay({ ...standby, 'conf.d/a.cnf': own, 'data/mysqld-auto.cnf': stored });
+  refuses(t, files.pack().lay(standby), [
+    ['hunter2', /mysqld-auto.cnf:1: sql_mode cannot have this value/],
+  ]);
+  t.is(files.takeWith('#more', 'ANSI').err, '');
+  t.is(files.textOf('data/mysqld-auto.cnf'), stored.replace('#more', 'ANSI'));
+});
 
 having('redis-server')('Redis checks its files and its users', (t) => {
   const service =

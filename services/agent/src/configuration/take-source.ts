@@ -16,6 +16,8 @@ import { counterpartsOf, diskOf, isRootsFile, type Source } from './primary-sour
 /** Configuration management signs the files that it writes. */
 const MANAGED = /^\s*[#;].*\b(ansible|puppet|chef|saltstack|by salt)\b/im;
 
+const NO_FILES = 'koi has found no configuration file on the primary';
+
 export interface Comparison {
   readonly findings: Findings;
   readonly directories: readonly string[];
@@ -111,6 +113,9 @@ export async function compareWith(
     throw new Error(
       `this host has ${server.version}, and the primary ${source.version}: install the same`,
     );
+  const hasFiles = source.files.length > 0;
+  if (!hasFiles && !isNew)
+    throw new Error(`${NO_FILES}: give its place in the service's setting configuration`);
   const plan = planCopy({
     ...server,
     isNew,
@@ -122,14 +127,18 @@ export async function compareWith(
   const isWritten = (path: string) => !server.awaitsData || !isInData(`${path}/`, server);
   const wanted = plan.changes.filter(({ path }) => isWritten(path));
   const lackingWith = async (tree: Tree) => (await server.lacking?.(tree, source.needs)) ?? [];
+  const unchanged = async (notes: string[]): Promise<Comparison> => {
+    const lacking = await lackingWith(readTree(server.roots, DISK));
+    const findings = { differences: [], digest: '', ...faultFindings([], lacking), notes };
+    return { findings, directories: [], changes: [] };
+  };
 
+  if (!hasFiles) return await unchanged([`keeps its own configuration, since ${NO_FILES}`]);
   const why = keepsFiles ? 'you have asked for that' : isNew && (await whyKept(wanted));
   if (why) {
     const hint = "`koi-setup copy-config` shows how it differs from the primary's";
     const notes = wanted.length === 0 ? [] : [`keeps its own configuration, since ${why}. ${hint}`];
-    const lacking = await lackingWith(readTree(server.roots, DISK));
-    const findings = { differences: [], digest: '', ...faultFindings([], lacking), notes };
-    return { findings, directories: [], changes: [] };
+    return await unchanged(notes);
   }
 
   const directories = plan.next.directories.filter((path) => isWritten(path) && !existsSync(path));
@@ -155,7 +164,7 @@ export async function compareWith(
     differences,
     digest: hash('sha256', JSON.stringify(differences)).slice(0, 16),
     ...faultFindings(obstacles, await lackingWith(plan.next)),
-    notes: plan.kept.length === 0 ? [] : [`keeps its own ${plan.kept.join(', ')}`],
+    notes: [...plan.notes],
   };
   return { findings, directories, changes };
 }

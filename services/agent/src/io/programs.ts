@@ -27,6 +27,8 @@ export interface ProgramOptions {
   readonly directory?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly input?: string;
+  /** The caller reads the start of an output that may be longer than `OUTPUT_MAX`. */
+  readonly keepsAll?: boolean;
   /** Sees each line of the error output, and returns whether it shall be left out. */
   readonly takesLine?: (line: string) => boolean;
 }
@@ -36,7 +38,7 @@ export function runProgram(
   words: readonly string[],
   options: ProgramOptions = {},
 ): Promise<ProgramEnd> {
-  const { signal, limit, directory, environment, input = '', takesLine } = options;
+  const { signal, limit, directory, environment, input = '', keepsAll, takesLine } = options;
   signal?.throwIfAborted();
   const child = spawn(program, words, {
     // koi reads the English messages.
@@ -46,7 +48,7 @@ export function runProgram(
   });
   let [out, errors, rest] = ['', '', ''];
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    out = `${out}${text}`.slice(-OUTPUT_MAX);
+    out = `${out}${text}`.slice(keepsAll ? 0 : -OUTPUT_MAX);
   });
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     const lines = `${rest}${text}`.split(/[\r\n]/);

@@ -21,7 +21,14 @@ import { runProgram } from '../io/programs.ts';
 import { filterIn, outsideOption } from './core/server-options.ts';
 import { isForServer, MYSQL_RULES, OPTIONS, PERSISTED, plainValue } from './core/syntax.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
-import { askPlaces, findProgram, type MysqlPlaces, optionsOf, placesIn } from './server/places.ts';
+import {
+  askPlaces,
+  findProgram,
+  type MysqlPlaces,
+  optionFiles,
+  optionsOf,
+  placesIn,
+} from './server/places.ts';
 import { MysqlSession, Text } from './server/session.ts';
 import type { Settings } from './server/settings.ts';
 
@@ -43,12 +50,6 @@ interface Server {
   readonly places: MysqlPlaces;
   /** Those at which it starts to read. */
   readonly files: readonly string[];
-}
-
-async function defaultFiles(program: string): Promise<readonly string[]> {
-  const { out } = await runProgram(program, ['--verbose', '--help'], { limit: trialMax });
-  const files = /^Default options are read.*\n(.*)/m.exec(out)?.[1]?.split(' ') ?? [];
-  return files.filter((file) => file.startsWith('/'));
 }
 
 /** A message up to the first value that it quotes. */
@@ -170,7 +171,11 @@ export async function findMysql({ service, password }: CopyRequest): Promise<Con
       `${dialect.name} refuses its configuration: "${dialect.program} --verbose --help" shows why`,
     );
   const { configuration, differs } = settings;
-  const files = configuration === '' ? await defaultFiles(program) : [configuration];
+  const files = await optionFiles(settings, dialect.program);
+  if (files.length === 0)
+    throw new Error(
+      `"${dialect.program} --verbose --help" names no configuration files: name my.cnf in the service's setting configuration`,
+    );
   const server = { settings, dialect, program, places, files };
   const persisted = join(places.data, 'mysqld-auto.cnf');
   return {

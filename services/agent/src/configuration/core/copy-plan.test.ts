@@ -69,7 +69,23 @@ const FILES: readonly (readonly [Kind, string, string, string | undefined])[] = 
     'listen_addresses = localhost',
     "listen_addresses = '*'",
   ],
-  ['postgresql', "listen_addresses = '*'", "listen_addresses = '192.0.2.2'", undefined],
+  [
+    'postgresql',
+    "listen_addresses = '*'",
+    "listen_addresses = '192.0.2.2'",
+    "listen_addresses = '*'",
+  ],
+  ['postgresql', 'listen_addresses = localhost', "listen_addresses = '192.0.2.2'", undefined],
+  ['mysql', 'bind-address = 0.0.0.0', 'bind-address = 192.0.2.2', 'bind-address = 0.0.0.0'],
+  ['mysql', 'bind-address = ::', 'bind-address = 192.0.2.2', 'bind-address = ::'],
+  ['redis', 'bind * -::*', 'bind 192.0.2.2', 'bind * -::*'],
+  ['redis', 'bind 0.0.0.0 2001:db8::1', 'bind 192.0.2.2', undefined],
+  [
+    'pooler',
+    '[pgbouncer]; listen_addr = *',
+    '[pgbouncer]; listen_addr = b',
+    '[pgbouncer]; listen_addr = *',
+  ],
   ['postgresql', "listen_addresses = '::1,192.0.2.1'", '', "listen_addresses = '::1,192.0.2.2'"],
   ['postgresql', "listen_addresses = 'a.example'", '', undefined],
   ['postgresql', "ssl_key_file = '/a.key'", "ssl_key_file = '/b.key'", undefined],
@@ -103,6 +119,15 @@ for (const [kind, primary, own, expected] of FILES) {
       t.deepEqual(planOf(kind, main(primary), main(expected)).changes, []);
   });
 }
+
+test('copy-config: a host that keeps its addresses is told which ones it lacks', (t) => {
+  const notes = (primary: string, more: Partial<CopyFacts> = {}) =>
+    planOf('redis', main(primary), main('bind 192.0.2.2'), more).notes.join('\n');
+  t.regex(notes('bind 192.0.2.1 192.0.2.10'), /not get 192.0.2.10 in bind.* edit \/etc\/main:1 /);
+  t.regex(notes('bind *', { isNew: true }), /not get \* in bind/);
+  t.is(notes('bind *', { differs: ['bind'] }), 'keeps its own bind');
+  t.is(notes('bind 127.0.0.1 192.0.2.1'), 'keeps its own bind');
+});
 
 const SECRETS: readonly (readonly [Kind, string])[] = [
   [

@@ -9,7 +9,7 @@ import {
   type Tree,
   textOfLines,
 } from './configuration-tree.ts';
-import { type Hosts, isDeclared, keepsOwn, withOwnAddresses } from './kept-settings.ts';
+import { type Hosts, isDeclared, keepsOwn, keptNotes, withOwnAddresses } from './kept-settings.ts';
 import { lineDifference } from './line-difference.ts';
 import { mergedLines } from './merged-lines.ts';
 
@@ -37,8 +37,8 @@ export interface CopyPlan {
   /** In an order in which no file includes one that is still missing. */
   readonly changes: readonly Change[];
   readonly next: Tree;
-  /** The settings that stay as they are here, although the primary has other values. Without paths and the like. */
-  readonly kept: readonly string[];
+  /** About the settings that stay as they are here, although the primary has other values. Without paths and the like. */
+  readonly notes: readonly string[];
   readonly obstacles: readonly string[];
 }
 
@@ -126,9 +126,12 @@ export function planCopy(facts: CopyFacts): CopyPlan {
       ...[...changes.values()].filter(({ after }) => after === undefined),
     ],
     next,
-    kept: kept.filter(
-      (name) =>
-        facts.rules.kindOf(name) !== 'host' && valuesOf(own, name) !== valuesOf(primary, name),
+    notes: keptNotes(
+      kept.filter(
+        (name) =>
+          facts.rules.kindOf(name) !== 'host' && valuesOf(own, name) !== valuesOf(primary, name),
+      ),
+      hosts,
     ),
     obstacles: [
       ...unplaced.map(

@@ -36,10 +36,22 @@ const PLACEHOLDER = /\/ssl-cert-snakeoil\.\w+$/;
 
 const ADDRESS = /(?<![\w.:-])(-?)([\w.:*][\w.:*-]*)/g;
 
-function specificIn(value = ''): readonly string[] {
-  return [...value.matchAll(ADDRESS)]
-    .map(([, , address = '']) => address)
-    .filter((address) => reachOf([address]) === 1 && !/^::\*?$/.test(address));
+const WILDCARD = /^(\*|0\.0\.0\.0|::\*?)$/;
+
+function addressesIn(tree: Hosts['own'], name: string): readonly string[] {
+  return [...(lastValue(tree, name) ?? '').matchAll(ADDRESS)].map(([, , address = '']) => address);
+}
+
+function isSpecific(address: string): boolean {
+  return reachOf([address]) === 1 && !WILDCARD.test(address);
+}
+
+function keepsAddresses(name: string, { own, primary, isNew, addresses }: Hosts): boolean {
+  const given = addressesIn(primary, name);
+  if (given.some((address) => isSpecific(address) && !addresses.has(address))) return true;
+  // A wildcard fits every host. But it opens further networks, and nobody confirms the files of a new standby.
+  if (!isNew && given.some((address) => WILDCARD.test(address))) return false;
+  return addressesIn(own, name).some(isSpecific);
 }
 
 /** The name of a line may have a first word that says what it is, as in `user alice`. */
@@ -49,7 +61,7 @@ export function isDeclared(name: string, differs: readonly string[]): boolean {
 }
 
 export function keepsOwn(name: string, hosts: Hosts): boolean {
-  const { rules, own, primary, differs, isNew, addresses } = hosts;
+  const { rules, own, differs, isNew } = hosts;
   if (name === '') return false;
   if (isDeclared(name, differs)) return true;
   switch (rules.kindOf(name)) {
@@ -62,13 +74,34 @@ export function keepsOwn(name: string, hosts: Hosts): boolean {
       return path !== '' && !PLACEHOLDER.test(path);
     }
     case 'address':
-      return (
-        specificIn(lastValue(own, name)).length > 0 ||
-        specificIn(lastValue(primary, name)).some((address) => !addresses.has(address))
-      );
+      return keepsAddresses(name, hosts);
     default:
       return false;
   }
+}
+
+/** What to do if a host's own list lacks an address of the primary's, such as a virtual one. */
+function addressNote(name: string, { own, primary, addresses }: Hosts): string | undefined {
+  const present = addressesIn(own, name);
+  const lacking = addressesIn(primary, name)
+    .map((address) => addresses.get(address) ?? address)
+    .filter((address) => reachOf([address]) > 0 && !present.includes(address));
+  if (lacking.length === 0 || reachOf(present) === Number.POSITIVE_INFINITY) return undefined;
+  const place = own.lines.findLast((line) => line.name === name)?.place ?? 'the files';
+  const remedy = `edit ${place} on this host, or use * on the primary and type \`koi-setup copy-config\``;
+  return `does not get ${lacking.join(', ')} in ${name}. If clients need that, ${remedy}`;
+}
+
+/** `names`: the settings that a host keeps, although the primary has other values. */
+export function keptNotes(names: readonly string[], hosts: Hosts): readonly string[] {
+  if (names.length === 0) return [];
+  const lists = names.filter(
+    (name) => hosts.rules.kindOf(name) === 'address' && !isDeclared(name, hosts.differs),
+  );
+  return [
+    `keeps its own ${names.join(', ')}`,
+    ...lists.flatMap((name) => addressNote(name, hosts) ?? []),
+  ];
 }
 
 /** A line of the primary, as this host takes it. */

@@ -92,7 +92,8 @@ export function configurationWords({ configuration }: Settings): readonly string
 
 async function ask(settings: Settings, name: string, words: readonly string[]): Promise<string> {
   const all = [...configurationWords(settings), ...words];
-  return (await runProgram(findProgram(settings, name) ?? name, all, { limit: 20_000 })).out;
+  const options = { limit: 20_000, keepsAll: true };
+  return (await runProgram(findProgram(settings, name) ?? name, all, options)).out;
 }
 
 /** Only the server knows all groups that it reads, such as [mysqld-8.4]. */
@@ -141,10 +142,17 @@ function unreadableIn(path: string, depth: number): readonly string[] {
   return inner.flatMap((one) => unreadableIn(one, depth + 1));
 }
 
+/** The files at which a program starts to read. They need not exist. */
+export async function optionFiles(settings: Settings, program: string): Promise<readonly string[]> {
+  if (settings.configuration !== '') return [settings.configuration];
+  const help = await ask(settings, program, ['--verbose', '--help']);
+  const files = /^Default options are read.*\n(.*)/m.exec(help)?.[1]?.split(' ') ?? [];
+  return files.filter((file) => file.startsWith('/'));
+}
+
 /** The configuration files and directories that the server's user cannot read. MariaDB skips such files silently. */
 export async function unreadableFiles(settings: Settings): Promise<readonly string[]> {
-  if (settings.configuration !== '') return unreadableIn(settings.configuration, 0);
-  const help = await ask(settings, 'my_print_defaults', ['--help']);
-  const files = /^Default options are read.*\n(.*)/m.exec(help)?.[1]?.split(' ') ?? [];
-  return files.filter((file) => file.startsWith('/')).flatMap((file) => unreadableIn(file, 0));
+  return (await optionFiles(settings, 'my_print_defaults')).flatMap((file) =>
+    unreadableIn(file, 0),
+  );
 }
