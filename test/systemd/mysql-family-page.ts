@@ -25,6 +25,13 @@ async function untilReady(): Promise<string> {
   return master;
 }
 
+/** Writes an option into a file of its own if the package includes a directory, and otherwise into my.cnf. */
+function configuring(option: string): string {
+  return `file=/etc/my.cnf
+    for place in /etc/my.cnf.d /etc/mysql/mariadb.conf.d; do [ ! -d $place ] || file=$place/90-shop.cnf; done
+    printf '[mysqld]\\n${option}\\n' >>$file`;
+}
+
 /** `prepare` does what the page asks for before its first command. `missing`: what this machine lacks for that. */
 export function testMysqlPage(
   agent: 'mariadb' | 'mysql',
@@ -32,6 +39,7 @@ export function testMysqlPage(
   missing: Missing = undefined,
 ): void {
   const here = skipIfMissing(test.serial, missingForGuests(), missing);
+  const asking = (statement: string) => `${agent} -N -e "${statement}"`;
 
   test.before('install', async (t) => {
     t.timeout(600_000);
@@ -47,6 +55,7 @@ export function testMysqlPage(
       await cluster
         .guest('a')
         .type(`${agent} -e "create database old; create table old.deed (n int)"`);
+      await cluster.guest('a').type(configuring('max_connections = 173'));
       for (const lines of [page.lines(`add-${agent}`), applications.lines('address')]) {
         await cluster.changeServices(lines, 1);
         await cluster.untilSettled();
@@ -83,6 +92,7 @@ export function testMysqlPage(
         });
         t.is(found.trim(), '2');
         t.is((await guest.type(`${agent} -N -e "select count(*) from old.deed"`)).trim(), '0');
+        t.is(await guest.type(asking('select @@max_connections')), '173\n', guest.name);
       }
     },
   );
@@ -123,8 +133,11 @@ export function testMysqlPage(
     t.is(after, before, 'nothing was copied');
   });
 
-  here('the commands for an upgrade keep all hosts in sync', async (t) => {
+  here('copy-config and the commands for an upgrade keep all hosts in sync', async (t) => {
     const since = Date.now();
+    await cluster.guest(await untilReady()).type(configuring('wait_timeout = 7200'));
+    const copied = await cluster.guest('a').type('koi-setup copy-config --yes');
+    t.regex(copied, /wait_timeout is 28800, and becomes 7200 with `koi-admin restart`/);
     await cluster.guest(await untilReady()).type(routine.line('restart'));
     await untilReady();
     // Without --force, the program finds that it has nothing to do.
@@ -137,6 +150,7 @@ export function testMysqlPage(
         return out.trim() === '4' || undefined;
       });
       t.notRegex(await guest.journal('koi-runner', since), /copies all data/);
+      t.is(await guest.type(asking('select @@global.wait_timeout')), '7200\n', guest.name);
     }
   });
 
@@ -144,7 +158,6 @@ export function testMysqlPage(
     t.timeout(600_000);
     const master = await untilReady();
     const primary = cluster.guest(master);
-    const asking = (statement: string) => `${agent} -N -e "${statement}"`;
     const all = asking('select group_concat(number order by number) from shop.deed');
     const before = (await primary.type(all)).trim();
     await cluster.guest('a').type(`koi-setup hand-back ${agent} --keep-standbys --yes`);
@@ -157,6 +170,7 @@ export function testMysqlPage(
         await guest.untilSucceeds(`${all} | grep -x ${rows}`, 500);
         const server = await guest.type(`cat ${await ask('select @@pid_file')}`);
         t.is(await guest.property(agent, 'MainPID'), server.trim(), guest.name);
+        t.is(await ask('select @@max_connections, @@global.wait_timeout'), '173\t7200', guest.name);
         const accounts = "select user, host from mysql.user where user like 'koi%'";
         t.is(await ask(accounts), 'koi\t%', guest.name);
         t.is(await ask("show tables from mysql like 'koi%'"), '', guest.name);

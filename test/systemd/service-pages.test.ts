@@ -50,13 +50,16 @@ withValkey('Valkey is installed, configured, switched over and handed back', asy
   t.is(await desk.host(first).property('valkey-server', 'UnitFileState'), 'disabled');
   await desk.host(first).type(`${valkey('set deed 1')} && echo 'hz 17' >>/etc/valkey/valkey.conf`);
   await desk.type('koi-setup copy-config --yes');
-  t.is(await desk.host(next).type('grep ^hz /etc/valkey/valkey.conf | tail -n 1'), 'hz 17\n');
-  await desk.host(first).type(`koi-admin promote ${next} --wait`);
+  await desk.host(first).type('koi-admin restart');
   t.is(await desk.untilReady(), next);
+  for (const host of PAIR) t.is(await desk.host(host).type(valkey('config get hz')), 'hz\n17\n');
   await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
   t.is(await desk.host(next).type(valkey('incr deed')), '2\n');
   await untilSucceeds(first, `${valkey('get deed')} | grep -x 2`);
+  t.regex(await desk.host(first).type(`! ${valkey('incr deed')} 2>&1`), /^READONLY/);
   for (const host of PAIR) {
+    t.is(await desk.host(host).type(valkey('config get hz')), 'hz\n17\n');
+    t.regex(await desk.host(host).type('valkey-cli get deed'), /^NOAUTH/);
     t.is(await desk.host(host).property('valkey-server', 'ActiveState'), 'active');
     t.is(await desk.host(host).property('valkey-server', 'UnitFileState'), 'enabled');
     t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');

@@ -54,6 +54,12 @@ ExecStop=-pg_ctlcluster --skip-systemctl-redirect -m fast %i stop
 END
 systemctl daemon-reload`;
 
+/** Redis joins the parts of a word that has quotes in its middle. */
+const OWN_REDIS = `set -e
+apt-get install -y --no-install-recommends redis-server
+printf '%s\\n' 'requirepass open"-sesame"' 'maxmemory 64mb' >>/etc/redis/redis.conf
+systemctl restart redis-server`;
+
 let desk: Workstation;
 let database: PostgresGuests;
 let application: SteadyWriter;
@@ -62,6 +68,20 @@ const addressOf = (host: string) => desk.guests.network.addressOf(desk.host(host
 
 function sql(host: string, statement: string): Promise<string> {
   return database.sql(desk.host(host).name, statement, 'shop');
+}
+
+function redis(host: string, command: string): Promise<string> {
+  return desk.host(host).type(`REDISCLI_AUTH=open-sesame redis-cli ${command}`);
+}
+
+/** Counts up on the master. Checks that the standby follows, and that both run with the master's configuration. */
+async function assertRedisFollows(t: ExecutionContext, master: string, count: number) {
+  t.is(await redis(master, 'incr deed'), `${count}\n`);
+  await desk.guests.untilTrue('the standby has it', async () => {
+    return (await redis(otherThan(master), 'get deed')) === `${count}\n` || undefined;
+  });
+  t.regex(await redis(otherThan(master), 'incr deed'), /^READONLY/);
+  for (const host of PAIR) t.is(await redis(host, 'config get maxmemory'), 'maxmemory\n67108864\n');
 }
 
 /** Waits until the application writes, and these servers have each row that was ever confirmed to it. */
@@ -112,6 +132,7 @@ here('three commands protect a database with extensions and its own rule', async
   await assertNoLoss(t);
   t.is(await desk.host('c').property('koi-runner', 'ActiveState'), 'inactive');
   for (const host of PAIR) {
+    t.is(await sql(host, 'show cron.database_name'), 'shop');
     t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
     t.is(await desk.host(host).type('systemctl --failed --no-legend'), '');
   }
@@ -239,19 +260,19 @@ here('the times change on all hosts, and neither the master nor a server notices
   t.deepEqual([await desk.guests.membership(), await starts()], before);
 });
 
-here("Debian's Redis takes writes on the master, and the standby copies them", async (t) => {
-  t.timeout(600_000);
-  await desk.untilReady();
-  await desk.typeLines(new MarkedPage('guides/redis.md').lines('add'));
-  const ask = (host: string, command: string) =>
-    desk.host(host).type(`REDISCLI_AUTH=$(cat /etc/koi/redis.password) redis-cli ${command}`);
-  const master = await desk.untilReady();
-  t.is(await ask(master, 'set deed 1'), 'OK\n');
-  await desk.guests.untilTrue('the standby has it', async () => {
-    return (await ask(otherThan(master), 'get deed')) === '1\n' || undefined;
-  });
-  t.is(await desk.host(master).property('redis-server', 'UnitFileState'), 'disabled');
-});
+here(
+  "Debian's Redis keeps its keys, password and settings, and the standby gets them",
+  async (t) => {
+    t.timeout(600_000);
+    const master = await desk.untilReady();
+    await desk.host(master).type(OWN_REDIS);
+    await redis(master, 'set deed 1');
+    await desk.typeLines(new MarkedPage('guides/redis.md').lines('add'));
+    t.is(await desk.untilReady(), master);
+    await assertRedisFollows(t, master, 2);
+    t.is(await desk.host(master).property('redis-server', 'UnitFileState'), 'disabled');
+  },
+);
 
 here('without koi, and after a reboot, the application still writes', async (t) => {
   t.timeout(900_000);
@@ -268,7 +289,10 @@ here('without koi, and after a reboot, the application still writes', async (t) 
   await assertNoLoss(t, [master]);
   await desk.guests.switchOn(desk.host(otherThan(master)).name);
   await assertNoLoss(t);
+  await assertRedisFollows(t, master, 3);
   for (const host of PAIR) {
+    t.is(await sql(host, 'show work_mem'), '16MB');
+    t.is(await sql(host, 'select pg_is_in_recovery()'), host === master ? 'f' : 't');
     t.is(
       await desk.host(host).type('systemctl --failed --no-legend; pgrep -c koi- || true'),
       '0\n',
