@@ -56,6 +56,10 @@ export function connectionIn(text: string): Connection {
   return new Map((uri === null ? pairsInWords(text) : pairsInUri(uri)).map(modern));
 }
 
+export function quotedValue(value: string): string {
+  return `'${value.replace(/['\\]/g, '\\$&')}'`;
+}
+
 export interface Handover {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -73,7 +77,7 @@ export function handoverOf(connection: Connection): Handover {
       throw new Error(
         "primary_conninfo has a service, and a secret such as sslpassword: move that to the service's file",
       );
-    const quoted = pairs.map(([name, value]) => `${name}='${value.replace(/['\\]/g, '\\$&')}'`);
+    const quoted = pairs.map(([name, value]) => `${name}=${quotedValue(value)}`);
     return { words: ['-d', quoted.join(' ')], environment };
   }
   if (pairs.some(([, value]) => /\n|[ \t\r\v\f]$/.test(value)))

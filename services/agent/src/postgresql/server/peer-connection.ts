@@ -10,6 +10,7 @@ import type { Member } from '../../core/facts/invocation.ts';
 import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
+import { quotedValue } from '../core/connection-string.ts';
 import { readPeerPassword } from './passfile.ts';
 import { codeOf, Session, sessionOptions, TOO_MANY_CONNECTIONS } from './session.ts';
 import { libpqHostOf } from './settings.ts';
@@ -23,6 +24,11 @@ const NO_TLS = 'The server does not support SSL connections';
 const KEEPALIVES =
   'keepalives_idle=5 keepalives_interval=2 keepalives_count=5 tcp_user_timeout=15000';
 
+/** A plain path stays as earlier releases have written it, since a standby disconnects if its string changes. */
+function pathValue(path: string): string {
+  return /[\s\\]/.test(path) ? quotedValue(path) : path;
+}
+
 /** libpq's connection string for the first of these hosts that answers. */
 export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[]): string {
   const { port, passfile, tls, tlsCa } = settings;
@@ -30,9 +36,9 @@ export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[
   const names = hosts.map((host) => libpqHostOf(settings, host)).join(',');
   return [
     tls === 'verify-full' ? `host=${names} hostaddr=${addresses}` : `host=${addresses}`,
-    `port=${port} user=koi dbname=postgres passfile=${passfile} connect_timeout=${connectMax / 1000} sslmode=${tls}`,
-    `gssencmode=disable ${KEEPALIVES}`,
-    ...(tlsCa === '' ? [] : [`sslrootcert=${tlsCa}`]),
+    `port=${port} user=koi dbname=postgres passfile=${pathValue(passfile)}`,
+    `connect_timeout=${connectMax / 1000} sslmode=${tls} gssencmode=disable ${KEEPALIVES}`,
+    ...(tlsCa === '' ? [] : [`sslrootcert=${pathValue(tlsCa)}`]),
   ].join(' ');
 }
 
