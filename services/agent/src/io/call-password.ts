@@ -23,7 +23,7 @@ export function passwordIn({ password, settings }: Assignment): CallPassword {
   }
 }
 
-function firstLineOf(path: string): string {
+export function firstLineOf(path: string): string {
   // The link may lead to a FIFO.
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {

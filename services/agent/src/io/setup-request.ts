@@ -10,7 +10,9 @@ export async function answerSetup<Schema extends v.GenericSchema>(
   schema: Schema,
   work: (request: v.InferOutput<Schema>) => Promise<unknown>,
 ): Promise<void> {
-  const print = (reply: object) => process.stdout.write(`${JSON.stringify(reply)}\n`);
+  // A connection to a frozen server never closes, and would keep this process alive.
+  const print = (reply: object) =>
+    process.stdout.write(`${JSON.stringify(reply)}\n`, () => process.exit());
   try {
     const request = parseMessage(schema, await text(process.stdin));
     if (request === undefined) throw new Error('the request is not valid: install koi again');

@@ -98,11 +98,6 @@ export async function observerOf(observation: Observation): Promise<MysqlObserve
   const settings = settingsIn({
     values: { synchronous: 'available', delay: 0, port: 3306, differs },
     password: 'unused',
-    electors: [],
-    master: undefined,
-    masterPromoted: [],
-    successor: '',
-    needed: undefined,
   });
   const instance = new ObservedInstance(AGENT, dialect, run, invocationOf(host, setup), settings);
   const Flavor = dialect.name === 'MariaDB' ? MariadbFlavor : MysqlFlavor;

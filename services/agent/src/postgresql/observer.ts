@@ -32,7 +32,7 @@ import {
   STATE,
 } from './server/questions.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
-import { codeOf } from './server/session.ts';
+import { CANNOT_CONNECT_NOW, codeOf } from './server/session.ts';
 import { primaryOf, standbyOf } from './server-view.ts';
 import { aloneOf, SessionlessView } from './sessionless-view.ts';
 import { dueChores } from './steps/chores.ts';
@@ -49,9 +49,6 @@ const ATTEMPTS = 2;
 
 /** Most servers open a session sooner after their start, and need not have their WAL read. */
 const sessionWithin: Duration = 2_000;
-
-/** The error of a server that starts or recovers. */
-const CANNOT_CONNECT_NOW = '57P03';
 
 export interface Observation {
   readonly snapshot: PostgresSnapshot;

@@ -58,9 +58,11 @@ export function hasOwnLog(configuration: Configuration): boolean {
   return !output.test(configuration.get('logfile') ?? '');
 }
 
-function quoted(text: string): string {
-  const bytes = [...Buffer.from(text)].map((byte) => `\\x${byte.toString(16).padStart(2, '0')}`);
-  return `"${bytes.join('')}"`;
+/** A text as one word of redis.conf. People can still read a usual path or password. */
+export function quoted(text: string): string {
+  const escaped = (byte: string) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  const bytes = Buffer.from(text).toString('latin1');
+  return `"${bytes.replace(/[^\w./+=-]/g, escaped)}"`;
 }
 
 /** koi's settings follow the host's own. They are in no file, since they have the password. */

@@ -69,7 +69,7 @@ export function packagedConfigurationOf(program: string): string {
   return existsSync(usual) || !existsSync(`/etc/${name}.conf`) ? usual : `/etc/${name}.conf`;
 }
 
-function serverSettingsIn({ values, password }: CallSettings): ServerSettings {
+export function serverSettingsIn(values: unknown, password: string): ServerSettings {
   const settings = settingsOf(REDIS_SETTINGS, values);
   const { configuration, program } = settings;
   return {
@@ -112,7 +112,12 @@ export class RedisInstance {
 
   assign(invocation: Invocation, call: CallSettings): void {
     const { needed, successor } = call;
-    this.#call = { invocation, needed, successor, settings: serverSettingsIn(call) };
+    this.#call = {
+      invocation,
+      needed,
+      successor,
+      settings: serverSettingsIn(call.values, call.password),
+    };
   }
 
   get call(): LastCall {

@@ -31,6 +31,13 @@ export function unlessRefused(error: unknown): undefined {
   return undefined;
 }
 
+/** The same only for a command that is renamed or forbidden. A server that is busy now has the command. */
+function unlessWithheld(error: unknown): undefined {
+  if (error instanceof ServerError && /^(NOPERM|ERR unknown command)/.test(error.message))
+    return undefined;
+  throw error;
+}
+
 function silenceOf(error: unknown): Silence {
   if (hasCode(error, 'ECONNREFUSED')) return 'closed';
   if (!(error instanceof ServerError)) return 'mute';
@@ -111,7 +118,7 @@ export class RedisConnection implements Disposable {
 
   /** Its settings; undefined without the command CONFIG. */
   async config(): Promise<ReadonlyMap<string, string> | undefined> {
-    const words = await this.send('CONFIG', 'GET', '*').catch(unlessRefused);
+    const words = await this.send('CONFIG', 'GET', '*').catch(unlessWithheld);
     if (!Array.isArray(words)) return undefined;
     return new Map(
       words.flatMap((name, place) =>

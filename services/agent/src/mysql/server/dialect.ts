@@ -14,6 +14,8 @@ export interface Dialect {
   /** The word in `start slave`, and the start of the names of semi-synchronous settings. */
   readonly replica: 'slave' | 'replica';
   readonly semiSync: string;
+  /** The statement that gives it a source, the start of that statement's options, and the option for GTIDs. */
+  readonly source: Readonly<Record<'change' | 'prefix' | 'byGtid', string>>;
   /** Shows its connections to all sources. */
   readonly showChannels: string;
   /** The columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `isOffline` and `marked` of a look. */
@@ -36,6 +38,25 @@ export interface Dialect {
   impatient(query: string): string;
   /** Creates an account, or gives it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
+}
+
+interface Source {
+  readonly address: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+}
+
+/** `more`: further options without their prefix. The server keeps the values of those that are not named. */
+export function sourceStatement(
+  { source: { change, prefix, byGtid } }: Dialect,
+  { address, port, user, password }: Source,
+  more: Readonly<Record<string, number>>,
+): Statement {
+  const login = { host: literal(address), port, user: literal(user), password: literal(password) };
+  const values = Object.entries({ ...login, ...more }).map(([name, value]) => `${name} = ${value}`);
+  const options = [...values, byGtid].map((option) => `${prefix}_${option}`);
+  return { purpose: `make ${address} its source`, secret: `${change} ${options.join(', ')}` };
 }
 
 const UNLIMITED = 'sql_big_selects = 1, tmp_table_size = 16777216, max_heap_table_size = 16777216';
@@ -64,6 +85,7 @@ export const MARIADB: Dialect = {
   gtids: MARIADB_GTIDS,
   replica: 'slave',
   semiSync: 'rpl_semi_sync_master',
+  source: { change: 'change master to', prefix: 'master', byGtid: 'use_gtid = slave_pos' },
   showChannels: 'show all slaves status',
   columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
     '' purged, @@have_ssl = 'YES' hasTls, 0 isOffline, @@replicate_events_marked_for_skip marked`,
@@ -96,6 +118,7 @@ export const MYSQL: Dialect = {
   gtids: MYSQL_GTIDS,
   replica: 'replica',
   semiSync: 'rpl_semi_sync_source',
+  source: { change: 'change replication source to', prefix: 'source', byGtid: 'auto_position = 1' },
   showChannels: 'show replica status',
   columns: `@@global.gtid_executed logged, '' applied, @@global.gtid_purged purged, @@server_uuid writer,
     1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,

@@ -28,6 +28,7 @@ import {
   Unreadable,
 } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
+import { sourceStatement } from '../server/dialect.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { findProgram } from '../server/places.ts';
 import { type Connection, type Look, waitsForStandby } from '../server/questions.ts';
@@ -203,17 +204,15 @@ export class MariadbFlavor implements MysqlServer {
     executed: string,
     { delay, isPaused }: Pace,
   ): Promise<void> {
-    const { port, password } = this.instance.settings;
-    const secret = `change master to master_host = ${literal(address)}, master_port = ${port},
-      master_user = ${literal(user)}, master_password = ${literal(password)}, master_ssl = ${Number(hasTls)},
-      master_ssl_verify_server_cert = 0, master_use_gtid = slave_pos, master_connect_retry = 1,
-      master_heartbeat_period = 1, master_delay = ${delay}`;
+    const { dialect, settings } = this.instance;
+    const tls = { ssl: Number(hasTls), ssl_verify_server_cert: 0 };
+    const options = { ...tls, connect_retry: 1, heartbeat_period: 1, delay };
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setWaiting(this.instance, false);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,
-      { purpose: `make ${address} its source`, secret },
+      sourceStatement(dialect, { ...settings, address, user }, options),
       isPaused ? 'start slave io_thread' : 'start slave',
     ]);
   }

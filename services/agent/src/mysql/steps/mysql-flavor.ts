@@ -10,6 +10,7 @@ import { ANCHOR_START, MYSQL_GTIDS } from '../core/mysql-gtids.ts';
 import { relayLogFate } from '../core/relay-log-fate.ts';
 import { transactionsIn, Unreadable } from '../server/binary-log.ts';
 import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
+import { sourceStatement } from '../server/dialect.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { findProgram } from '../server/places.ts';
 import {
@@ -19,7 +20,7 @@ import {
   type Look,
   variableOf,
 } from '../server/questions.ts';
-import { ERRORS, literal, type MysqlSession, numberOf } from '../server/session.ts';
+import { ERRORS, type MysqlSession, numberOf } from '../server/session.ts';
 import { HOST_NAME_MAX } from './accounts.ts';
 import { endClients } from './clients.ts';
 import { setWaiting } from './confirming-accounts.ts';
@@ -27,6 +28,7 @@ import type { Login, MysqlServer, Pace } from './flavor.ts';
 import { LoggedWrites } from './logged-writes.ts';
 import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
 import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch, stopMax } from './relay-log.ts';
+import { whileUnlocked } from './unlocked-standby.ts';
 import { waitsWithoutConfirmer } from './waiting-commits.ts';
 
 /** It changes nothing, but is logged. Each one locks another name. */
@@ -137,16 +139,7 @@ export class MysqlFlavor implements MysqlServer {
   async withAccounts(work: () => Promise<void>): Promise<void> {
     const { instance } = this;
     if (!(await instance.look()).isReadOnly) return await work();
-    // A copy has the primary's events enabled, and one of root would write as soon as it may.
-    const hasEvents = (await variableOf(await instance.steps.get(), 'event_scheduler')) === 'ON';
-    const scheduler = (value: string) =>
-      hasEvents ? [`set global event_scheduler = ${value}`] : [];
-    try {
-      await instance.execute([...scheduler('OFF'), 'set global super_read_only = 0']);
-      await work();
-    } finally {
-      await instance.execute(['set global super_read_only = 1', ...scheduler('ON')]);
-    }
+    await whileUnlocked(instance.steps, work);
   }
 
   async adoptData(): Promise<void> {}
@@ -227,14 +220,11 @@ export class MysqlFlavor implements MysqlServer {
     { delay, isPaused }: Pace,
   ): Promise<void> {
     const { instance } = this;
-    const { port, password } = instance.settings;
-    const secret = `change replication source to source_host = ${literal(address)}, source_port = ${port},
-      source_user = ${literal(user)}, source_password = ${literal(password)}, source_auto_position = 1,
-      source_ssl = 1, source_connect_retry = 1, source_retry_count = 2000000000, source_heartbeat_period = 1,
-      source_delay = ${delay}`;
+    const retries = { connect_retry: 1, retry_count: 2_000_000_000 };
+    const options = { ssl: 1, ...retries, heartbeat_period: 1, delay };
     await instance.execute([
       `set global rpl_semi_sync_replica_enabled = ${Number(user !== 'koi')}`,
-      { purpose: `make ${address} its source`, secret },
+      sourceStatement(instance.dialect, { ...instance.settings, address, user }, options),
       'start replica io_thread',
     ]);
     // An old primary would wait for confirmations of what it executes.

@@ -112,6 +112,18 @@ export class PoolerIni {
     return isExternal || this.settings.has('auth_user') || this.#entries.some(hasOwnUser);
   }
 
+  /** The places of the databases whose host koi chooses. */
+  get followingPlaces(): readonly string[] {
+    return this.#entries.filter(followsPrimary).map(({ place }) => place);
+  }
+
+  /** The place of the first setting that names a file by a relative path. */
+  get relativePlace(): string | undefined {
+    const isRelative = ({ section, key, value }: Entry) =>
+      section === 'pgbouncer' && /(_|^log|^pid)file$/.test(key) && /^[^/]/.test(value);
+    return this.#entries.find(isRelative)?.place;
+  }
+
   /** The ports at which the databases expect the primary. */
   get serverPorts(): readonly number[] {
     const ports = this.#entries

@@ -65,11 +65,15 @@ export function ownRules(
   ];
 }
 
-/** The file with these lines in the place of koi's earlier ones. */
-export function withOwnRules(text: string, rules: readonly string[]): string {
+export function withoutOwnRules(text: string): string {
   const isOwn = (line: string) => isOpenRule(line) || OWN_RULE.test(line);
   const others = text.split('\n').filter((line) => !isOwn(withoutEnd(line)));
-  return `${[...rules, ...others].join('\n').replace(/\n+$/, '')}\n`;
+  return others.join('\n');
+}
+
+/** The file with these lines in the place of koi's earlier ones. */
+export function withOwnRules(text: string, rules: readonly string[]): string {
+  return `${[...rules, withoutOwnRules(text)].join('\n').replace(/\n+$/, '')}\n`;
 }
 
 export function networksIn(rules: readonly string[]): readonly string[] {
