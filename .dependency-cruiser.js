@@ -60,6 +60,7 @@ const DIRECTORY_ORDER = {
     'io',
     'configuration/core',
     'configuration',
+    'release',
     'mysql/core',
     'mysql/server',
     'mysql/steps',

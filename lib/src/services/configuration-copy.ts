@@ -10,7 +10,7 @@ export const COPYING_AGENTS = ['postgresql', 'mariadb', 'mysql', 'redis', 'pgbou
 export const ServiceNames = v.array(v.string());
 
 /** What the agent needs of a service. `settings`: by their names, written as in `firstHost`. */
-const CopiedService = v.object({
+export const CopiedService = v.object({
   name: v.string(),
   agent: v.picklist(COPYING_AGENTS),
   settings: v.record(v.string(), v.unknown()),

@@ -1,6 +1,7 @@
 // Finds the services of this host whose servers have configuration files that koi copies.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { GuardedPath } from '@koi/lib/config/guarded-path';
 import { COPYING_AGENTS, type CopiedService } from '@koi/lib/services/configuration-copy';
 import { readAgent } from '@koi/lib/settings/agent-file';
 import { agentFoldersOf, agentNameOf } from '@koi/lib/settings/agent-folders';
@@ -23,9 +24,24 @@ async function copiedService(
   const service = await reading.catch((error) => Promise.reject(configFailure(file, error)));
   const agent = COPYING_AGENTS.find((one) => one === agentNameOf(service));
   if (agent === undefined) return undefined;
-  const { settings } = await readAgent(service.agent);
-  const values = settings.map((one) => [propertyOf(one), valueOfSetting(one, service.variables)]);
-  return { name, agent, settings: Object.fromEntries(values) };
+  return { name, agent, settings: await typedSettings(service.agent, service.variables) };
+}
+
+/** `folder`: that of the agent. */
+export async function typedSettings(
+  folder: string,
+  variables: ServiceSettings['variables'],
+): Promise<CopiedService['settings']> {
+  const { settings } = await readAgent(folder);
+  const values = settings.map((one) => [propertyOf(one), valueOfSetting(one, variables)]);
+  return Object.fromEntries(values);
+}
+
+/** Empty if the service has none. Throws if another user's link leads to its file. */
+export function passwordOf({ settings: { passwordFile } }: CopiedService): string {
+  if (typeof passwordFile !== 'string') return '';
+  using file = new GuardedPath(passwordFile);
+  return file.read().bytes.toString().split('\n')[0] ?? '';
 }
 
 async function servicesDirectoryOf(session: CommandRun): Promise<string> {

@@ -2,12 +2,11 @@
 // from one host's standard output to another's input, since it has passwords.
 import { text } from 'node:stream/consumers';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import { GuardedPath } from '@koi/lib/config/guarded-path';
 import { type CopiedService, Parcel, parseMessage } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { askAgent, replaceAsRoot } from './agent-step.ts';
-import { installedServices, plannedService } from './copied-services.ts';
+import { installedServices, passwordOf, plannedService } from './copied-services.ts';
 
 interface TakeOptions {
   readonly new?: boolean;
@@ -27,12 +26,6 @@ async function serviceNamed(session: CommandRun, name: string): Promise<CopiedSe
   const [service] = await installedServices(session, name);
   if (service !== undefined) return service;
   throw refused(`this host has no database service ${name}`, '`koi-setup copy-services` brings it');
-}
-
-function passwordOf({ settings: { passwordFile } }: CopiedService): string {
-  if (typeof passwordFile !== 'string') return '';
-  using file = new GuardedPath(passwordFile);
-  return file.read().bytes.toString().split('\n')[0] ?? '';
 }
 
 /** Undefined if the service has no files. A new standby has no settings of its own yet. */
