@@ -7,7 +7,7 @@ import { LOST_RECORD } from '../../services/runner/src/core/facts/record.ts';
 import type * as RecordStore from '../../services/runner/src/io/record-store.ts';
 import { type Edit, editorOf } from '../sim/mutants/mutant.ts';
 import { cutStory, diskFor } from './cut-story.ts';
-import { loadEdited } from './edited-koi.ts';
+import { loadEdited, NO_FILE_SYNC, NO_RENAME_SYNC } from './edited-koi.ts';
 
 const ELECTOR = 'services/elector/src/io/record-file.ts';
 const RUNNER = 'services/runner/src/io/record-store.ts';
@@ -42,11 +42,11 @@ cutStory('C3: a vote that the elector has stored survives', {
   survives: 'b in term 2',
   mutants: {
     'without the sync of the file': {
-      edits: [elector(', flush: true', '')],
+      edits: [NO_FILE_SYNC],
       leaves: 'DamagedRecordError',
     },
     'without the sync of the directory': {
-      edits: [elector('forget a vote.\n  await syncPath(directory);', '')],
+      edits: [NO_RENAME_SYNC],
       leaves: 'a in term 1',
     },
   },

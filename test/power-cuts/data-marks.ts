@@ -16,14 +16,12 @@ import type * as Slots from '../../services/agent/src/postgresql/steps/slots.ts'
 import { ALONE } from '../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
 import { type Edit, editorOf } from '../sim/mutants/mutant.ts';
 import { cutStory, diskFor } from './cut-story.ts';
-import { editedSources, loadEdited } from './edited-koi.ts';
+import { editedSources, loadEdited, NO_FILE_SYNC, NO_RENAME_SYNC } from './edited-koi.ts';
 
 const AGENT = 'services/agent/src';
 const ROOT_STEPS = 'agents/resident/root-steps';
 const [owned, rootSteps] = [editorOf(`${AGENT}/io/owned-files.ts`), editorOf(ROOT_STEPS)];
 
-const NO_FILE_SYNC = owned("'latin1');\n  await handle.sync();", "'latin1');");
-const NO_RENAME_SYNC = owned('await syncPath(dirname(file));\n  return true;', 'return true;');
 const NO_REMOVAL_SYNC = owned('if (existsSync(dirname(file))) await syncPath(dirname(file));', '');
 
 /** Cuts the power after each change, and resolves with the texts that the file has then. */

@@ -4,12 +4,16 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
 import { ROOT } from '../../packaging/bundles.ts';
-import type { Edit } from '../sim/mutants/mutant.ts';
+import { type Edit, editorOf } from '../sim/mutants/mutant.ts';
 import { applyEdits, type Sources } from '../sim/mutants/mutant-sources.ts';
 
 /** Dependencies in CommonJS need this function. */
 const REQUIRE = `import { createRequire as koiCreateRequire } from 'node:module';
 const require = koiCreateRequire(import.meta.url);`;
+
+const replacing = editorOf('lib/src/base/replace-file.ts');
+export const NO_FILE_SYNC = replacing('if (!isVolatile) await file.sync();', '');
+export const NO_RENAME_SYNC = replacing('await syncPath(dirname(to));', '');
 
 export function editedSources(edits: readonly Edit[]): Sources {
   const sources = applyEdits(edits);

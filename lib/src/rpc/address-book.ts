@@ -1,10 +1,10 @@
 // Remembers the addresses of the hosts' names, so that daemons find each other while name servers are slow or gone.
 import { lookup } from 'node:dns/promises';
-import { rename, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/caught-error.ts';
 import { deepEqual } from '../base/deep-equal.ts';
+import { replaceFile } from '../base/replace-file.ts';
 import type { Duration } from '../base/time.ts';
 import { readConfigText } from '../config/config-file.ts';
 
@@ -50,8 +50,11 @@ export class AddressBook {
     let written = Promise.resolve();
     const write = async () => {
       const lines = [...this.#known].map((entry) => `${entry.flat().join(' ')}\n`);
-      await writeFile(`${file}.new`, lines.join(''), { mode: 0o600 });
-      await rename(`${file}.new`, file);
+      await replaceFile(file, lines.join(''), {
+        mode: 0o600,
+        draft: `${file}.new`,
+        isVolatile: true,
+      });
     };
     this.#save = () => {
       written = written.then(write).catch((error) => {

@@ -5,14 +5,14 @@ import {
   existsSync,
   readdirSync,
   readFileSync,
-  renameSync,
   statSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { replaceFile, replaceRunFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
 
 export { syncPath };
@@ -77,8 +77,7 @@ export function overwriteText(file: string, text: string): void {
 /** For a file that a boot removes. A reader finds the old text or the new one, unless the disk is full. */
 export function replaceText(file: string, text: string, mode = 0o666): void {
   try {
-    writeFileSync(`${file}.new`, text, { mode });
-    renameSync(`${file}.new`, file);
+    replaceRunFile(file, text, mode);
   } catch (error) {
     if (!isFull(error) || !existsSync(file)) throw error;
     overwriteText(file, text);
@@ -117,18 +116,12 @@ export async function replaceDurably(
   text: string,
   before?: string,
 ): Promise<boolean> {
-  // People call their drafts .new.
-  const next = `${file}.koi-new`;
-  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0o644;
-  await rm(next, { force: true });
-  await writeSynced(next, text, 'wx', mode & 0o777);
-  if (before !== undefined && textOf(file, 'latin1') !== before) {
-    await rm(next);
-    return false;
-  }
-  await rename(next, file);
-  await syncPath(dirname(file));
-  return true;
+  return await replaceFile(file, Buffer.from(text, 'latin1'), {
+    mode: statSync(file, { throwIfNoEntry: false })?.mode,
+    // People call their drafts .new.
+    draft: `${file}.koi-new`,
+    isUnchanged: () => before === undefined || textOf(file, 'latin1') === before,
+  });
 }
 
 /** Needs no room. Empty lines replace the rest of the old text, so that a power cut cannot leave a part of that. */
@@ -144,7 +137,6 @@ export async function replaceLines(file: string, text: string): Promise<void> {
     await replaceDurably(file, text);
   } catch (error) {
     if (!isFull(error) || !existsSync(file)) throw error;
-    await rm(`${file}.koi-new`, { force: true });
     await overwriteLines(file, text);
   }
 }

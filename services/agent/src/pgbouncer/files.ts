@@ -1,9 +1,10 @@
 // Reads the user's pgbouncer.ini with the files that it names, and keeps the last good version until the host boots.
 import { hash } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { replaceRunFile } from '@koi/lib/base/replace-file';
 import * as v from 'valibot';
 import type { BootFiles } from '../io/boot-files.ts';
 import { mayAccess, namesIn, textOf } from '../io/owned-files.ts';
@@ -88,18 +89,15 @@ export function readUserFiles(file: string): UserFiles {
   }
 }
 
-/** A reader finds the old content or the new one. */
-function replaceBytes(file: string, content: Buffer): void {
-  writeFileSync(`${file}.new`, content);
-  renameSync(`${file}.new`, file);
-}
-
 export function writeIni(
   run: PoolerRun,
   name: 'pgbouncer.ini' | 'trial.ini',
   lines: readonly IniLine[],
 ): void {
-  replaceBytes(run.pathOf(name), Buffer.concat(lines.map(({ text }) => bytesOfLine(`${text}\n`))));
+  replaceRunFile(
+    run.pathOf(name),
+    Buffer.concat(lines.map(({ text }) => bytesOfLine(`${text}\n`))),
+  );
 }
 
 export function storedIni(run: PoolerRun, name: 'accepted' | 'started'): PoolerIni {
@@ -117,7 +115,7 @@ export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): P
     if (!COPIED.test(key) || value === '' || value !== ini.settings.get(key)) return value;
     const content = readFileSync(resolve(directory, value));
     const copy = join(run.pathOf('copies'), `${key}.${hash('sha256', content)}`);
-    replaceBytes(copy, content);
+    replaceRunFile(copy, content);
     return copy;
   });
 }

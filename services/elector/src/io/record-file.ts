@@ -3,11 +3,12 @@
 // old or the new record is there, complete. The first line has a checksum of the rest, and a file that does not
 // match it is refused.
 import { createHash } from 'node:crypto';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { create, fromJsonString, toJsonString } from '@bufbuild/protobuf';
 import { ElectorRecordSchema } from '@koi/gen/koi/election/v1/charter_pb';
 import { hasCode, isTemporary, messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
 import { StartRefusal } from '@koi/lib/daemon/daemon';
 import type { ElectorRecord } from '../core/facts/effect.ts';
@@ -98,11 +99,8 @@ export class RecordFile {
 }
 
 export async function writeRecord(directory: string, record: ElectorRecord): Promise<void> {
-  const temporary = join(directory, TEMPORARY_FILE);
-  await writeFile(temporary, encodeRecord(record), { mode: FILE_MODE, flush: true });
-  await rename(temporary, join(directory, RECORD_FILE));
-  // Without this, a power cut could bring the old file back, and with it forget a vote.
-  await syncPath(directory);
+  const draft = join(directory, TEMPORARY_FILE);
+  await replaceFile(join(directory, RECORD_FILE), encodeRecord(record), { mode: FILE_MODE, draft });
 }
 
 function formatOf({ charter }: ElectorRecord): number {

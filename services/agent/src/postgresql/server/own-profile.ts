@@ -1,9 +1,10 @@
 // Describes this host's server, and keeps that in a file which its standbys read (T5). The server is asked only after
 // a reload, or if one of the files behind the description has changed.
-import { readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { readdir, readFile, stat, utimes } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
 import { unboundAmong } from '../../io/listening-addresses.ts';
@@ -148,13 +149,7 @@ export class OwnProfile {
   async #publish(described: Described): Promise<void> {
     const file = this.#file;
     const draft = file.replace(/stat$/, 'tmp');
-    try {
-      await writeFile(draft, JSON.stringify(described), { mode: 0o600 });
-      await rename(draft, file);
-    } catch (error) {
-      await rm(draft, { force: true });
-      throw error;
-    }
+    await replaceFile(file, JSON.stringify(described), { mode: 0o600, draft, isVolatile: true });
   }
 
   /** Standbys ignore an old file. It is not removed, since the next agent needs it to know the loaded rules. */

@@ -1,7 +1,8 @@
 // Reads and writes the small files that koi's processes on one host share, and reads those of the kernel. Nothing is
 // synced, because these files are worthless after a reboot.
 import { createHash } from 'node:crypto';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { replaceRunFile } from '@koi/lib/base/replace-file';
 import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 
 /** The content of a file. Empty if it does not exist or cannot be read. */
@@ -15,9 +16,7 @@ export function readText(path: string): string {
 
 /** Replaces a file at once, so that nobody sees half of it. */
 export function writeText(path: string, text: string): void {
-  const temporary = `${path}.new`;
-  writeFileSync(temporary, text, { mode: STATE_FILE_MODE });
-  renameSync(temporary, path);
+  replaceRunFile(path, text, STATE_FILE_MODE);
 }
 
 /** Service names up to this length are kept in file names if they have no special characters. */
