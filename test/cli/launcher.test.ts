@@ -6,7 +6,6 @@ import {
   copyFileSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   realpathSync,
   rmSync,
   symlinkSync,
@@ -36,6 +35,7 @@ function checkout(t: ExecutionContext): string {
   copyFileSync(`${root}/services/admin-cli/bin/koi-admin`, `${bin}/koi-admin`);
   chmodSync(`${bin}/koi-admin`, 0o755);
   write(`${folder}/packaging/build.ts`, '');
+  copyFileSync(`${root}/packaging/find-program.sh`, `${folder}/packaging/find-program.sh`);
   mkdirSync(`${folder}/node_modules/@koi`, { recursive: true });
   mkdirSync(`${folder}/node_modules/.bin`);
   symlinkSync('../../services/admin-cli', `${folder}/node_modules/@koi/admin-cli`);
@@ -103,17 +103,4 @@ test('the error for a missing bundle explains how to build it', (t) => {
     stdout: '',
     stderr: `koi-admin: not built yet: run \`npm run build\` in ${folder}\n`,
   });
-});
-
-test('all launchers find their bundle and a Node in the same way', (t) => {
-  const read = (service: string, program: string) => {
-    const text = readFileSync(`${root}/services/${service}/bin/${program}`, 'utf8');
-    const [found = '', start] = text.split('\nfind_node\n');
-    t.truthy(start, `${program} finds a Node and starts it`);
-    return found.replaceAll(program, 'koi-x');
-  };
-  const admin = read('admin-cli', 'koi-admin');
-  t.is(read('elector', 'koi-elector'), admin);
-  t.is(read('runner', 'koi-runner'), admin);
-  t.is(read('setup', 'koi-setup'), admin);
 });

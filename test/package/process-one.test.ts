@@ -27,9 +27,9 @@ while :; do sleep 0.1; done
 const launchers = [
   {
     from: 'services/runner/bin/koi-runner',
-    launcher: 'package/bin/koi-runner',
-    node: `package/node_modules/node-linux-${process.arch}/bin/node`,
-    bundle: 'package/dist/koi-runner.js',
+    launcher: 'services/runner/bin/koi-runner',
+    node: `node_modules/node-linux-${process.arch}/bin/node`,
+    bundle: 'services/runner/dist/koi-runner.js',
   },
   {
     from: 'packaging/koi-daemon',
@@ -50,6 +50,7 @@ for (const { from, launcher, node, bundle } of launchers) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
     }
     copyFileSync(join(ROOT, from), join(folder, launcher));
+    symlinkSync(join(ROOT, 'packaging'), join(folder, 'packaging'));
     writeFileSync(join(folder, node), NODE, { mode: 0o755 });
     writeFileSync(join(folder, bundle), '');
     symlinkSync(join(folder, launcher), join(folder, 'sbin/koi-runner'));

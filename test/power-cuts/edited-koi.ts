@@ -52,7 +52,7 @@ export async function installEdited(
   edits: readonly Edit[],
 ): Promise<void> {
   const sources = editedSources(edits);
-  for (const path of ['agents', 'packaging/koi-service.sh', 'services/runner/dist/koi-call.js'])
+  for (const path of ['agents', 'packaging', 'services/runner/dist/koi-call.js'])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true, verbatimSymlinks: true });
   for (const path of ['node_modules', 'package.json'])
     symlinkSync(join(ROOT, path), join(folder, path));
