@@ -1,11 +1,13 @@
-// Reads an agent's optional `traits.yaml`: what koi has to know about its settings to change them safely. These keys
-// cannot be in agent.yaml. During an upgrade the earlier koi-runner reads that file, and refuses keys that it lacks.
+// Reads an agent's optional `traits.yaml`: what koi has to know about its settings to change them safely. Every new
+// fact about an agent belongs here. During an upgrade the earlier koi-runner reads the new files, and only in this one
+// does it skip keys that it lacks. Releases up to a00140ec refuse them here too.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import type { ConfigProblem } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
-import { section, sectionOf, wanted } from '../config/config-value.ts';
+import { nearest, section, sectionOf, wanted } from '../config/config-value.ts';
 import { prose, type Setting, sentence } from './setting.ts';
 
 export const TRAITS_FILE = 'traits.yaml';
@@ -23,6 +25,8 @@ export interface AgentTraits {
   readonly refuses?:
     | readonly { readonly settings: readonly string[]; readonly why: string }[]
     | undefined;
+  /** A warning for each key that this release does not know. */
+  readonly skipped: readonly ConfigProblem[];
 }
 
 /** Whether a setting names a file that may have secrets, and that root opens. */
@@ -36,7 +40,7 @@ export async function readTraits(
   settings: readonly Setting[],
 ): Promise<AgentTraits> {
   const file = join(folder, TRAITS_FILE);
-  if (!existsSync(file)) return { restart: [], names: {} };
+  if (!existsSync(file)) return { restart: [], names: {}, skipped: [] };
   const isKnown = (name: string) => settings.some((one) => one.name === name);
   const setting = v.pipe(v.string(), v.check(isKnown, 'is no setting in agent.yaml'));
   const target = v.picklist(TARGETS, wanted(`one of ${TARGETS.join(', ')}`));
@@ -47,14 +51,20 @@ export async function readTraits(
     ),
     why: sentence,
   });
-  const schema = section({
+  const known = {
     restart: v.optional(v.array(setting, wanted('a list of settings')), []),
     names: v.optional(sectionOf(setting, target, 'a section of settings'), {}),
     'idle-standby': v.optional(sectionOf(setting, prose, 'a section of settings')),
     refuses: v.optional(v.array(refusal, wanted('a list of refusals'))),
-  });
-  return checkedContent(
-    new ConfigSource(await readConfigText(file, { lasting: true }), file),
-    schema,
+  };
+  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  // A misspelt `restart` stays an error: koi would stop a service with the wrong settings.
+  const later = Object.keys(source.content ?? {}).filter(
+    (key) => nearest(key, Object.keys(known)) === undefined,
   );
+  const anything: object = Object.fromEntries(later.map((key) => [key, v.unknown()]));
+  return {
+    ...checkedContent(source, section({ ...anything, ...known })),
+    skipped: later.map((key) => source.atKey([key], 'is skipped: this release of koi lacks it')),
+  };
 }

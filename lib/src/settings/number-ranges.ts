@@ -1,5 +1,4 @@
-// Reads an agent's optional `ranges.yaml`: which of its numbers are whole, and their limits. During an upgrade the
-// earlier koi-runner reads agent.yaml and traits.yaml, and refuses keys that it lacks. So this is a file of its own.
+// Reads an agent's optional `ranges.yaml`: which of its numbers are whole, and their limits.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';

@@ -1,6 +1,7 @@
 // Looks at the files and directories that the settings of a service name, for `koi-admin check-config`.
 import { stat } from 'node:fs/promises';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { describeProblem } from '@koi/lib/config/config-error';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
@@ -17,7 +18,8 @@ export async function checkNamedFiles(
 ) {
   if (agent === '') return [];
   const { settings } = await readAgent(agent);
-  const { names } = await readTraits(agent, settings);
+  const { names, skipped } = await readTraits(agent, settings);
+  for (const key of skipped) warn(describeProblem(key));
   const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
   const problems = [];
   for (const setting of settings) {
