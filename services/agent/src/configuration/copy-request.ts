@@ -1,3 +1,4 @@
+// Takes one step of the copy of a configuration for koi-setup, as the database's user.
 import { type CopyAnswer, CopyRequest } from '@koi/lib/services/configuration-copy';
 import * as v from 'valibot';
 import { answerSetup } from '../io/setup-request.ts';

@@ -62,7 +62,7 @@ export class BackgroundJob {
     if (trouble !== this.#lastTrouble) task.say(trouble);
     this.#lastTrouble = trouble;
     this.#state = { activity: 'waits before the next attempt', trouble };
-    // It is interrupted only when the job is ended.
+    // The pause is interrupted only when the job is ended.
     await pause(retryAfter, task.signal).catch(() => {});
   }
 }

@@ -205,7 +205,7 @@ export class MysqlObserver {
       try {
         const look = await within(patience, instance.look(patience));
         instance.crashes.noteAnswer();
-        // It has koi's options, so it is koi's, whoever has started it.
+        // The server has koi's options, so it is koi's, whoever has started it.
         instance.flags.set('isStarted', true);
         return look.isReadOnly &&
           !staysPrimary(instance.flags.get('writableIn'), instance.invocation)
@@ -236,7 +236,7 @@ export class MysqlObserver {
 
   async #tend(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
     const { steps, invocation } = this.#instance;
-    // It has to be there before others use all connections. A step that needs it reports why it is not.
+    // koi's session has to be open before clients use all connections. A step that needs it reports why it is not.
     await steps.get().catch(() => {});
     // Clients wait while a standby seals, and the last checks are enough for that.
     if (invocation.isSealing && this.upkeep.checks.length > 0) return;

@@ -39,7 +39,7 @@ async function lastPosition(instance: Instance, { checkpoint, redo }: Control): 
     const [flushed, replayed] = [look.flushed ?? 0n, look.replayed ?? 0n];
     return { history: look.timeline, offset: flushed > replayed ? flushed : replayed };
   }
-  // It complains about the first position without a record.
+  // pg_waldump complains about the first position without a record.
   const words = [
     '-q',
     '-p',

@@ -1,3 +1,5 @@
+// Lets the agent's program take a step on the configuration, as the database's user. Root itself only replaces the
+// files that this user cannot (A1).
 import { lstatSync } from 'node:fs';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
 import {

@@ -54,7 +54,7 @@ async function correctAccounts(
 ): Promise<void> {
   const { instance } = server;
   if (hosts.length === 0 || (await admitsExactly(instance, hosts))) return;
-  // It stays open: an administrator's commit waits for a standby by now, and would hold up the closing.
+  // The server stays open: an administrator's commit waits for a standby by now, and would hold up the closing.
   if (instance.dialect.opensForAccounts) await instance.execute(['set global super_read_only = 0']);
   await dismissOthers(instance, hosts);
   await admitMissing(instance, hosts).catch((error) =>

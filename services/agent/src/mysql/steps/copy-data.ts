@@ -30,7 +30,7 @@ export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<v
     task.say(`copies all data of ${name} to ${copy}`);
     task.progress(`copies the data of ${name}`);
     await server.fetchCopy(name, copy, task).catch(async (error) => {
-      // It may have filled the disk.
+      // The unfinished copy may have filled the disk.
       await removeTree(copy);
       throw error;
     });

@@ -78,7 +78,7 @@ export async function connectAsReplica(
   flags.set('source', { host, address, epoch });
   await server.startFollowing(
     { address, user, hasTls: primary.hasTls },
-    // It has continued until a moment ago.
+    // The replay has continued until a moment ago.
     instance.progressOf(await instance.look()).executed,
     { delay, isPaused: staysPaused },
   );

@@ -77,7 +77,7 @@ async function connectTo(
   }
   flags.set('roleChange', undefined);
   const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
-  // It confirms only the commits of a primary.
+  // A standby confirms only the commits of a primary.
   await instance.changeRole({ own, ...(epoch !== undefined && { source: host }) });
   const address = instance.addressOf(host);
   await server.forgetSource(task);

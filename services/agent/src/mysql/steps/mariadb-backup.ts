@@ -111,7 +111,7 @@ export async function receiveCopy(
     await once(listener.listen(port), 'listening');
     const statement = `do 'koi copy ${instance.invocation.host} ${port} ${key.toString('hex')}', sleep(86400)`;
     const hasEnded = () => sender?.destroySoon();
-    // It ends after the copy has arrived, or when the primary has given up or died.
+    // The statement ends after the copy has arrived, or when the primary has given up or died.
     const asked = request.run(statement, DAY).then(hasEnded, hasEnded);
     const arrival = once(listener, 'secureConnection').then(([socket]) => socket as TLSSocket);
     sender = await unlessAborted(Promise.race([arrival, asked.then(() => undefined)]), task.signal);
@@ -184,7 +184,7 @@ async function sendBackup(
     });
     const { succeeded, text } = await end;
     if (!succeeded) {
-      // It had the password, so only the server's user may read its messages.
+      // The program had the password, so only the server's user may read its messages.
       await writeFile(run.pathOf('backup.log'), `${text}\n`, { mode: 0o600 });
       throw new Error(`mariadb-backup has failed: ${run.pathOf('backup.log')} says why`);
     }

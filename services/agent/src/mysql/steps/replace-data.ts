@@ -83,7 +83,7 @@ async function removeSpare(
   if (kept.length > 0)
     task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept, NAMED_MAX)}`);
   await removeTree(join(data, lastFile));
-  // They may be on another disk.
+  // The logs may be on another disk.
   for (const log of logs) await removeDurably(log);
   for (const path of paths) await removeTree(path);
   for (const path of hidden.map((name) => join(data, name))) {

@@ -41,7 +41,7 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
   await instance.changeRole({ role: 'standby' });
   const { isReplica } = instance;
   if (isReplica && isPauseNoted(instance)) await server.keepRelayLog(task);
-  // It may have confirmed transactions that it has not executed yet.
+  // The standby may have confirmed transactions that it has not executed yet.
   else await server.executeRelayLog(await instance.look(), task);
   instance.flags.set('isUnprepared', false);
   instance.flags.set('isChangingSource', false);

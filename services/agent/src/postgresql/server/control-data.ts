@@ -77,7 +77,7 @@ export async function readControl({
   if (bytes === undefined) return undefined;
   if (last?.bytes === bytes) return last.control;
   const { out } = await runProgram(join(bin, 'pg_controldata'), ['-D', data]);
-  // It only warns of a wrong checksum, and then prints nonsense.
+  // pg_controldata only warns of a wrong checksum, and then prints nonsense.
   const control = out.startsWith('WARNING') ? undefined : controlIn(out);
   last = control && { bytes, control };
   return control;

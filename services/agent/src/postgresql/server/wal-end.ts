@@ -42,7 +42,7 @@ export async function durableEndOf(instance: Instance, control: Control): Promis
     throw new Error(`${wal} lacks the WAL at ${lsnOf(start.offset)}`);
   // Without the last segment it would wait for a further one, and then print nothing.
   const words = ['--stats', '--path', wal, '--start', lsnOf(start.offset), first, last];
-  // It fails at the first invalid record, which is how all WAL ends.
+  // pg_waldump fails at the first invalid record, which is how all WAL ends.
   const { out, errors } = await runProgram(instance.program('pg_waldump'), words);
   const offset = offsetOf(RANGE.exec(out)?.[1]);
   if (offset === undefined) throw new Error(`pg_waldump finds no record: ${errors}`);

@@ -211,7 +211,7 @@ export async function promoteServer(
   if (begun === undefined) await prepare(instance, facts, timeline, task);
   if (!begun?.isSignalled) await signalPromotion(instance, task);
   void checkpointSoon(instance);
-  // It removes standby.signal when it is nearly promoted. Questions before that would only take time from it.
+  // The server removes standby.signal when it is nearly promoted. Questions before that would only take time from it.
   await becomesTrue(() => !existsSync(instance.inData('standby.signal')), {
     limit: 500,
     signal: task.signal,

@@ -87,7 +87,7 @@ async function watchReplay(
 ): Promise<boolean> {
   let [trace, changedAt] = ['', now()];
   for (let receiver: number | undefined; ; await pause(1_000, task.signal)) {
-    // It answers only once its data are consistent.
+    // The server answers only once its data are consistent.
     const address = { ...instance.address, sockets: copy };
     const look = await withLocal(address, 5_000, (one) => one.ask(LOOK)).catch(() => undefined);
     const present = traceOf(copy, look?.replayed);

@@ -125,7 +125,7 @@ export async function rewind(
     const words = rewindWords(instance, master, stage);
     return runWithProgress(instance, { program: 'pg_rewind', words, activity }, task);
   });
-  // It copies these, too, but the primary archives its own WAL.
+  // pg_rewind copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance))
     await rm(instance.inData('pg_wal/archive_status', `${name}.ready`));
   return { succeeded, errors: rewindMessagesIn(errors) };

@@ -127,7 +127,7 @@ async function waitForNobody(instance: Instance, change: Change, task: Task): Pr
   const isNamed = () =>
     autoSetting(instance.data, CONFIRMERS) === STAND_IN_NAMES &&
     !existsSync(instance.inData('standby.signal'));
-  // It connects first, so that commits never wait for a stand-in that cannot.
+  // The stand-in connects first, so that commits never wait for one that cannot.
   if (isPrimary) await instance.standIn.begin(instance.address, isNamed);
   await load(instance, change, STAND_IN_NAMES, task);
   if (isPrimary) {

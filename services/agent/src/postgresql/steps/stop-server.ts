@@ -89,7 +89,7 @@ async function shutDown(
 ): Promise<boolean> {
   const { data } = instance;
   const start = now();
-  // It removes postmaster.pid before it ends.
+  // The server removes postmaster.pid before it ends.
   const isDown = async () =>
     !worksIn(postmaster.id, data) ||
     (leavesRemains && (await hasOnlyRemains(instance, postmaster)));

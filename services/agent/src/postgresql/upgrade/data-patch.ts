@@ -67,7 +67,7 @@ export async function writePatch(host: UpgradedHost): Promise<void> {
     else if (!existsSync(join(data, `${relation}_init`))) relations.add(relation);
   }
   await writeFile(join(data, LINKS), [...relations].join('\n'));
-  // It comes last: tar takes an archive that ends between two files for complete.
+  // The list of links comes last: tar takes an archive that ends between two files for complete.
   await writeFile(host.inWork('patch.list'), [...packed, LINKS].join('\0'));
   await outputOf('tar', [
     ...['--create', '--file', host.inWork('patch.tar'), '--directory', data],

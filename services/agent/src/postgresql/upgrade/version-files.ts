@@ -38,7 +38,7 @@ export function linkedWal({ data }: Layout): string | undefined {
 export function foundIn({ data }: Layout): FoundData {
   const control = join(data, 'global/pg_control');
   const bytes = bytesOf(contentOf(control) || contentOf(`${control}.old`));
-  // It is the first field. A power cut may leave zeros in a new file.
+  // The identifier is the first field. A power cut may leave zeros in a new file.
   const system = bytes.length < 8 ? 0n : bytes.readBigUInt64LE();
   return {
     version: Number.parseInt(contentOf(join(data, 'PG_VERSION')), 10) || undefined,
