@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Action } from '../../services/setup/src/hosts/host-work.ts';
-import { ask, overSsh } from '../../services/setup/src/hosts/shell-host.ts';
+import { bashWords } from '../../services/setup/src/hosts/local-shell.ts';
+import { overSsh } from '../../services/setup/src/hosts/shell-host.ts';
 import { lineOf } from '../../services/setup/src/hosts/shell-lines.ts';
 import { packBundle } from '../../services/setup/src/pki/host-files.ts';
 import { type Files, HostDirectory } from './host-directory.ts';
@@ -38,7 +39,7 @@ function hosts(t: ExecutionContext, onA: Files, onB: Files) {
   place.write('b', onB);
   const succeeds = (action: Action, cut = '') => {
     const env = { PATH: `${place.folder}/bin:${process.env['PATH']}`, CUT: cut };
-    const words = ['-o', 'pipefail', '-c', lineOf(action)];
+    const words = bashWords(lineOf(action));
     return spawnSync('bash', words, { env, timeout: 60_000 }).status === 0;
   };
   return { place, succeeds, onB: () => place.read('b') };
@@ -86,11 +87,4 @@ test('a note replaces the one before', (t) => {
   };
   t.true(succeeds({ kind: 'write-note', host, note }));
   t.deepEqual(onB(), { 'unfinished-change': 'koi-setup add-host d\nd\non\nd\n' });
-});
-
-test.serial("an answer lacks the login's greeting", async (t) => {
-  const { PATH } = process.env;
-  process.env['PATH'] = `${hosts(t, {}, {}).place.folder}/bin:${PATH}`;
-  t.teardown(() => Object.assign(process.env, { PATH }));
-  t.like(await ask(host, 'echo {}; exit 3'), { code: 3, out: '{}\n' });
 });

@@ -5,6 +5,9 @@ import { describeFailure, EXIT, type ExitCode, Failure } from './command-failure
 import { type KoiCommand, readWords } from './koi-command.ts';
 import { type GeneralOptions, processTerminal, type Terminal } from './terminal.ts';
 
+/** koi-setup sets this variable to `json`, and reads a `Refusal`. Earlier releases would refuse an option. */
+export const ERROR_FORMAT = 'KOI_ERROR_FORMAT';
+
 /** Runs one command line, without the program's name, and returns the exit code. Throws only for bugs. */
 export async function runProgram(
   program: KoiCommand,
@@ -12,6 +15,9 @@ export async function runProgram(
   terminal: Terminal,
   names?: Names,
 ): Promise<ExitCode> {
+  const failsInJson = terminal.env[ERROR_FORMAT] === 'json';
+  // The programs that this one starts print for people.
+  delete process.env[ERROR_FORMAT];
   try {
     const [first, second, ...typed] = args;
     // A shell's completion script asks for candidates. The words that follow are an unfinished command line.
@@ -29,7 +35,10 @@ export async function runProgram(
     // Commander has printed its error or the help already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.DONE : EXIT.USAGE;
     if (!(error instanceof Failure)) throw error;
-    terminal.err(describeFailure(error, program.name()));
+    const refusal = { error: error.message, hints: error.hints };
+    terminal.err(
+      failsInJson ? `\n${JSON.stringify(refusal)}\n` : describeFailure(error, program.name()),
+    );
     return error.exitCode;
   }
 }

@@ -21,6 +21,7 @@ import {
 } from '../../../services/setup/src/hosts/shell-host.ts';
 import { uploadOf } from '../../../services/setup/src/own-host/receive-services.ts';
 import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
+import { basicsOn, failed, printed } from './executor-basics.ts';
 import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';
 import { viewFrom } from './memory-admin.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
@@ -59,11 +60,11 @@ export function executorOn(world: MemoryCluster): Executor {
   const listServices = (host: Host, directory: string) =>
     askOrFail(host, (machine) => servicesIn(machine, directory));
   return {
-    clock: world.moments,
+    ...basicsOn(world.moments),
     act: (action) => act(world, action),
+    order: (host, order) => act(world, { ...order, host }),
     hostAt: async (name, _address, user) =>
       name === world.typedOn?.name ? thisHost(name) : overSsh(name, name, user),
-    sshUser: async () => 'root',
     async facts(host) {
       if (host.destination === '' && !world.typedOn) return factsOf(new MemoryHost('workstation'));
       return ask(host, factsOf) ?? `cannot log in to ${host.name}: ssh: no route to host`;
@@ -142,24 +143,18 @@ async function act(world: MemoryCluster, action: Action): Promise<Said> {
   if (twin === undefined || !('host' in action))
     throw new Error(`hosts in memory cannot do ${action.kind}`);
   const shell = new MemoryShell(world, action.host);
-  const ended = (code: number, errors: string) => ({
-    succeeded: code === 0,
-    code,
-    out: '',
-    errors,
-  });
   await world.moments.sleep(LOGIN_TAKES);
   try {
     shell.reach();
     await twin(shell, action);
     // The work may be done, and its answer lost.
     shell.reach();
-    return ended(0, '');
+    return printed();
   } catch (error) {
     // The line of a reboot takes every failure of ssh for a success.
     if (error instanceof ConnectionLost)
-      return ended(action.kind === 'reboot' ? 0 : 255, error.message);
-    if (error instanceof Failure) return ended(error.exitCode, error.message);
+      return action.kind === 'reboot' ? printed() : failed(error.message);
+    if (error instanceof Failure) return failed(error.message, error.exitCode);
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { certifiedNames } from '@koi/lib/base/identity';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
-import type { CommandRun } from '@koi/lib/terminal/terminal';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
 import { identityOf } from '../hosts/cluster-entrance.ts';
 import {
@@ -42,7 +42,7 @@ import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clus
 import { meetHost, type Newcomer, nodeByLogin, type ReachedHost } from '../hosts/new-host.ts';
 import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
@@ -109,7 +109,8 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   return steps;
 };
 
-export const run = commandOn(SSH, prepare);
+export const run: Run<AddOptions> = (session, args, options) =>
+  commandOn(sshWith(options), prepare)(session, args, options);
 
 function withoutIn({ without }: AddOptions): readonly string[] {
   return without?.split(',') ?? [];

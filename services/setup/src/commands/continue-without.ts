@@ -32,7 +32,7 @@ import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
 import { requireName } from '../pki/node-address.ts';
 
@@ -48,8 +48,8 @@ export const prepare: Prepare<ContinueOptions> = async (executor, session, names
   (await plan(executor, session, names, options)).steps;
 
 export const run: Run<ContinueOptions> = async (session, names, options) => {
-  const { seen, steps } = await plan(SSH, session, names, options);
-  await takeSteps(session, interpreterOn(SSH), steps, options);
+  const { seen, steps } = await plan(sshWith(options), session, names, options);
+  await takeSteps(session, interpreterOn(sshWith(options)), steps, options);
   if (!options.dryRun) forgetHosts(session, seen, names);
 };
 

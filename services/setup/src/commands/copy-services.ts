@@ -33,7 +33,7 @@ import {
 } from '../hosts/service-copy.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { describeCopy, newExecutables, strayLink } from '../hosts/tree-changes.ts';
 import { servicesToCopy } from '../own-host/list-services.ts';
 import { uploadOf } from '../own-host/receive-services.ts';
@@ -55,8 +55,8 @@ interface Offer {
 
 export const run: Run<CopyOptions> = (session, [directory], options) =>
   directory === undefined
-    ? commandOn(SSH, prepare)(session, [], options)
-    : copyDirectory(SSH, session, directory, options);
+    ? commandOn(sshWith(options), prepare)(session, [], options)
+    : copyDirectory(sshWith(options), session, directory, options);
 
 export const prepare: Prepare<CopyOptions> = async (executor, session, _, options) => {
   const seen = await survey(session, executor, options);

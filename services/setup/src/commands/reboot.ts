@@ -5,6 +5,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { checks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   hostNamed,
@@ -19,7 +20,7 @@ import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { RebootMark, Step } from '../hosts/host-work.ts';
 import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
 import { remark } from '../hosts/setup-steps.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 
 export const prepare: Prepare<SurveyOptions> = async (executor, session, names, options) => {
   const seen = await survey(session, executor, options);
@@ -29,7 +30,8 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, names, 
   );
 };
 
-export const run = commandOn(SSH, prepare);
+export const run: Run<SurveyOptions> = (session, args, options) =>
+  commandOn(sshWith(options), prepare)(session, args, options);
 
 function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
   const cluster = ledCluster(whole);

@@ -29,7 +29,7 @@ import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { overSsh, words } from '../hosts/shell-host.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { requireName } from '../pki/node-address.ts';
 
 interface RemoveOptions extends SurveyOptions {
@@ -49,10 +49,10 @@ export const prepare: Prepare<RemoveOptions> = async (executor, session, [name =
   planRemoval(await surveyRemoval(executor, session, name, options), options.voteOnly === true);
 
 export const run: Run<RemoveOptions> = async (session, [name = ''], options) => {
-  const removal = await surveyRemoval(SSH, session, name, options);
+  const removal = await surveyRemoval(sshWith(options), session, name, options);
   await takeSteps(
     session,
-    interpreterOn(SSH),
+    interpreterOn(sshWith(options)),
     planRemoval(removal, options.voteOnly === true),
     options,
   );

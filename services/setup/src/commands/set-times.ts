@@ -4,7 +4,8 @@ import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { failover, majorityOf, PRESETS, timesWarnings } from '@koi/lib/config/timing-rules';
-import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { refused } from '@koi/lib/terminal/command-failure';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { ALL_HOSTS, type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
 import {
   groupsIn,
@@ -20,10 +21,11 @@ import {
 import { endMaintenance, turnMaintenance, writeTimes } from '../hosts/elector-list.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import { outputFrom } from '../hosts/host-request.ts';
 import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
-import { SSH } from '../hosts/ssh-executor.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { failoverTime } from '../hosts/times-text.ts';
 import {
   differingKeys,
@@ -72,7 +74,8 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, args, o
   return [...describe(change), ...removals.flat(), ...stepsOf(change)];
 };
 
-export const run = commandOn(SSH, prepare);
+export const run: Run<SurveyOptions> = (session, args, options) =>
+  commandOn(sshWith(options), prepare)(session, args, options);
 
 function votersIn({ members, via }: Survey): readonly Member[] {
   return members.filter(({ name }) => via.config.electors.some((one) => one.name === name));
@@ -159,18 +162,8 @@ function requireMargins({ members }: Survey, wanted: WantedTimes): void {
 
 /** Throws unless the host can take the times. Returns remarks on the keys that its file loses. */
 async function tryOn(executor: Executor, host: Member, wanted: WantedTimes) {
-  const { succeeded, code, out, errors } = await executor.act({
-    kind: 'check-times',
-    host,
-    wanted,
-  });
-  if (code === EXIT.USAGE)
-    throw refused(
-      `${host.name} has an earlier release of koi, which cannot take these times`,
-      'upgrade it first',
-    );
-  if (!succeeded) throw refused(`${host.name} cannot take the times\n${errors}`);
-  const removed = out.match(/(?<=^removes )timing\..*/gm);
+  const said = await executor.act({ kind: 'check-times', host, wanted });
+  const removed = outputFrom(host.name, said).match(/\btiming\..*/g);
   return removed === null
     ? []
     : [

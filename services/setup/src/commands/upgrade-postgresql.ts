@@ -6,6 +6,7 @@ import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/co
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import { interruptionOf } from '../hosts/interruption.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
 import { adoptionSteps, afterAdoption } from '../upgrade/adoption-steps.ts';
 import {
@@ -208,10 +209,9 @@ async function begin(job: Job, number: number): Promise<undefined> {
   // From here on, the end of this process would make the pause longer.
   const { conversion } = job.interpreter;
   job.executor.outlastTerminal();
-  session.terminal.onInterrupt(() => {
-    if (conversion.isCancelled) process.exit(130);
+  interruptionOf(session.terminal).cancel = () => {
     conversion.isCancelled = true;
-  });
+  };
   try {
     await take(job, convertSteps(upgrade, group));
     await take(job, openSteps(hosts, conversion.withFindings(upgrade)));

@@ -3,8 +3,9 @@ import type { Duration } from '@koi/lib/base/time';
 import { Findings, parseMessage } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Surveyor } from '../hosts/cluster-survey.ts';
+import { runLine } from '../hosts/local-shell.ts';
 import { type Clock, REAL_CLOCK } from '../hosts/setup-steps.ts';
-import { type Host, on, runLine, type Said, words } from '../hosts/shell-host.ts';
+import { type Host, on, type Said, words } from '../hosts/shell-host.ts';
 import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 
 /** A comparison includes a trial start of the server. */

@@ -36,7 +36,7 @@ const QUESTIONS = {
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
 
-/** No file has this byte. It also separates the answers from what a login prints. */
+/** No file has this byte. */
 const SEPARATOR = '\0';
 
 /** The first login asks no questions, and gives up soon on a host that is off. */
@@ -63,7 +63,10 @@ export async function factsOf(host: Host): Promise<Facts | string> {
   // A forced command may succeed without an answer.
   if (succeeded && answers.length >= line.length) return factsIn(host.name, answersIn(answers));
   const place = ['', host.name].includes(host.destination) ? '' : ` at ${host.destination}`;
-  const why = (errors || out).trim().split('\n').at(-1) || 'the login runs no commands';
+  // What a forced command has printed counts more than a banner.
+  const why =
+    ((answers.length === 0 && out) || errors).trim().split('\n').at(-1) ||
+    'the login runs no commands';
   return `cannot log in to ${host.name}${place}: ${why}`;
 }
 

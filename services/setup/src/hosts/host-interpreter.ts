@@ -1,18 +1,25 @@
 // Takes the steps of host-work.ts on an executor: it passes actions on, and has the answers to waits judged.
 import type { Duration } from '@koi/lib/base/time';
+import { describeProblem } from '@koi/lib/config/config-error';
 import { EXIT } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import * as v from 'valibot';
+import { isOrder } from '../own-host/admin-orders.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
+import type { Requester } from './host-request.ts';
 import type { Action, Executor, Step, Wait } from './host-work.ts';
 import { attemptMasters } from './master-wait.ts';
 import {
   type Interpreter,
   lacking,
   type Outcome,
+  outcomeOf,
   patiently,
   type StepOptions,
   takeSteps,
 } from './setup-steps.ts';
+import type { Said } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
 
 /** The actions whose output is for people. */
@@ -24,6 +31,20 @@ const SHOWN: readonly Action['kind'][] = [
   'take-services',
   'collect',
 ];
+
+/** Of `koi-admin check-config -o json`. */
+const Checked = v.object({
+  problems: v.array(
+    v.object({
+      file: v.string(),
+      line: v.number(),
+      column: v.number(),
+      key: v.string(),
+      text: v.string(),
+    }),
+  ),
+  warnings: v.optional(v.array(v.string()), []),
+});
 
 /** Surveys the hosts, and plans a command. It changes nothing, and throws if the command is not safe. */
 export type Prepare<Options> = (
@@ -55,14 +76,26 @@ function isWait(work: Action | Wait): work is Wait {
   return work.kind.startsWith('await-');
 }
 
-async function act(executor: Executor, action: Action): Promise<Outcome> {
-  const said = await patiently(executor.clock, () => executor.act(action));
+export async function act(
+  executor: Requester & Pick<Executor, 'act'>,
+  action: Action,
+): Promise<Outcome> {
+  const said = await patiently(executor.clock, () =>
+    isOrder(action) ? executor.order(action.host, action) : executor.act(action),
+  );
   if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
-    return { kind: 'done', notes: said.errors.split('\n') };
-  if (!said.succeeded) return { kind: 'failed', said };
-  if (action.kind === 'check-services')
-    return { kind: 'done', notes: said.errors.match(/\bwarning: .*/g) ?? [] };
-  return { kind: 'done', output: SHOWN.includes(action.kind) ? said.out : '' };
+    return { kind: 'done', notes: [...said.errors.split('\n'), ...(said.hints ?? [])] };
+  if (action.kind === 'check-services' && said.out !== '') return outcomeOfCheck(said);
+  return outcomeOf(said, SHOWN.includes(action.kind));
+}
+
+function outcomeOfCheck(said: Said): Outcome {
+  const { problems, warnings } = parseMessage(Checked, said.out, 'the answer of check-config');
+  const notes = warnings.map((text) => `warning: ${text}`);
+  if (said.succeeded) return { kind: 'done', notes };
+  // The error output has the warnings too.
+  const errors = [...problems.map(describeProblem), said.errors].join('\n');
+  return { kind: 'failed', said: { ...said, errors } };
 }
 
 async function look(executor: Executor, wait: Wait, waited: Duration): Promise<Outcome> {

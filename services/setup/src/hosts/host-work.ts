@@ -1,11 +1,13 @@
 // The kinds of steps that change the hosts of a cluster, and what an executor must be able to do for them.
 import type { GeneralOptions } from '@koi/lib/terminal/terminal';
+import type { Order } from '../own-host/admin-orders.ts';
 import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
 import type { Unfinished } from './change-note.ts';
-import type { List, Surveyor } from './cluster-survey.ts';
-import type { Clock, StepOf } from './setup-steps.ts';
+import type { List } from './cluster-survey.ts';
+import type { Requester } from './host-request.ts';
+import type { StepOf } from './setup-steps.ts';
 import type { Host, Said } from './shell-host.ts';
 
 export type Daemon = 'elector' | 'runner';
@@ -83,32 +85,20 @@ type DaemonAction =
   | On<'mark-for-reboot', { mark: RebootMark }>
   | On<'reboot'>;
 
-/** Commands of koi-admin. `name`: the host that they are about. `group`: empty for the services in no group. */
-type Order =
-  | On<'maintenance', { isOn: boolean }>
-  | On<'start-services', { name: string }>
-  | On<'stop-services', { name: string }>
-  | On<'reconfigure', { name: string }>
-  | On<'forget', { name: string }>
-  /** A refusal is only a note: the host may be the master of a group that has no other. */
-  | On<'forget-lost', { name: string }>
-  | On<'promote', { name: string; group: string }>
-  | On<'confirm-down', { name: string; group: string }>
-  /** The leader chooses the host, and gives up data only if it must (D11). */
-  | On<'accept-loss', { group: string }>;
-
 type ReportAction =
   | On<'collect', { folder: string; since: string }>
   | Readonly<{ kind: 'write-archive'; file: string; folder: string; name: string }>;
 
-export type Action =
+/** Each is a line of shell-lines.ts. */
+export type ShellAction =
   | InstallAction
   | CertificateAction
   | ServiceAction
   | ListAction
   | DaemonAction
-  | Order
   | ReportAction;
+
+export type Action = ShellAction | (Order & { readonly host: Host });
 
 /** Waits that are judged by the leader's view, for which `host` is asked. */
 export type ClusterWait =
@@ -136,9 +126,8 @@ export type Wait =
 export type Step = StepOf<Action | Wait>;
 
 /** The only way from a command to the hosts. */
-export interface Executor extends Surveyor {
-  readonly clock: Clock;
-  act(action: Action): Promise<Said>;
+export interface Executor extends Requester {
+  act(action: ShellAction): Promise<Said>;
   /** Gives each node an address. */
   resolve(nodes: readonly WantedNode[]): Promise<readonly ResolvedNode[]>;
   /** Whether a host can look up a name. */

@@ -24,10 +24,10 @@ export async function attemptMasters(
   const unserved = groupsIn(cluster).find(lacksMaster);
   if (unserved === undefined) return { kind: 'done' };
   const { group, master } = unserved;
-  const said = await executor.act({ kind: 'accept-loss', host, group });
+  const said = await executor.order(host, { kind: 'accept-loss', group });
   if (said.code !== EXIT.REFUSED || !lost.includes(master)) return outcomeOf(said);
   // A master that died in maintenance is never counted out by the clock.
-  return outcomeOf(await executor.act({ kind: 'confirm-down', host, name: master, group }));
+  return outcomeOf(await executor.order(host, { kind: 'confirm-down', name: master, group }));
 }
 
 function requireElections({ maintenance }: Cluster): void {
@@ -50,5 +50,5 @@ function lacksMaster({ runners, master, manual }: Group): boolean {
 function outcomeOf(said: Said): Outcome {
   if (said.code === EXIT.REFUSED || said.code === EXIT.USAGE) return { kind: 'failed', said };
   const line = said.succeeded ? said.out.trim().split('\n').at(-1) : said.errors.split('\n')[0];
-  return lacking(line?.replace('koi-admin: error: ', '') || 'nobody is master yet');
+  return lacking(line || 'nobody is master yet');
 }

@@ -4,7 +4,10 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import test from 'ava';
 import { type Clock, lacking, patiently, takeSteps } from './setup-steps.ts';
 
-const SESSION = { options: {}, terminal: { out() {}, err() {} } } as unknown as CommandRun;
+const SESSION = {
+  options: {},
+  terminal: { out() {}, err() {}, onInterrupt() {} },
+} as unknown as CommandRun;
 
 function testClock(): Clock {
   let now = 0;

@@ -7,6 +7,7 @@ import { printAnswer } from '@koi/lib/terminal/answer';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { liveLine } from '@koi/lib/terminal/live-line';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
+import { interruptionOf } from './interruption.ts';
 import type { Said } from './shell-host.ts';
 
 const WAIT_MAX: Duration = 600_000;
@@ -48,6 +49,13 @@ export function lacking(missing: string | undefined): Outcome {
   return missing === undefined ? { kind: 'done' } : { kind: 'waiting', missing };
 }
 
+/** The outcome of a command. `isShown`: its output is for people. */
+export function outcomeOf(said: Said, isShown = false): Outcome {
+  return said.succeeded
+    ? { kind: 'done', output: isShown ? said.out : '' }
+    : { kind: 'failed', said };
+}
+
 export interface Clock {
   /** Monotonic. */
   now(): Duration;
@@ -87,6 +95,7 @@ export async function takeSteps<Work extends Kinded>(
       : [step.title];
     printAnswer(session, { step: step.title, command: line ?? null }, page, 0);
     if (options.dryRun || work === undefined) continue;
+    interruptionOf(session.terminal).step = step;
     const hints = step.leaves === undefined ? [AGAIN] : [step.leaves, AGAIN];
     const limit = options.timeout ?? step.limit ?? WAIT_MAX;
     const outcome = await attemptUntil(session, interpreter, work, limit);
@@ -98,10 +107,11 @@ export async function takeSteps<Work extends Kinded>(
       );
     }
     if (outcome.kind === 'failed') {
-      const { errors, out } = outcome.said;
+      const { errors, out, hints: remedies = [] } = outcome.said;
       const said = (errors || out).split('\n').filter(Boolean).slice(-20);
       throw refused(
         [...said, `this step has failed: ${step.title}`].join('\n'),
+        ...remedies,
         ...(line === undefined ? [] : [`the command was: ${line}`]),
         ...hints,
       );

@@ -1,15 +1,14 @@
-// Runs shell commands as root on a host: over ssh, or directly on this one.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
-import { text } from 'node:stream/consumers';
 import type { Duration } from '@koi/lib/base/time';
 import { quotePath } from '@koi/lib/config/path-safety';
 import { findAddresses } from '@koi/lib/rpc/address-book';
 import { misused } from '@koi/lib/terminal/command-failure';
+import { runLine, type Said } from './local-shell.ts';
+
+export type { Said };
 
 /** How long a question may take. ssh itself waits minutes for a host that is off. */
-const ANSWER_MAX: Duration = 30_000;
+export const ANSWER_MAX: Duration = 30_000;
 
 export const USER_PATTERN = /^\w[\w.-]*$/;
 
@@ -20,15 +19,15 @@ export interface Host {
   /** Who logs in. */
   readonly user: string;
   readonly sshOptions: readonly string[];
+  /** The words before the shell that runs a command there, such as those of its time limit. */
+  readonly wrapper?: readonly string[];
 }
 
-export interface Said {
-  readonly succeeded: boolean;
-  /** Null: a signal has ended it. */
-  readonly code: number | null;
-  readonly out: string;
-  readonly errors: string;
-}
+/**
+ * How long a command may run. `none`: it may rightly take hours. `uncut`: the same, and Ctrl-C does not reach it on this
+ * machine either.
+ */
+export type Limit = Duration | 'none' | 'uncut';
 
 /** Joins words to a command in which the shell changes none of them. */
 export function words(...all: readonly string[]): string {
@@ -59,8 +58,9 @@ export function thisHost(name: string): Host {
 }
 
 /** Turns a shell command into one that runs it on the host, as root. */
-export function on(host: Host, line: string): string {
-  const { destination, user } = host;
+export function on(host: Host, command: string): string {
+  const { destination, user, wrapper = [] } = host;
+  const line = wrapper.length === 0 ? command : words(...wrapper, 'sh', '-c', command);
   if (destination === '')
     return process.geteuid?.() === 0 ? words('sh', '-c', line) : withSudo(line);
   return asUser(host, user === 'root' ? line : withSudo(line));
@@ -72,16 +72,15 @@ export function asUser({ destination, user, sshOptions }: Host, line: string): s
 }
 
 /**
- * The same for a command whose output a program reads. A login may print text of its own first, such as a greeting in
- * .bashrc. A null byte marks the end of that.
+ * The end of ssh ends nothing on a host, so the host keeps the limit itself. `timeout` starts a process group, and kills
+ * all of it: a process that outlived SIGTERM would work on without the lock.
  */
-export function outputOf(host: Host, line: string): string {
-  if (host.destination === '') return on(host, line);
-  return `${on(host, afterMark(line))} | { read -rd '' _; cat; }`;
-}
-
-function afterMark(line: string): string {
-  return `printf '\\000'; ${line}`;
+export function limited(host: Host, limit: Limit, ...more: readonly string[]): Host {
+  const keeper =
+    typeof limit === 'number'
+      ? ['timeout', '-s', 'KILL', `${limit / 1_000}`]
+      : { none: [], uncut: ['setsid', '--wait'] }[limit];
+  return { ...host, wrapper: [...keeper, ...more] };
 }
 
 function withSudo(line: string): string {
@@ -105,30 +104,7 @@ export async function sshSetting(destination: string, key: 'hostname' | 'user'):
   return new RegExp(`^${key} (.+)$`, 'm').exec(out)?.[1] ?? '';
 }
 
-/** Runs a shell command on this machine, which reads `input`. A pipeline fails if any of its parts does. */
-export async function runLine(line: string, limit?: Duration, input = ''): Promise<Said> {
-  // If its input is a socket, bash takes itself for a remote shell, and reads .bashrc.
-  const child = spawn('bash', ['--norc', '-o', 'pipefail', '-c', line], {
-    timeout: limit,
-  });
-  // A command that ends before it has read everything reports that by its exit code.
-  child.stdin.on('error', () => {}).end(input);
-  const [out, errors, [code, signal]] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-    once(child, 'exit'),
-  ]);
-  return {
-    succeeded: code === 0,
-    code,
-    out,
-    errors: signal === null ? errors.trim() : `${errors}no answer in time`.trim(),
-  };
-}
-
-/** The answer lacks what the login has printed, unless the command has not run at all. */
-export async function ask(host: Host, line: string): Promise<Said> {
-  // The time limit could not end a whole pipeline, so this one does without `outputOf`.
-  const said = await runLine(`exec ${on(host, afterMark(line))}`, ANSWER_MAX);
-  return { ...said, out: said.out.slice(said.out.indexOf('\0') + 1) };
+/** For a question that the shell answers at once. */
+export function ask(host: Host, line: string): Promise<Said> {
+  return runLine(on(limited(host, ANSWER_MAX), line), ANSWER_MAX);
 }

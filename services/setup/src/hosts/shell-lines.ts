@@ -2,11 +2,13 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { PYTHON_CACHE } from '@koi/lib/settings/local-agent';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { isOrder } from '../own-host/admin-orders.ts';
 import { wordsOf } from '../own-host/wanted-times.ts';
 import { linesOfNote } from './change-note.ts';
 import { PKI, REBOOT_DUE, UNFINISHED, UNWATCHED } from './host-facts.ts';
-import type { Action, PackageFormat } from './host-work.ts';
-import { asUser, type Host, inTurn, on, outputOf, words } from './shell-host.ts';
+import { orderLine, requestLine } from './host-request.ts';
+import type { Action, PackageFormat, ShellAction } from './host-work.ts';
+import { asUser, type Host, inTurn, on, words } from './shell-host.ts';
 
 /** The path of the copied package. Only root can write there, so nobody else can replace the package. */
 const PACKAGE = '/var/cache/koi-package';
@@ -37,7 +39,9 @@ const UNPACK_BUNDLE = inTurn(
 /** The exit code for a missing file. Neither ssh nor sudo has it, so a failed login is not taken for that. */
 const LACKS = 9;
 
-type Lines = { readonly [Kind in Action['kind']]: (action: Action & { kind: Kind }) => string };
+type Lines = {
+  readonly [Kind in ShellAction['kind']]: (action: ShellAction & { kind: Kind }) => string;
+};
 
 const LINES: Lines = {
   'require-koi'({ host }) {
@@ -65,7 +69,7 @@ const LINES: Lines = {
   'copy-first-bundle'({ host, from }) {
     const has = on(host, `test -s /etc/koi/tls/host.key -a -s ${CERTIFICATE} || exit ${LACKS}`);
     const only = host.name === from.name ? ' --tls-only' : '';
-    const pack = outputOf(from, `koi-admin pki bundle ${host.name}${only}`);
+    const pack = on(from, `koi-admin pki bundle ${host.name}${only}`);
     return `${has} || { [ $? = ${LACKS} ] && ${pack} | ${on(host, UNPACK_BUNDLE)}; }`;
   },
   'show-cluster'({ host }) {
@@ -84,7 +88,7 @@ const LINES: Lines = {
   },
   'renew-certificate': ({ host, name }) => setup(host, 'pki', 'renew', name, '--new-key'),
   'copy-bundle'({ host, from, withConfig }) {
-    const pack = packed(from, 'pki', 'bundle', host.name, ...(withConfig ? [] : ['--tls-only']));
+    const pack = setup(from, 'pki', 'bundle', host.name, ...(withConfig ? [] : ['--tls-only']));
     // With an old certificate and the new koi.yaml, the host would seem complete.
     const unpack = inTurn(...(withConfig ? [`rm -f ${CERTIFICATE}`] : []), UNPACK_BUNDLE);
     return `${pack} | ${on(host, unpack)}`;
@@ -97,7 +101,7 @@ const LINES: Lines = {
     );
     // tar does not notice if its input ends between two files. Only the pipeline tells that all have arrived.
     return inTurn(
-      `${outputOf(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
+      `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
       on(host, inTurn(SYNC, `mv -T ${ARRIVING_PKI} ${PKI}`, SYNC)),
     );
   },
@@ -106,18 +110,15 @@ const LINES: Lines = {
   'write-listen': ({ host, model }) => setup(host, 'write-listen', model),
   'configure-standby'({ host, from, service, keepsFiles }) {
     const take = setup(host, 'take-config', '--new', ...(keepsFiles ? ['--keep'] : []));
-    return `${packed(from, 'pack-config', service)} | ${take}`;
+    return `${setup(from, 'pack-config', service)} | ${take}`;
   },
   'remove-upload': ({ host, directory }) => on(host, words('rm', '-rf', directory)),
   'copy-passwords': ({ host, from, files }) =>
-    `${packed(from, 'pack-passwords', ...files)} | ${setup(host, 'take-passwords', ...files)}`,
+    `${setup(from, 'pack-passwords', ...files)} | ${setup(host, 'take-passwords', ...files)}`,
   'copy-program'({ host, from, file }) {
     const has = on(host, `${words('test', '-e', file)} || exit ${LACKS}`);
     const member = `./${relative('/etc/koi', file)}`;
-    const pack = outputOf(
-      from,
-      words('tar', '-c', '--ignore-failed-read', '-C', '/etc/koi', member),
-    );
+    const pack = on(from, words('tar', '-c', '--ignore-failed-read', '-C', '/etc/koi', member));
     const unpack = on(host, `umask 022 && tar -x -p -C /etc/koi --transform 's/$/.koi-copy/S'`);
     const arrived = `${file}.koi-copy`;
     const move = `${words('mv', arrived, file)} && ${SYNC}`;
@@ -125,7 +126,7 @@ const LINES: Lines = {
     return `${has} || { [ $? = ${LACKS} ] && ${pack} | ${unpack} && ${place}; }`;
   },
   'stage-services'({ host, from, directory, skipped, stage }) {
-    const pack = outputOf(from, packing(directory, ['-C', directory, '.']));
+    const pack = on(from, packing(directory, ['-C', directory, '.']));
     // The host may boot before it takes them, and would then take empty files.
     const unpack = inTurn(
       words('koi-setup', 'stage-services', ...skipped),
@@ -135,15 +136,14 @@ const LINES: Lines = {
   },
   'stage-agents'({ host, from, folders, stage }) {
     const members = folders.flatMap((folder) => ['-C', dirname(folder), basename(folder)]);
-    const pack = outputOf(
-      from,
-      packing(folders[0] ?? '.', [`--exclude=${PYTHON_CACHE}`, ...members]),
-    );
+    const pack = on(from, packing(folders[0] ?? '.', [`--exclude=${PYTHON_CACHE}`, ...members]));
     const unpack = inTurn(words('koi-setup', 'stage-agents'), words('sync', '-f', stage));
     return `${pack} | ${on(host, unpack)}`;
   },
-  'check-services': ({ host, stage, agents }) =>
-    admin(host, 'check-config', '--services', stage, ...(agents ? ['--agents', agents] : [])),
+  'check-services'({ host, stage, agents }) {
+    const staged = ['--services', stage, ...(agents ? ['--agents', agents] : [])];
+    return on(host, words('koi-admin', 'check-config', ...staged, '-o', 'json'));
+  },
   'take-agents': ({ host }) => setup(host, 'take-agents'),
   'take-services': ({ host, skipped, deletes }) =>
     setup(host, 'take-services', ...(deletes ? ['--delete'] : []), ...skipped),
@@ -189,21 +189,9 @@ const LINES: Lines = {
     return host.destination === '' ? line : `${on(host, 'true')} && { ${line} || [ $? = 255 ]; }`;
   },
 
-  maintenance: ({ host, isOn }) => admin(host, 'maintenance', isOn ? 'on' : 'off', '--wait'),
-  'start-services': ({ host, name }) => admin(host, 'start', name),
-  'stop-services': ({ host, name }) => admin(host, 'stop', name, '--wait'),
-  reconfigure: ({ host, name }) => admin(host, 'reconfigure', name),
-  forget: ({ host, name }) => admin(host, 'forget', name),
-  'forget-lost': ({ host, name }) => admin(host, 'forget', name),
-  promote: ({ host, name, group }) => admin(host, 'promote', name, ...inGroup(group), '--wait'),
-  'confirm-down': ({ host, name, group }) =>
-    admin(host, 'confirm-down', name, ...inGroup(group), '--yes'),
-  'accept-loss': ({ host, group }) =>
-    admin(host, 'promote', '--accept-loss', '--yes', ...inGroup(group)),
-
   // A host that fails at this has its error in the report.
   collect({ host, folder, since }) {
-    const pack = packed(host, 'collect', `--since=${since}`);
+    const pack = setup(host, 'collect', `--since=${since}`);
     const missing = words(join(folder, 'missing.txt'));
     const unpack = words('tar', '-x', '--no-same-owner', '-C', folder);
     return `if { ${pack} | ${unpack}; } 2>${missing}; then rm ${missing}; else cat ${missing}; fi`;
@@ -213,30 +201,19 @@ const LINES: Lines = {
 };
 
 export function lineOf(action: Action): string {
+  if (isOrder(action)) return orderLine(action.host, action);
   // TypeScript cannot see that the function and the action are of the same kind.
-  return (LINES[action.kind] as (action: Action) => string)(action);
+  return (LINES[action.kind] as (action: ShellAction) => string)(action);
 }
 
-function setup(host: Host, ...all: readonly string[]): string {
-  return on(host, words('koi-setup', ...all));
-}
-
-function packed(host: Host, ...all: readonly string[]): string {
-  return outputOf(host, words('koi-setup', ...all));
-}
-
-function admin(host: Host, ...all: readonly string[]): string {
-  return on(host, words('koi-admin', ...all));
+function setup(host: Host, ...command: readonly string[]): string {
+  return requestLine({ host, command });
 }
 
 /** koi runs only files of root. If the directory belongs to the user who has typed sudo, its files become root's. */
 function packing(directory: string, members: readonly string[]): string {
   const isOfUser = `[ "\${SUDO_UID:-0}" != 0 ] && [ "$(${words('stat', '-Lc', '%u', directory)})" = "$SUDO_UID" ]`;
   return `tar -c $(${isOfUser} && echo --owner=0 --group=0 --mode=go-w) ${words(...members)}`;
-}
-
-function inGroup(group: string): readonly string[] {
-  return group === '' ? [] : ['--group', group];
 }
 
 function removeVote(record: string): string {

@@ -1,22 +1,99 @@
 // The executor for real hosts: each action and each question is a shell command.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import type { Duration } from '@koi/lib/base/time';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
-import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { EXIT } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { jsonOf, Refusal } from '@koi/lib/terminal/json-message';
+import { ERROR_FORMAT } from '@koi/lib/terminal/run-program';
+import * as v from 'valibot';
+import { printedRefusal } from '../own-host/earlier-release.ts';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
 import { PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
-import type { Executor } from './host-work.ts';
-import { REAL_CLOCK } from './setup-steps.ts';
-import { ask, asUser, type Host, on, runLine, type Said, words } from './shell-host.ts';
+import { orderLine, outputFrom, pipeLine, type Request, requestLine } from './host-request.ts';
+import type { Executor, ShellAction } from './host-work.ts';
+import { bashWords, runLine } from './local-shell.ts';
+import { REAL_CLOCK, type StepOptions } from './setup-steps.ts';
+import {
+  ANSWER_MAX,
+  ask,
+  asUser,
+  type Host,
+  type Limit,
+  limited,
+  on,
+  type Said,
+  words,
+} from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
 import { SSH_SURVEYOR } from './ssh-survey.ts';
+
+/** The default limit of a step. koi-admin gives up its own waits before, and says why. */
+const STEP_MAX: Duration = 900_000;
+
+/** A shorter --timeout is meant for waits, and would cut healthy steps. */
+const STEP_MIN: Duration = 60_000;
+
+/** Runs a command within a limit, and reads the failures of koi's programs. `lineWith` passes each host through `at`. */
+async function run(
+  limit: Limit,
+  lineWith: (at: (host: Host) => Host) => string,
+  input?: string,
+): Promise<Said> {
+  const line = lineWith((host) => limited(host, limit, 'env', `${ERROR_FORMAT}=json`));
+  const said = await runLine(line, typeof limit === 'number' ? limit : undefined, input);
+  const refusals = said.errors.split('\n').map((text) => {
+    const { success, output } = v.safeParse(jsonOf(Refusal), text);
+    return success ? output : printedRefusal(text);
+  });
+  return {
+    ...said,
+    errors: refusals.flatMap(({ error }) => error || []).join('\n'),
+    hints: [...refusals, said].flatMap(({ hints = [] }) => hints),
+  };
+}
+
+function act(action: ShellAction, limit: Duration): Promise<Said> {
+  // These wait for a person, or keep their errors for people in a report.
+  if (action.kind === 'learn-key' || action.kind === 'write-archive')
+    return runLine(lineOf(action));
+  if (action.kind === 'collect')
+    return runLine(lineOf({ ...action, host: limited(action.host, limit) }), limit);
+  return run(action.kind === 'install' ? 'uncut' : limit, (at) =>
+    lineOf({
+      ...action,
+      host: at(action.host),
+      ...('from' in action && { from: at(action.from) }),
+    }),
+  );
+}
+
+function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'order' | 'act'> {
+  const limit = timeout ?? STEP_MAX;
+  const limitOf = ({ limit: own = limit }: Request) =>
+    typeof own === 'number' ? (timeout ?? own) : own;
+  return {
+    request: (one) => run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) })),
+    pipe: (from, to) =>
+      run(limitOf(to), (at) =>
+        pipeLine({ ...from, host: at(from.host) }, { ...to, host: at(to.host) }),
+      ),
+    order: (host, order) => run(limit, (at) => orderLine(at(host), order)),
+    act: (action) => act(action, limit),
+  };
+}
+
+/** The executor of a command that has the option --timeout. */
+export function sshWith({ timeout }: StepOptions): Executor {
+  return { ...SSH, ...stepsWithin(timeout && Math.max(timeout, STEP_MIN)) };
+}
 
 export const SSH: Executor = {
   ...SSH_SURVEYOR,
   clock: REAL_CLOCK,
-  act: (action) => runLine(lineOf(action)),
+  ...stepsWithin(),
   resolve: (nodes) => resolveNodes(nodes),
   async knowsName(host, name) {
     const line = `! ${words('getent', 'ahosts', name)} >/dev/null || echo known`;
@@ -24,7 +101,7 @@ export const SSH: Executor = {
   },
   async addresses(host) {
     // sudo drops this variable.
-    const { out } = await runLine(asUser(host, 'printenv SSH_CONNECTION'));
+    const { out } = await runLine(asUser(host, 'printenv SSH_CONNECTION'), ANSWER_MAX);
     const listed = await answerOf(host, 'ip -o address');
     return {
       login: /^\S+ \d+ (?:::ffff:)?(\S+) \d+$/m.exec(out)?.[1] ?? '',
@@ -48,29 +125,29 @@ export const SSH: Executor = {
     const isBlocked = page.succeeded && /automatic failover: BLOCKED/.test(page.out);
     return isBlocked ? { ...page, succeeded: false, code: EXIT.REFUSED } : page;
   },
-  async download(host) {
-    return parseTree(requireTransfer(host, await runLine(on(host, 'koi-setup pack-services'))));
-  },
+  download: async (host) => parseTree(await answerOf(host, 'koi-setup pack-services', STEP_MAX)),
   async upload(host, tree, digest) {
-    const line = on(host, words('koi-setup', 'receive-services', digest));
-    requireTransfer(host, await runLine(line, undefined, JSON.stringify(tree)));
+    await answerOf(
+      host,
+      words('koi-setup', 'receive-services', digest),
+      STEP_MAX,
+      JSON.stringify(tree),
+    );
   },
-  services: (host, directory) => listOn(host, 'list-services', directory, []),
-  async passwords(host, directory, skipped) {
-    const listed = await listOn(host, 'list-passwords', directory, skipped);
-    return listed.filter((path) => path.startsWith('/'));
-  },
-  async agents(host, directory, skipped) {
+  services: (host, directory) => linesFrom(host, words('koi-setup', 'list-services', directory)),
+  passwords: (host, directory, skipped) =>
+    linesFrom(host, words('koi-setup', 'list-passwords', directory, ...skipped)),
+  agents(host, directory, skipped) {
     // Earlier releases lack this command, but their hosts have no local agents either.
     const hasNone = `! ${words('test', '-d', localAgentsOf(directory))}`;
     const list = words('koi-setup', 'list-agents', directory, ...skipped);
-    const listed = await linesFrom(host, `${hasNone} || ${list}`, directory);
-    return listed.filter((path) => path.startsWith('/'));
+    return linesFrom(host, `${hasNone} || ${list}`);
   },
   digest(host, directories) {
     const members = directories.flatMap((directory) => ['-C', directory, '.']);
     const line = `${words('tar', '-c', '--sort=name', ...members)} | sha256sum`;
-    return digestFrom(host, words('bash', '-o', 'pipefail', '-c', line));
+    // tar fails with exit code 2, which would stand for an earlier release.
+    return digestFrom(host, `${words('bash', '-o', 'pipefail', '-c', line)} || false`);
   },
   unwatched: (host) => digestFrom(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),
   async issued(host, name) {
@@ -92,44 +169,20 @@ export const SSH: Executor = {
 export const ATTENDED_SSH: Executor = {
   ...SSH,
   async act(action) {
-    const child = spawn('bash', ['-o', 'pipefail', '-c', lineOf(action)], { stdio: 'inherit' });
+    const child = spawn('bash', bashWords(lineOf(action)), { stdio: 'inherit' });
     const [code] = await once(child, 'exit');
     return { succeeded: code === 0, code, out: '', errors: '' };
   },
 };
 
-function requireTransfer({ name }: Host, { succeeded, code, out, errors }: Said): string {
-  if (succeeded) return out;
-  if (code === EXIT.USAGE)
-    throw refused(`${name} has an earlier release of koi`, 'upgrade it first');
-  throw refused(`cannot transfer the services on ${name}\n${errors}`);
+async function answerOf(host: Host, line: string, limit = ANSWER_MAX, input = ''): Promise<string> {
+  return outputFrom(host.name, await run(limit, (at) => on(at(host), line), input));
 }
 
-async function answerOf(host: Host, line: string): Promise<string> {
-  const { succeeded, out, errors } = await ask(host, line);
-  if (!succeeded) throw refused(`cannot ask ${host.name}\n${errors}`);
-  return out;
-}
-
-/** A login may print other text. */
 async function digestFrom(host: Host, line: string): Promise<string> {
-  const { succeeded, out, errors } = await ask(host, line);
-  if (!succeeded) throw refused(`cannot read the services on ${host.name}\n${errors}`);
-  return /^[\da-f]{64}\b/m.exec(out)?.[0] ?? '';
+  return /^[\da-f]{64}\b/.exec(await answerOf(host, line))?.[0] ?? '';
 }
 
-function listOn(
-  host: Host,
-  command: string,
-  directory: string,
-  skipped: readonly string[],
-): Promise<readonly string[]> {
-  return linesFrom(host, words('koi-setup', command, directory, ...skipped), directory);
-}
-
-async function linesFrom(host: Host, line: string, directory: string): Promise<readonly string[]> {
-  const { succeeded, out, errors } = await ask(host, line);
-  if (!succeeded)
-    throw refused(`cannot read the services in ${directory} on ${host.name}\n${errors}`);
-  return out.split('\n').filter(Boolean);
+async function linesFrom(host: Host, line: string): Promise<readonly string[]> {
+  return (await answerOf(host, line)).split('\n').filter(Boolean);
 }

@@ -11,8 +11,8 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
+import { runLine } from '../hosts/local-shell.ts';
 import { printNotes, REAL_CLOCK, remark, takeSteps } from '../hosts/setup-steps.ts';
-import { runLine } from '../hosts/shell-host.ts';
 import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import { type Choice, chooseDepartures } from './departure-choice.ts';
 import {

@@ -3,8 +3,9 @@ import { unreachable } from '@koi/lib/base/assert';
 import type { Duration } from '@koi/lib/base/time';
 import { ONE_AT_A_TIME } from '@koi/lib/services/major-upgrade';
 import { outlastTerminal } from '@koi/lib/terminal/terminal';
+import { runLine } from '../hosts/local-shell.ts';
 import { REAL_CLOCK } from '../hosts/setup-steps.ts';
-import { ask, on, runLine, words } from '../hosts/shell-host.ts';
+import { ask, on, words } from '../hosts/shell-host.ts';
 import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import type { HostRequest, Order, UpgradeExecutor } from './upgrade-executor.ts';
 

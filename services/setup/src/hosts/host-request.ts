@@ -1,0 +1,75 @@
+// How every command asks koi's programs on a host, and reads their answers.
+import { ONE_AT_A_TIME } from '@koi/lib/services/major-upgrade';
+import { type Failure, refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
+import type * as v from 'valibot';
+import { type Order, orderWords } from '../own-host/admin-orders.ts';
+import { EARLIER_RELEASE, isEarlierRelease } from '../own-host/earlier-release.ts';
+import type { Surveyor } from './cluster-survey.ts';
+import type { Clock } from './setup-steps.ts';
+import { type Host, type Limit, on, type Said, words } from './shell-host.ts';
+
+/** One run of a hidden command of koi-setup. */
+export interface Request {
+  readonly host: Host;
+  /** The command's name and arguments. */
+  readonly command: readonly string[];
+  /** A last argument, as JSON. Every user of the host can read it. */
+  readonly body?: unknown;
+  /** It waits for the host's lock. A step outlives its ssh, and the next command must not see its work half done. */
+  readonly locks?: boolean;
+  /** Absent: the usual one. --timeout replaces a duration. */
+  readonly limit?: Limit;
+}
+
+/** The part of the executor that needs koi on the hosts. */
+export interface Requester extends Surveyor {
+  readonly clock: Clock;
+  request(request: Request): Promise<Said>;
+  /** Runs both at once, within the limit of the second, which reads the output of the first. */
+  pipe(from: Request, to: Request): Promise<Said>;
+  /** Runs koi-admin. */
+  order(host: Host, order: Order): Promise<Said>;
+}
+
+export function requestLine({ host, command, body, locks }: Request): string {
+  const json = body === undefined ? [] : [JSON.stringify(body)];
+  return on(host, words(...(locks ? ONE_AT_A_TIME : []), 'koi-setup', ...command, ...json));
+}
+
+/** The sender takes no lock: the receiver may be on the same host, and several may read at once. */
+export function pipeLine(from: Request, to: Request): string {
+  return `${requestLine({ ...from, locks: false })} | ${requestLine(to)}`;
+}
+
+export function orderLine(host: Host, order: Order): string {
+  return on(host, words(...orderWords(order)));
+}
+
+export function failureOn(name: string, said: Said): Failure {
+  if (isEarlierRelease(said)) return refused(`${name} ${EARLIER_RELEASE}`);
+  return refused(`on ${name}: ${said.errors || 'the step was interrupted'}`, ...(said.hints ?? []));
+}
+
+/** Throws the host's failure. */
+export function outputFrom(name: string, said: Said): string {
+  if (!said.succeeded) throw failureOn(name, said);
+  return said.out;
+}
+
+/** Throws the host's failure, or what is wrong with its answer. */
+export function answerFrom<Schema extends v.GenericSchema>(
+  name: string,
+  said: Said,
+  schema: Schema,
+): v.InferOutput<Schema> {
+  return parseMessage(schema, outputFrom(name, said), `the answer of ${name}`);
+}
+
+export async function answerTo<Schema extends v.GenericSchema>(
+  executor: Requester,
+  request: Request,
+  schema: Schema,
+): Promise<v.InferOutput<Schema>> {
+  return answerFrom(request.host.name, await executor.request(request), schema);
+}

@@ -1,0 +1,34 @@
+// What Ctrl-C and SIGTERM do once a command takes steps.
+import { describeFailure, refused } from '@koi/lib/terminal/command-failure';
+import type { Terminal } from '@koi/lib/terminal/terminal';
+
+interface Interruption {
+  /** The last step that has begun. */
+  step?: { readonly title: string; readonly leaves?: string };
+  /** Takes the first signal, for a command that has to put things in order before it ends. */
+  cancel?: () => void;
+}
+
+const interruptions = new WeakMap<Terminal, Interruption>();
+
+/** From the first call on, a signal prints how to continue before it ends the command. */
+export function interruptionOf(terminal: Terminal): Interruption {
+  const known = interruptions.get(terminal);
+  if (known !== undefined) return known;
+  const interruption: Interruption = {};
+  interruptions.set(terminal, interruption);
+  terminal.onInterrupt((signal: NodeJS.Signals = 'SIGINT') => {
+    const { step, cancel } = interruption;
+    delete interruption.cancel;
+    if (cancel !== undefined) return cancel();
+    const failure = refused(
+      step ? `interrupted at this step: ${step.title}` : 'interrupted',
+      ...(step?.leaves ? [step.leaves] : []),
+      'the work is not finished. Type the same command again: it continues',
+    );
+    terminal.err(`\n${describeFailure(failure, 'koi-setup')}`);
+    // A shell script stops only if the signal itself has ended its command.
+    process.removeAllListeners(signal).kill(process.pid, signal);
+  });
+  return interruption;
+}

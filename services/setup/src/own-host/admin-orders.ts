@@ -1,0 +1,73 @@
+// The commands of koi-admin that koi-setup gives, as data and as words.
+
+/** `group`: empty or absent for the services in no group. */
+type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; group?: string } & Fields>;
+
+/** `name`: the host that the order is about. `returnsAtOnce`: koi-admin does not wait for the result. */
+export type Order =
+  | Of<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
+  | Of<'start-services', { name: string }>
+  | Of<'stop-services', { name: string; returnsAtOnce?: boolean }>
+  | Of<'reconfigure', { name: string }>
+  | Of<'reconfigure-all'>
+  /** Lets the services that have failed try again at once. */
+  | Of<'recover', { name: string }>
+  | Of<'recover-all'>
+  | Of<'forget', { name: string }>
+  /** A refusal is only a note: the host may be the master of a group that has no other. */
+  | Of<'forget-lost', { name: string }>
+  | Of<'forget-service', { service: string }>
+  | Of<'promote', { name: string; group: string }>
+  | Of<'force-promote', { name: string; acceptsLoss: boolean }>
+  | Of<'demote', { returnsAtOnce?: boolean }>
+  | Of<'elect'>
+  | Of<'confirm-down', { name: string }>
+  /** The leader chooses the host, and gives up data only if it must (D11). */
+  | Of<'accept-loss'>
+  /** Changes nothing. It prints a `GetLocalResponse` for each daemon of its host. */
+  | Of<'local'>;
+
+type Words = readonly string[];
+
+const WITH_LOSS = ['--accept-loss', '--yes'];
+
+const wait = (returnsAtOnce = false) => (returnsAtOnce ? [] : ['--wait']);
+
+const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind }) => Words } = {
+  maintenance: ({ isOn, returnsAtOnce }) => [
+    'maintenance',
+    isOn ? 'on' : 'off',
+    ...wait(returnsAtOnce),
+  ],
+  'start-services': ({ name }) => ['start', name],
+  'stop-services': ({ name, returnsAtOnce }) => ['stop', name, ...wait(returnsAtOnce)],
+  reconfigure: ({ name }) => ['reconfigure', name],
+  'reconfigure-all': () => ['reconfigure', '--all'],
+  recover: ({ name }) => ['recover', name, '--no-wait'],
+  'recover-all': () => ['recover'],
+  forget: ({ name }) => ['forget', name],
+  'forget-lost': ({ name }) => ['forget', name],
+  'forget-service': ({ service }) => ['forget-service', service],
+  promote: ({ name }) => ['promote', name, '--wait'],
+  'force-promote': ({ name, acceptsLoss }) => [
+    'promote',
+    name,
+    '--force',
+    ...(acceptsLoss ? WITH_LOSS : []),
+  ],
+  demote: ({ returnsAtOnce }) => ['demote', ...wait(returnsAtOnce)],
+  elect: () => ['elect'],
+  'confirm-down': ({ name }) => ['confirm-down', name, '--yes'],
+  'accept-loss': () => ['promote', ...WITH_LOSS],
+  local: () => ['local', '-o', 'json'],
+};
+
+export function isOrder(work: { readonly kind: string }): work is Order {
+  return Object.hasOwn(WORDS, work.kind);
+}
+
+export function orderWords(order: Order): Words {
+  // TypeScript cannot see that the function and the order are of the same kind.
+  const own = (WORDS[order.kind] as (order: Order) => Words)(order);
+  return ['koi-admin', ...own, ...(order.group ? ['--group', order.group] : [])];
+}
