@@ -4,7 +4,8 @@
 //   socket     the socket on which it listens
 //   programs   the inode, the time and the path of each file of its program, when it started
 //   settings   the variables KOI_SET_… at that time, each with a zero byte after it
-//   needed     not empty: it has answered, and koi has not ended it on purpose, so its end would be unexpected
+//   needed     not empty: it has answered, and koi-runner has not ended it on purpose
+//   dismissed  a script ends it on purpose. Otherwise the end of a needed agent is unexpected
 //   ends       when the last processes of the same program were replaced after such an end, in ms since the boot
 //   stopped    after a stop: the path of a file that exists if the service runs again
 import { existsSync, rmSync } from 'node:fs';
@@ -55,10 +56,9 @@ export class AgentDirectory {
     return process && findLiving(process) && process;
   }
 
-  /** Whether a script is ending the agent on purpose. It empties `needed` before the kill, and `process` after it. */
+  /** Whether a script is ending the agent on purpose. It notes that before the kill, and empties `process` after it. */
   get isDismissed(): boolean {
-    const file = join(this.path, 'needed');
-    return existsSync(file) && readText(file) === '';
+    return existsSync(join(this.path, 'dismissed'));
   }
 
   get unexpectedEnds(): readonly Duration[] {

@@ -339,6 +339,8 @@ test.serial('an agent asks for a status, and so does its end', async (t) => {
   await run('status', 'ask');
   await untilAsked();
   stage.news.length = 0;
+  // The file is empty while a script writes it, and stays so if /run is full.
+  writeFileSync(join(stage.stateDirectory, 'tell', SERVICE, 'agent/needed'), '');
   process.kill(agentId(), 'SIGKILL');
   await untilAsked();
   await stage.line(REPLACED);
