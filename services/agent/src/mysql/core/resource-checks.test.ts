@@ -29,3 +29,9 @@ for (const [title, facts, results] of [
     t.is(checks.map(({ result }) => result).join(' '), results);
   });
 }
+
+test('no switchover goes to a standby with a full tmpdir or a failing query', (t) => {
+  const faults = { temporaryFault: '/tmp is full', queryError: 'a table is damaged' };
+  const refusal = { result: 'failed', prevents: 'serving' };
+  t.like(resourceChecks({ ...faults, isPrimary: false }, 0), [refusal, refusal]);
+});

@@ -14,6 +14,7 @@ export interface ResourceFacts {
 const CHECKS: readonly CheckRule<ResourceFacts>[] = [
   {
     name: 'writes-temporary-files',
+    prevents: 'serving',
     // A standby needs them for large transactions.
     isWarning: ({ isPrimary }) => isPrimary,
     failure: ({ temporaryFault }) =>
@@ -22,6 +23,7 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
   },
   {
     name: 'answers-all-queries',
+    prevents: 'serving',
     // A promotion needs those queries.
     isWarning: ({ isPrimary }) => isPrimary,
     failure: ({ queryError }) =>
