@@ -51,7 +51,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     givenUp: lastGivingUp(decisions),
     warnings: [...serviceWarnings(source), ...listenerWarnings(source)],
     failures: failures.sort((a, b) => a.at - b.at),
-    replicated: replicatedServices(source.charter),
+    replicated: replicatedServices(source.charter, servicesOfMaster(source)),
     ...(charter.restart && { restart: charter.restart }),
   };
 }
@@ -132,8 +132,18 @@ function problemOf({ voter, peers, now }: ViewSource): string {
   return peers.condition?.diskProblem ?? '';
 }
 
+/** Undefined if the master has not shown them lately. */
+function servicesOfMaster({ roster, charter, now }: ViewSource): readonly string[] | undefined {
+  const entry = roster.get(charter?.master);
+  if (!roster.heard(entry, now) || entry.hasShownServices !== true) return undefined;
+  return entry.report.services.filter(({ removed }) => removed !== true).map(({ name }) => name);
+}
+
 /** The services that replicate their data, and the hosts that have every confirmed commit. */
-export function replicatedServices(charter: Charter | undefined): readonly ReplicatedService[] {
+export function replicatedServices(
+  charter: Charter | undefined,
+  onMaster?: readonly string[],
+): readonly ReplicatedService[] {
   return (charter?.inSync ?? []).map((set) => {
     const { service, members, number } = set;
     // An election may leave its master alone in the set without an `in-sync` event.
@@ -142,7 +152,12 @@ export function replicatedServices(charter: Charter | undefined): readonly Repli
         ? changed === service
         : rule === CHANGE.promoted && members.length === 1 && members[0] === subject;
     const since = charter?.decisions.findLast(isChange)?.at;
-    return { service, number, inSync: members, since, text: describeSet(set, charter?.master) };
+    // D12: the charter keeps the set of a removed service, which nobody updates any more.
+    const text =
+      onMaster?.includes(service) === false
+        ? `${service}: the master ${charter?.master} does not have this service; last in sync: ${members.join(', ')}`
+        : describeSet(set, charter?.master);
+    return { service, number, inSync: members, since, text };
   });
 }
 

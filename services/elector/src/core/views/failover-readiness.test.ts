@@ -4,6 +4,7 @@
 import type { Report, ServiceReport } from '@koi/lib/protocol/report';
 import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
+import { emptySet } from '../choice/sealed-data.ts';
 import { charterOf, type Driver, LED_AT, lead, optionsFor } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import { attachAll, HOLDING, reporting } from '../mastership/led-cluster.fixture.ts';
@@ -170,4 +171,17 @@ test('BLOCKED: one of two electors alone has no majority', (t) => {
   t.deepEqual(blocked(driver, LED_AT + 60), [
     "1 of 2 electors would be left and 2 are needed: b is on the master's host",
   ]);
+});
+
+test('no host is called in sync with a master that no longer has the service', (t) => {
+  const textWith = (...services: readonly ServiceReport[]) => {
+    const driver = ready(
+      { inSync: [emptySet('db', ['r', 's'])] },
+      { r: { ...HOLDING, services }, s: {} },
+    );
+    return driver.core.cluster(AT).replicated[0]?.text ?? '';
+  };
+  t.regex(textWith(serviceReportOf('db', { state: 'promoted' })), /^db: s is in sync with r/);
+  for (const text of [textWith(), textWith(serviceReportOf('db', { removed: true }))])
+    t.is(text, 'db: the master r does not have this service; last in sync: r, s');
 });
