@@ -81,7 +81,7 @@ export interface Readings extends Health {
 }
 
 /** As in "check disk has failed: it is full". */
-export function describeCheck({ name, result, text }: Check): string {
+export function describeCheck({ name, result, text, untried }: Check): string {
   const verb = { failed: 'has failed', warning: 'warns', passed: 'has passed' }[result];
-  return `check ${name} ${verb}${text === '' ? '' : `: ${text}`}`;
+  return `check ${name} ${untried ? 'is awaited' : verb}${text === '' ? '' : `: ${text}`}`;
 }

@@ -1,10 +1,10 @@
 // Tests the observer with answers that real servers have given. In all scenes a is the primary, and b and c are its
 // standbys. To record them again, run `npm run record -- postgresql` with each version in KOI_TEST_POSTGRESQL.
 
-import { appendFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { appendFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import anyTest, { type ExecutionContext } from 'ava';
 import type { Invocation } from '../core/facts/invocation.ts';
-import { ON_A, ON_B } from '../core/synchronous/snapshots.fixture.ts';
+import { moveAfter, ON_A, ON_B, standby } from '../core/synchronous/snapshots.fixture.ts';
 import { within } from '../io/waiting.ts';
 import type { PostgresSnapshot } from './core/situation.ts';
 import { PostgresObserver } from './observer.ts';
@@ -155,6 +155,20 @@ test('a primary that locks or refuses koi out is silent, and serves others', asy
   const refusing = await observe(t, { version, name: 'refusing' }, A);
   t.like(refusing.server, { kind: 'silent', servesOthers: true });
   t.like([locked.data, refusing.data], [{ wereWritable: true }, { wereWritable: true }]);
+});
+
+test('a standby without a socket is only starting, unless that takes long', async (t, version) => {
+  const { instance, observer } = await recordedHost(t, { version, name: 'sealed' }, B);
+  writeFileSync(instance.inData(PID_FILE), `${instance.postmaster?.id}${'\n'.repeat(7)}starting\n`);
+  instance.local.ask = () => Promise.reject(new Error('connect ENOENT'));
+  const checkNow = async () => {
+    const { server } = (await observer.observe(patience, false)).snapshot;
+    const move = moveAfter({ ...standby(), server }, ON_B);
+    return move.kind === 'end' && move.reports?.checks?.find(({ name }) => name === 'answers');
+  };
+  t.like(await checkNow(), { result: 'failed', untried: true, text: 'the server is starting' });
+  utimesSync(instance.run.pathOf('up'), 0, 0);
+  t.like(await checkNow(), { result: 'failed', untried: undefined });
 });
 
 test('consistent data do not turn to the archive before they follow a master', async (t, version) => {

@@ -50,6 +50,9 @@ const ATTEMPTS = 2;
 /** Most servers open a session sooner after their start, and need not have their WAL read. */
 const sessionWithin: Duration = 2_000;
 
+/** A start that takes longer is worth a warning. */
+const usualStartMax: Duration = 10_000;
+
 export interface Observation {
   readonly snapshot: PostgresSnapshot;
   readonly facts: ServerFacts;
@@ -207,8 +210,10 @@ export class PostgresObserver {
     return { kind: 'silent', why, servesOthers, silentFor, ...(alone && { alone }) };
   }
 
-  async #silentStandby({ id }: Postmaster, why: string): Promise<PostgresSilent> {
-    const silent = { kind: 'silent', why, servesOthers: false } as const;
+  async #silentStandby({ id, status }: Postmaster, why: string): Promise<PostgresSilent> {
+    const age = Date.now() - writtenAt(this.#instance.run.pathOf('up'));
+    const isStarting = (status === '' || status === 'starting') && age < usualStartMax;
+    const silent = { kind: 'silent', why, servesOthers: false, isStarting } as const;
     const { action } = this.#instance.invocation;
     const mayMatter = action === 'status' || action === 'master-changed' || action === 'promote';
     if (!mayMatter || now() - (this.#unansweredSince ?? now()) < sessionWithin) return silent;

@@ -78,6 +78,17 @@ test('a change of the result is logged once, and a new text waits for the next h
   t.is(logged(tell(trial, undefined)), 'web: check disk is no longer reported');
 });
 
+test('a check that is only awaited is no warning, but its failure is', (t) => {
+  const trial = Trial.standby(WEB);
+  const logOf = (check: Check) =>
+    tell(trial, { checks: [check] }).find(({ kind }) => kind === 'log');
+  t.like(logOf({ ...FAILED, text: '', untried: true }), {
+    level: 'info',
+    text: 'web: check disk is awaited',
+  });
+  t.like(logOf(FAILED), { level: 'warn', text: 'web: check disk has failed: it is full' });
+});
+
 test('a status that is interrupted takes nothing back, but its reports count', (t) => {
   const trial = Trial.standby(WEB);
   tell(trial, { checks: [FAILED], progress: COPY });

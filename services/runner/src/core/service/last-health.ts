@@ -95,10 +95,15 @@ export type CheckChange = Check | Pick<Check, 'name'>;
 
 function changesBetween(before: readonly Check[], after: readonly Check[]): readonly CheckChange[] {
   const changed = after.filter(
-    ({ name, result }) => result !== (named(before, name)?.result ?? 'passed'),
+    (check) => findingOf(check) !== findingOf(named(before, check.name)),
   );
   const gone = before.filter(({ name, result }) => result !== 'passed' && !named(after, name));
   return [...changed, ...gone.map(({ name }) => ({ name }))];
+}
+
+/** A failure is news also if the check was only awaited before. */
+function findingOf(check: Check | undefined): Check['result'] | 'awaited' {
+  return check?.untried ? 'awaited' : (check?.result ?? 'passed');
 }
 
 function named(checks: readonly Check[], name: string): Check | undefined {

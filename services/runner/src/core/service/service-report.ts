@@ -78,7 +78,11 @@ export function sayResult(say: Say, service: Service, result: ScriptResult, took
 
 export function sayCheck(say: Say, { name }: Service, change: CheckChange): void {
   if (!('result' in change)) say('info', `${name}: check ${change.name} is no longer reported`);
-  else say(change.result === 'passed' ? 'info' : 'warn', `${name}: ${describeCheck(change)}`);
+  else
+    say(
+      change.result === 'passed' || change.untried ? 'info' : 'warn',
+      `${name}: ${describeCheck(change)}`,
+    );
 }
 
 /** M4: warns about a demote script that was too slow for the time after a lost lease. */

@@ -115,6 +115,8 @@ export interface Standby extends Answering {
 export interface Silent {
   readonly kind: 'silent';
   readonly why: string;
+  /** koi has only just started it, so no answer is due yet. */
+  readonly isStarting?: boolean;
   /** Only koi gets no answer. */
   readonly servesOthers: boolean;
   /** How long it has been known to serve nobody, also before this call. */

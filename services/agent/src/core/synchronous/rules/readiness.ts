@@ -54,11 +54,12 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   {
     name: 'answers',
     prevents: 'serving',
-    applies: ({ server }) => server.kind !== 'stopped',
-    failure: ({ server, log }) =>
-      server.kind === 'silent'
-        ? `the server does not answer koi: ${server.why}. See ${log}`
-        : undefined,
+    result: ({ server, log }) => {
+      if (server.kind === 'stopped') return undefined;
+      if (server.kind !== 'silent') return { failure: undefined };
+      if (server.isStarting) return { failure: 'the server is starting', untried: true };
+      return { failure: `the server does not answer koi: ${server.why}. See ${log}` };
+    },
   },
   {
     name: 'accepts-clients',
