@@ -1,6 +1,6 @@
 // Finds this host's server in the places of Debian's packages, of PGDG's for Red Hat's family, or of that family's own.
 import { existsSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, namesIn, writtenAt } from '../../io/owned-files.ts';
@@ -71,13 +71,39 @@ export async function askSetting(
   return { ...end, out: end.out.replace(/\n$/, ''), errors: configurationMistakesIn(end.errors) };
 }
 
-function debianLayout({ cluster, programs }: PostgresqlSettings): Layout {
+export function isDebian(): boolean {
+  return existsSync('/etc/debian_version');
+}
+
+export function hasServer(bin: string): boolean {
+  return existsSync(join(bin, 'postgres'));
+}
+
+export async function versionIn(bin: string): Promise<number> {
+  return Number(/\d+/.exec((await runProgram(join(bin, 'postgres'), ['--version'])).out)?.[0]);
+}
+
+/** The directories of the installed servers, with the newest last. */
+function programsIn(top: string, prefix: string): readonly string[] {
+  const names = namesIn(top).filter((name) => name.startsWith(prefix));
+  return names
+    .toSorted()
+    .map((name) => join(top, name, 'bin'))
+    .filter(hasServer);
+}
+
+export function debianPrograms(): readonly string[] {
+  return programsIn('/usr/lib/postgresql', '');
+}
+
+export function pgdgPrograms(): readonly string[] {
+  return programsIn('/usr', 'pgsql-');
+}
+
+export function debianLayout({ cluster, programs }: PostgresqlSettings): Layout {
   const version = Number.parseInt(cluster, 10);
-  const installed = namesIn('/usr/lib/postgresql').filter((name) =>
-    existsSync(`/usr/lib/postgresql/${name}/bin/postgres`),
-  );
-  const other =
-    installed.length === 0 ? '' : `, or add cluster: ${installed.toSorted().at(-1)}/main`;
+  const newest = debianPrograms().at(-1);
+  const other = newest === undefined ? '' : `, or add cluster: ${basename(dirname(newest))}/main`;
   return {
     usual: `/var/lib/postgresql/${cluster}`,
     configuration: `/etc/postgresql/${cluster}`,
@@ -93,13 +119,11 @@ function redHatPrograms({ cluster, programs }: PostgresqlSettings): Pick<Layout,
   const remedy = 'dnf install postgresql-server';
   if (programs !== '') return { bin: programs, remedy };
   const wanted = `pgsql-${cluster.split('/')[0]}`;
-  const installed = namesIn('/usr').filter(
-    (name) => name.startsWith('pgsql-') && existsSync(`/usr/${name}/bin/postgres`),
-  );
-  const newest = installed.toSorted().at(-1);
+  const installed = pgdgPrograms();
+  const newest = installed.at(-1);
   if (newest === undefined) return { bin: '/usr/bin', remedy };
-  if (installed.length === 1) return { bin: `/usr/${newest}/bin`, remedy };
-  const example = newest.slice('pgsql-'.length);
+  if (installed.length === 1) return { bin: newest, remedy };
+  const example = dirname(newest).slice('/usr/pgsql-'.length);
   return {
     bin: `/usr/${wanted}/bin`,
     remedy: `name one of the installed versions, as in cluster: ${example}`,
@@ -108,9 +132,7 @@ function redHatPrograms({ cluster, programs }: PostgresqlSettings): Pick<Layout,
 
 async function redHatLayout(settings: PostgresqlSettings): Promise<Layout> {
   const { bin, remedy } = redHatPrograms(settings);
-  const version = Number(
-    /\d+/.exec((await runProgram(join(bin, 'postgres'), ['--version'])).out)?.[0],
-  );
+  const version = await versionIn(bin);
   const isPgdg = bin.startsWith('/usr/pgsql-');
   const unit = isPgdg ? `postgresql-${version}` : 'postgresql';
   // Administrators move the data by this variable.
@@ -146,10 +168,11 @@ function canBeCreated(data: string): boolean {
   return existsSync(data) || isMarkedByRoot || mayAccess(dirname(data), 'write');
 }
 
-export async function findPlaces(settings: PostgresqlSettings): Promise<Places> {
-  const layout = existsSync('/etc/debian_version')
-    ? debianLayout(settings)
-    : await redHatLayout(settings);
+export async function findPlaces(
+  settings: PostgresqlSettings,
+  oldest = OLDEST_VERSION,
+): Promise<Places> {
+  const layout = isDebian() ? debianLayout(settings) : await redHatLayout(settings);
   const { usual, bin, version } = layout;
   const configuration = settings.configuration || layout.configuration;
   const file = join(configuration, 'postgresql.conf');
@@ -164,8 +187,8 @@ export async function findPlaces(settings: PostgresqlSettings): Promise<Places> 
   const doubt = (text: string): Places => ({ ...placesWith(given || usual), doubt: text });
   if (!mayAccess(join(bin, 'postgres'), 'run'))
     return doubt(`there is no PostgreSQL in ${bin}: ${layout.remedy}`);
-  if (version < OLDEST_VERSION)
-    return doubt(`PostgreSQL ${version} is too old: koi needs ${OLDEST_VERSION} or later`);
+  if (version < oldest)
+    return doubt(`PostgreSQL ${version} is too old: koi needs ${oldest} or later`);
   if (!existsSync(file)) return placesWith(given || usual);
 
   const ask = (name: string) => askSetting(bin, name, configuration, file);
