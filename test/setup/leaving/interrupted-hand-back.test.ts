@@ -1,11 +1,11 @@
 // Interrupts a hand-back at every moment. No two servers may take writes, and no confirmed commit may be lost.
 import assert from 'node:assert/strict';
 import test from 'ava';
+import type { Requester } from '../../../services/setup/src/hosts/host-request.ts';
 import {
   type HandBackOptions,
   handBack,
 } from '../../../services/setup/src/leaving/hand-back-command.ts';
-import type { HandBackExecutor } from '../../../services/setup/src/leaving/hand-back-interpreter.ts';
 import {
   type Fault,
   interruptEverywhere,
@@ -64,7 +64,7 @@ const FAULTS: readonly Fault<LeavingCluster>[] = [
 
 function storyOf(
   keepStandbys: boolean,
-  executor: (world: LeavingCluster) => HandBackExecutor = executorOn,
+  executor: (world: LeavingCluster) => Requester = executorOn,
 ): Story<LeavingCluster> {
   const type: Story<LeavingCluster>['type'] = (world, session) =>
     handBack(session, executor(world), [], { ...OPTIONS, keepStandbys });
@@ -113,7 +113,7 @@ for (const keepStandbys of [false, true]) {
 }
 
 test('without the look at the epoch, a switchover would lose commits', async (t) => {
-  const blind = (world: LeavingCluster): HandBackExecutor => {
+  const blind = (world: LeavingCluster): Requester => {
     const executor = executorOn(world);
     return {
       ...executor,

@@ -1,32 +1,9 @@
 // The executor of a hand-back for hosts in memory: the twin of hand-back-step.ts and of koi-admin, effect by effect.
-import type { HandBackAnswer, HandBackRequest, HostService } from '@koi/lib/services/hand-back';
-import { factsIn } from '../../../services/setup/src/hosts/host-facts.ts';
-import { type Host, overSsh, type Said } from '../../../services/setup/src/hosts/shell-host.ts';
-import type { HandBackExecutor } from '../../../services/setup/src/leaving/hand-back-interpreter.ts';
-import { clusterText } from '../memory/file-actions.ts';
-import { remembering } from '../memory/remembering.ts';
+import type { HandBackRequest, HostService } from '@koi/lib/services/hand-back';
+import type { Requester } from '../../../services/setup/src/hosts/host-request.ts';
+import type { Host } from '../../../services/setup/src/hosts/shell-host.ts';
+import { basicsOn, failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import { type LeavingCluster, type LeavingHost, SERVICE } from './leaving-cluster.ts';
-
-function failed(errors: string): Said {
-  return { succeeded: false, code: 1, out: '', errors };
-}
-
-function printed(answer: Partial<HandBackAnswer> = {}): Said {
-  return { succeeded: true, code: 0, out: JSON.stringify(answer), errors: '' };
-}
-
-const factsOf = remembering((name: string, names: readonly string[]) => {
-  const units = 'elector\nrunner';
-  const files = { trusted: '', certificate: '', authority: '', unfinished: '', rebootDue: '' };
-  return factsIn(name, {
-    ...files,
-    hostname: name,
-    setup: 'koi-setup',
-    config: clusterText(name, names),
-    units,
-    enabled: units,
-  });
-});
 
 function servicesOf({ isInstalled, note }: LeavingHost): HostService[] {
   const isPast = isInstalled && note?.stage !== 'noted';
@@ -56,8 +33,9 @@ function effectsOf(host: LeavingHost, request: HandBackRequest): readonly (() =>
   ];
 }
 
-export function executorOn(world: LeavingCluster): HandBackExecutor {
+export function executorOn(world: LeavingCluster): Requester {
   const { moments } = world;
+  const names = world.hosts.map(({ name }) => name);
   const isReached = ({ name }: Host) => world.host(name).isOn && world.host(name).hasSsh;
   /** Stops at the first effect that finds the host unreachable. */
   const act = (host: Host, what: string, effects: readonly (() => void)[]) =>
@@ -68,31 +46,27 @@ export function executorOn(world: LeavingCluster): HandBackExecutor {
       }),
     ) && isReached(host);
   return {
-    clock: moments,
-    sshUser: async () => 'root',
-    hostAt: async (name) => overSsh(name, name, 'root'),
+    ...basicsOn(moments),
     facts: async (host) =>
-      isReached(host)
-        ? factsOf(
-            host.name,
-            world.hosts.map(({ name }) => name),
-          )
-        : `cannot log in to ${host.name}`,
+      isReached(host) ? memberFacts(host.name, names, '{}') : `cannot log in to ${host.name}`,
     cluster: async (host) =>
       moments.effect('a look', () => (isReached(host) ? world.report() : undefined)),
-    async request(host, request) {
+    async request({ host, body }) {
+      const request = body as HandBackRequest;
       const own = world.host(host.name);
-      if (!act(host, request.step, effectsOf(own, request))) return failed('ssh has failed');
+      if (!act(host, request.step, effectsOf(own, request))) return failed();
       return printed(request.step === 'list' ? { services: servicesOf(own) } : {});
     },
-    async order(host, [command, value]) {
+    async order(host, order) {
       const isInUse = () => world.hosts.some(({ isOn, service }) => !isOn || service !== undefined);
       const effect = () => {
-        if (command === 'maintenance') world.maintenance = value === 'on';
+        if (order.kind === 'maintenance') world.maintenance = order.isOn;
         else if (!isInUse()) world.isRemembered = false;
       };
-      if (!act(host, `${command}`, [effect])) return failed('ssh has failed');
-      return command === 'maintenance' || !world.isRemembered ? printed() : failed('RUNNER_IN_USE');
+      if (!act(host, order.kind, [effect])) return failed();
+      return order.kind === 'maintenance' || !world.isRemembered
+        ? printed()
+        : failed('RUNNER_IN_USE', 1);
     },
   };
 }

@@ -11,16 +11,11 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { runLine } from '../hosts/local-shell.ts';
-import { printNotes, REAL_CLOCK, remark, takeSteps } from '../hosts/setup-steps.ts';
-import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
+import type { Requester } from '../hosts/host-request.ts';
+import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { type Choice, chooseDepartures } from './departure-choice.ts';
-import {
-  type HandBackExecutor,
-  HandBackInterpreter,
-  orderLine,
-  requestLine,
-} from './hand-back-interpreter.ts';
+import { HandBackInterpreter } from './hand-back-interpreter.ts';
 import { describeDeparture, describeStaying, sharesOf, stepsOf } from './hand-back-plan.ts';
 
 export interface HandBackOptions extends SurveyOptions {
@@ -28,22 +23,15 @@ export interface HandBackOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
-const OVER_SSH: HandBackExecutor = {
-  ...SSH_SURVEYOR,
-  clock: REAL_CLOCK,
-  request: (host, request) => runLine(requestLine(host, request)),
-  order: (host, all) => runLine(orderLine(host, all)),
-};
-
 export const run: Run<HandBackOptions> = (session, names, options) => {
   // The terminal's connection may go through an address that moves. Its end must not leave a server stopped.
   outlastTerminal();
-  return handBack(session, OVER_SSH, names, options);
+  return handBack(session, sshWith(options), names, options);
 };
 
 export async function handBack(
   session: CommandRun,
-  executor: HandBackExecutor,
+  executor: Requester,
   names: readonly string[],
   options: HandBackOptions,
 ): Promise<undefined> {
