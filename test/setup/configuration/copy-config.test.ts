@@ -1,16 +1,12 @@
-// The plan of copy-config on hosts in memory, whose configuration is one word.
-import { processTerminal } from '@koi/lib/terminal/terminal';
 import test from 'ava';
-import type { ConfigurationWork } from '../../../services/setup/src/configuration/configuration-work.ts';
 import { copyConfigOn } from '../../../services/setup/src/configuration/copy-config.ts';
+import type { Request } from '../../../services/setup/src/hosts/host-request.ts';
 import type { Said } from '../../../services/setup/src/hosts/shell-host.ts';
+import { failed, printed } from '../memory/executor-basics.ts';
+import { quietSession } from '../memory/interruptions.ts';
 import { executorOn } from '../memory/memory-executor.ts';
 import { DATABASE } from '../memory/service-files.ts';
 import { clusterOf, lose } from '../memory/story-runner.ts';
-
-const TERMINAL = processTerminal('koi-setup');
-
-const DONE: Said = { succeeded: true, code: 0, out: '', errors: '' };
 
 class Hosts {
   readonly world = clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'b' });
@@ -34,34 +30,32 @@ class Hosts {
       this.printed += text;
     };
     const terminal = {
-      ...TERMINAL,
-      env: {},
-      colour: false,
-      watched: false,
+      ...quietSession().terminal,
       out: print,
       err: print,
       ask: answer && (async () => answer()),
     };
     const executor = {
       ...executorOn(this.world),
-      run: async (work: ConfigurationWork) => this.#run(work),
+      request: async (request: Request) => this.#run(request),
+      pipe: async (_from: Request, to: Request) => this.#run(to),
     };
     return copyConfigOn(executor)({ terminal, options: { output: 'text' } }, args, options);
   }
 
-  #run(work: ConfigurationWork): Said {
-    const { name } = work.host;
-    if (work.kind === 'list-config') return { ...DONE, out: JSON.stringify([DATABASE]) };
-    if (work.kind === 'compare-config') {
+  #run({ host, command: [kind] }: Request): Said {
+    const { name } = host;
+    if (kind === 'list-config') return printed([DATABASE]);
+    if (kind === 'compare-config') {
       const differences = this.files.get(name) === 'new' ? [] : [{ path: '/f', lines: ['+ new'] }];
       const obstacles = name === this.refusing ? ['a library is missing'] : [];
-      return { ...DONE, out: `a login's text\n${JSON.stringify({ differences, obstacles })}` };
+      return printed({ differences, obstacles });
     }
-    if (this.effects.length >= this.effectsMax) return { ...DONE, succeeded: false, code: 255 };
-    if (work.kind === 'reload-config') this.loaded.set(name, this.files.get(name));
+    if (this.effects.length >= this.effectsMax) return failed();
+    if (kind === 'reload-config') this.loaded.set(name, this.files.get(name));
     else this.files.set(name, 'new');
-    this.effects.push(`${work.kind} ${name}`);
-    return DONE;
+    this.effects.push(`${kind} ${name}`);
+    return printed();
   }
 }
 

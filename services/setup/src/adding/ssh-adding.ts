@@ -1,12 +1,14 @@
 // The shell commands of `add-service`, and the executor that runs them on real hosts.
 import type { Duration } from '@koi/lib/base/time';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
-import { about, compareOn, SSH_CONFIGURATION } from '../configuration/configuration-work.ts';
-import { checkNewStandby, newStandbyLine } from '../configuration/new-standby.ts';
+import { about, compareOn } from '../configuration/configuration-work.ts';
+import { checkNewStandby, newStandbyEnds } from '../configuration/new-standby.ts';
+import { pipeLine } from '../hosts/host-request.ts';
 import { runLine } from '../hosts/local-shell.ts';
 import { REAL_CLOCK } from '../hosts/setup-steps.ts';
 import { on, type Said, words } from '../hosts/shell-host.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 import { SSH_SURVEYOR } from '../hosts/ssh-survey.ts';
 import type { AddingAction, AddingExecutor, HostRequest } from './adding-work.ts';
 
@@ -32,7 +34,7 @@ export function addingLineOf(action: AddingAction): string {
     case 'together':
       return `${action.requests.map(requestLine).join(' & ')} & wait`;
     case 'configure-standby':
-      return newStandbyLine(action.standby);
+      return pipeLine(...newStandbyEnds(action.standby));
     case 'recover': {
       const group = action.group === '' ? [] : ['--group', action.group];
       return on(action.host, words('koi-admin', 'recover', action.name, ...group, '--no-wait'));
@@ -74,9 +76,9 @@ export const SSH_ADDING: AddingExecutor = {
   async tryPrimary(first) {
     // As a new standby, the host does not have the service yet.
     const transfer = { ...first, host: first.primary, options: ['--new'] };
-    const { obstacles } = await compareOn(SSH_CONFIGURATION, transfer);
+    const { obstacles } = await compareOn(SSH, transfer);
     return about(first.primary, obstacles);
   },
-  checkStandby: checkNewStandby,
+  checkStandby: (one) => checkNewStandby(SSH, one),
   act,
 };

@@ -1,9 +1,9 @@
 // `koi-setup copy-config`: takes the primary's configuration files to the other hosts. All hosts check them before any
 // takes them. The primary reloads last, so that no standby lacks what its clients already use.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { type Findings, parseMessage, ServiceNames } from '@koi/lib/services/configuration-copy';
+import { type Findings, ServiceNames } from '@koi/lib/services/configuration-copy';
 import { printAnswer } from '@koi/lib/terminal/answer';
-import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
@@ -15,21 +15,31 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { type Interpreter, remark, type StepOf, takeSteps } from '../hosts/setup-steps.ts';
-import type { Host } from '../hosts/shell-host.ts';
 import {
-  about,
-  type ConfigurationExecutor,
-  type ConfigurationWork,
-  compareOn,
-  configurationLine,
-  SSH_CONFIGURATION,
-  type Transfer,
-} from './configuration-work.ts';
+  answerTo,
+  pipeLine,
+  type Request,
+  type Requester,
+  requestLine,
+} from '../hosts/host-request.ts';
+import {
+  type Interpreter,
+  outcomeOf,
+  remark,
+  type StepOf,
+  takeSteps,
+} from '../hosts/setup-steps.ts';
+import type { Host } from '../hosts/shell-host.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
+import { about, compareOn, endsOf, type Transfer } from './configuration-work.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
+
+type ConfigurationWork =
+  | ({ readonly kind: 'take-config' } & Transfer)
+  | ({ readonly kind: 'reload' } & Request);
 
 interface Compared extends Transfer {
   readonly findings: Findings;
@@ -44,17 +54,12 @@ function placesOf(service: string, cluster: Cluster) {
   return groups.find(({ runners }) => runners.length > 0) ?? { master: '', runners: [] };
 }
 
-async function servicesOn(executor: ConfigurationExecutor, host: Host): Promise<readonly string[]> {
-  const { code, out, errors } = await executor.run({ kind: 'list-config', host });
-  const names = parseMessage(ServiceNames, out);
-  if (names !== undefined) return names;
-  if (code === EXIT.USAGE)
-    throw refused(`${host.name} has an earlier release of koi`, 'upgrade it first');
-  throw refused(`cannot read the services on ${host.name}\n${errors}`);
+function servicesOn(executor: Requester, host: Host): Promise<readonly string[]> {
+  return answerTo(executor, { host, command: ['list-config'] }, ServiceNames);
 }
 
 async function chooseServices(
-  executor: ConfigurationExecutor,
+  executor: Requester,
   { members }: Survey,
   cluster: Cluster,
   wanted: string | undefined,
@@ -130,34 +135,34 @@ function stepsOf({ findings, ...transfer }: Compared): readonly StepOf<Configura
   } as const;
   // Also without a change: an earlier command may have been interrupted before this step.
   const reload = {
-    kind: 'reload-config',
+    kind: 'reload',
     host,
-    service,
+    command: ['reload-config', service],
+    locks: true,
     title: `reloads ${service} on ${host.name}`,
   } as const;
   return findings.differences.length === 0 ? [reload] : [take, reload];
 }
 
 /** The question may have waited for hours. A host that is the primary by now must not get another's files. */
-function interpreterOn(executor: ConfigurationExecutor, via: Host): Interpreter<ConfigurationWork> {
+function interpreterOn(executor: Requester, via: Host): Interpreter<ConfigurationWork> {
   return {
     clock: executor.clock,
-    commandOf: configurationLine,
+    commandOf: (work) =>
+      work.kind === 'reload' ? requestLine(work) : pipeLine(...endsOf(work.kind, work)),
     async attempt(work) {
-      if (work.kind === 'take-config') {
-        const cluster = await executor.cluster(via);
-        if (cluster === undefined || cluster.leader === '')
-          return { kind: 'waiting', missing: 'nobody leads' };
-        if (placesOf(work.service, cluster).master !== work.primary.name)
-          throw refused(`${work.primary.name} is no longer the primary`, 'type the command again');
-      }
-      const said = await executor.run(work);
-      return said.succeeded ? { kind: 'done', output: said.out } : { kind: 'failed', said };
+      if (work.kind === 'reload') return outcomeOf(await executor.request(work), true);
+      const cluster = await executor.cluster(via);
+      if (cluster === undefined || cluster.leader === '')
+        return { kind: 'waiting', missing: 'nobody leads' };
+      if (placesOf(work.service, cluster).master !== work.primary.name)
+        throw refused(`${work.primary.name} is no longer the primary`, 'type the command again');
+      return outcomeOf(await executor.pipe(...endsOf(work.kind, work)), true);
     },
   };
 }
 
-export function copyConfigOn(executor: ConfigurationExecutor): Run<CopyOptions> {
+export function copyConfigOn(executor: Requester): Run<CopyOptions> {
   return async (session, [wanted], options) => {
     const seen = await survey(session, executor, options);
     const cluster = ledCluster(seen);
@@ -201,4 +206,5 @@ export function copyConfigOn(executor: ConfigurationExecutor): Run<CopyOptions> 
   };
 }
 
-export const run = copyConfigOn(SSH_CONFIGURATION);
+export const run: Run<CopyOptions> = (session, args, options) =>
+  copyConfigOn(sshWith(options))(session, args, options);

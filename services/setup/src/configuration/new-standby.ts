@@ -1,12 +1,8 @@
 // Gives a host the primary's configuration before it becomes a standby. It keeps files that somebody has changed.
+
+import type { Request, Requester } from '../hosts/host-request.ts';
 import type { Host } from '../hosts/shell-host.ts';
-import {
-  about,
-  compareOn,
-  configurationLine,
-  SSH_CONFIGURATION,
-  type Transfer,
-} from './configuration-work.ts';
+import { about, compareOn, endsOf, type Transfer } from './configuration-work.ts';
 
 export interface NewStandby {
   readonly primary: Host;
@@ -26,12 +22,10 @@ function transferOf({ primary, standby, service, serviceText, keepsFiles }: NewS
 
 /** Changes nothing. `lacking`: why the step would fail, each with its remedy. `packages`: those to install. */
 export async function checkNewStandby(
+  executor: Requester,
   one: NewStandby,
 ): Promise<Readonly<Record<'lacking' | 'packages' | 'notes', readonly string[]>>> {
-  const { obstacles, lacking, packages, notes } = await compareOn(
-    SSH_CONFIGURATION,
-    transferOf(one),
-  );
+  const { obstacles, lacking, packages, notes } = await compareOn(executor, transferOf(one));
   return {
     lacking: about(one.standby, [...obstacles, ...lacking]),
     packages,
@@ -39,7 +33,7 @@ export async function checkNewStandby(
   };
 }
 
-/** The shell command of the step. It checks again, can be repeated, and prints sentences for people. */
-export function newStandbyLine(one: NewStandby): string {
-  return configurationLine({ ...transferOf(one), kind: 'take-config' });
+/** The pipe of the step. It checks again, can be repeated, and prints sentences for people. */
+export function newStandbyEnds(one: NewStandby): readonly [Request, Request] {
+  return endsOf('take-config', transferOf(one));
 }
