@@ -25,6 +25,9 @@ export function basicsOn(clock: Clock) {
     hostAt: async (name: string, _address: string, user: string) => overSsh(name, name, user),
     request: lacksTwin,
     pipe: lacksTwin,
+    pulse: () => () => {},
+    // Nobody closes a terminal here.
+    outlastTerminal() {},
   };
 }
 

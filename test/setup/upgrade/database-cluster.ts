@@ -1,10 +1,6 @@
-// What koi's daemons and the agent do with hosts in memory, as far as an upgrade depends on it. The rules are those
-// of docs/development/PROTOCOL.md with `synchronous: available`. The simulator tests them, and here they are taken for
-// granted. Each tick takes everything one step further, so the command also meets the states in between.
-import { unreachable } from '@koi/lib/base/assert';
 import type { Duration } from '@koi/lib/base/time';
 import { majorityOf } from '@koi/lib/config/timing-rules';
-import type { Order } from '../../../services/setup/src/upgrade/upgrade-executor.ts';
+import type { Order } from '../../../services/setup/src/own-host/admin-orders.ts';
 import { DatabaseHost, type Rows, type Version } from './database-host.ts';
 
 const READ_EVERY: Duration = 10_000;
@@ -98,20 +94,21 @@ export class DatabaseCluster {
   /** Returns the refusal, if there is one. */
   obey(order: Order): string | undefined {
     switch (order.kind) {
-      case 'end-maintenance':
-        this.maintenance = false;
+      case 'maintenance':
+        this.maintenance = order.isOn;
         return undefined;
       case 'reconfigure':
+      case 'reconfigure-all':
         for (const host of this.runners)
-          if ((order.name ?? host.name) === host.name) host.read = undefined;
+          if (!('name' in order) || order.name === host.name) host.read = undefined;
         return undefined;
-      case 'recover':
+      case 'recover-all':
         for (const host of this.runners) host.failedAt = undefined;
         return undefined;
-      case 'start':
+      case 'start-services':
         this.stopped.delete(this.host(order.name));
         return undefined;
-      case 'stop':
+      case 'stop-services':
         this.stopped.add(this.host(order.name));
         return undefined;
       case 'elect':
@@ -122,10 +119,10 @@ export class DatabaseCluster {
         this.manual = true;
         this.#target = undefined;
         return undefined;
-      case 'promote':
+      case 'force-promote':
         return this.#promote(this.host(order.name), order.acceptsLoss);
       default:
-        return unreachable(order);
+        throw new Error(`an upgrade does not order ${order.kind}`);
     }
   }
 

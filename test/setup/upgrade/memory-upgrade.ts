@@ -1,20 +1,14 @@
-// The second executor of a major upgrade: it reaches hosts in memory, as ssh-upgrade.ts reaches real ones.
+// The executor for the hosts in memory of a major upgrade. Their steps run at the same time, and outlive their ssh.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import type { Config } from '@koi/lib/config/config';
-import { parseConfig } from '@koi/lib/config/config-file';
-import type { UpgradeFacts } from '@koi/lib/services/major-upgrade';
+import type { StepRequest, UpgradeFacts } from '@koi/lib/services/major-upgrade';
 import { EXIT } from '@koi/lib/terminal/command-failure';
-import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import type { Facts } from '../../../services/setup/src/hosts/host-facts.ts';
+import type { Request, Requester } from '../../../services/setup/src/hosts/host-request.ts';
 import type { Clock } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { type Host, overSsh, type Said } from '../../../services/setup/src/hosts/shell-host.ts';
-import { orderWords } from '../../../services/setup/src/upgrade/ssh-upgrade.ts';
-import type {
-  HostRequest,
-  Order,
-  UpgradeExecutor,
-} from '../../../services/setup/src/upgrade/upgrade-executor.ts';
+import { type Order, orderWords } from '../../../services/setup/src/own-host/admin-orders.ts';
+import { failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import type { Moments } from '../memory/interruptions.ts';
 import { reportOf, SERVICE } from './cluster-report.ts';
 import type { DatabaseCluster } from './database-cluster.ts';
@@ -24,32 +18,9 @@ import { type Changes, StepError, takeStep } from './host-steps.ts';
 /** The command looks less often than on real hosts, so that its waits need few looks. */
 const OVERSLEEP = 10;
 
-const SSH_FAILED = 255;
+const NO_CONNECTION = failed();
 
-const NO_CONNECTION = failed(SSH_FAILED, 'ssh: the connection has failed');
-
-function failed(code: number, errors: string): Said {
-  return { succeeded: false, code, out: '', errors };
-}
-
-function printed(value: unknown): Said {
-  return { succeeded: true, code: 0, out: `${JSON.stringify(value)}\n`, errors: '' };
-}
-
-/** Parsing takes longer than a whole upgrade in memory. */
-const configs = new Map<string, Config>();
-
-function configOf({ hosts }: DatabaseCluster, name: string): Config {
-  const electors = hosts.map((one) => `  - {name: ${one.name}, address: "${one.name}.test:42012"}`);
-  const text = ['cluster: shop', 'tls: insecure', `name: ${name}`, 'electors:', ...electors].join(
-    '\n',
-  );
-  const config = configs.get(text) ?? parseConfig(text, CONFIG_FILE, name);
-  configs.set(text, config);
-  return config;
-}
-
-export class MemoryUpgrade implements UpgradeExecutor {
+export class MemoryUpgrade implements Requester {
   readonly clock: Clock;
   readonly #moments: Moments;
   readonly #cluster: DatabaseCluster;
@@ -74,19 +45,8 @@ export class MemoryUpgrade implements UpgradeExecutor {
   async facts(host: Host): Promise<Facts | string> {
     const found = this.#reach(host);
     if (found === undefined) return `cannot log in to ${host.name}`;
-    const units = found.hasDatabase ? 'elector\nrunner' : 'elector';
-    return {
-      hostname: found.name,
-      setup: '/usr/bin/koi-setup',
-      config: configOf(this.#cluster, found.name),
-      trusted: '',
-      certificate: '',
-      authority: '',
-      unfinished: '',
-      rebootDue: '',
-      units,
-      enabled: units,
-    };
+    const names = this.#cluster.hosts.map(({ name }) => name);
+    return memberFacts(found.name, names, found.hasDatabase ? '{}' : '');
   }
 
   /** A look is a moment too: the cluster may change between it and the next act. */
@@ -96,35 +56,38 @@ export class MemoryUpgrade implements UpgradeExecutor {
     );
   }
 
-  async describe(host: Host): Promise<Said> {
+  async #describe(host: Host): Promise<Said> {
     const found = this.#reach(host);
     if (found === undefined) return NO_CONNECTION;
     const service = found.hasDatabase ? { service: SERVICE, pauseLimit: 60_000 } : {};
     return printed({ ...service, upgrade: found.stored } satisfies UpgradeFacts);
   }
 
-  async local(host: Host): Promise<Said> {
+  async #local(host: Host): Promise<Said> {
     const values = [{ service: SERVICE, text: '7001 1 1' }];
     return this.#reach(host) ? printed({ runner: { bulletin: { values } } }) : NO_CONNECTION;
   }
 
-  request(request: HostRequest): Promise<Said> {
+  request(request: Request): Promise<Said> {
+    if (request.command[0] === 'describe-postgresql') return this.#describe(request.host);
     return this.#request(request, () => false);
   }
 
-  async pipe(from: HostRequest, to: HostRequest): Promise<Said> {
+  async pipe(from: Request, to: Request): Promise<Said> {
     const sent = await this.request(from);
     const received = await this.#request(to, () => sent.succeeded && !this.#moments.isKilled);
     return received.succeeded ? sent : received;
   }
 
   async order(host: Host, order: Order): Promise<Said> {
+    if (order.kind === 'local') return await this.#local(host);
     const cluster = this.#cluster;
-    return await this.#run(host, orderWords(order).join(' '), function* () {
-      if (!cluster.isLed) return failed(EXIT.UNREACHABLE, 'koi-admin: error: nobody leads');
+    return await this.#run(host, orderWords(order).slice(1).join(' '), function* () {
+      if (!cluster.isLed) return failed('nobody leads', EXIT.UNREACHABLE);
       const refusal = cluster.obey(order);
-      if (refusal !== undefined) return failed(EXIT.REFUSED, `koi-admin: error: ${refusal}`);
-      if (order.kind === 'demote' && order.waits) yield 'has waited until nobody is master';
+      if (refusal !== undefined) return failed(refusal, EXIT.REFUSED);
+      if (order.kind === 'demote' && !order.returnsAtOnce)
+        yield 'has waited until nobody is master';
       return printed({});
     });
   }
@@ -140,7 +103,8 @@ export class MemoryUpgrade implements UpgradeExecutor {
   /** Nobody closes a terminal here. */
   outlastTerminal(): void {}
 
-  #request({ host, request }: HostRequest, hasPatch: () => boolean): Promise<Said> {
+  #request({ host, body }: Request, hasPatch: () => boolean): Promise<Said> {
+    const request = body as StepRequest;
     const surroundings = { now: () => this.#moments.now(), hasPatch };
     const stage = 'upgrade' in request ? ` (${request.upgrade.stage})` : '';
     return this.#run(host, `${request.step}${stage}`, function* (found) {
@@ -149,7 +113,7 @@ export class MemoryUpgrade implements UpgradeExecutor {
         return printed(yield* takeStep(found, request, surroundings));
       } catch (error) {
         if (!(error instanceof StepError)) throw error;
-        return failed(EXIT.REFUSED, error.message);
+        return failed(error.message, EXIT.REFUSED);
       } finally {
         found.isBusy = false;
       }

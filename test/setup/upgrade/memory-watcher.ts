@@ -27,9 +27,9 @@ export function tickWatcher(cluster: DatabaseCluster, host: DatabaseHost, now: D
   });
   const { candidate, acceptsLoss } = watch;
   if (duty.kind === 'end') host.watcher = undefined;
-  if (duty.kind === 'elect') cluster.obey({ kind: 'elect', option: [] });
+  if (duty.kind === 'elect') cluster.obey({ kind: 'elect' });
   if (duty.kind === 'promote')
-    cluster.obey({ kind: 'promote', name: candidate, acceptsLoss, option: [] });
+    cluster.obey({ kind: 'force-promote', name: candidate, acceptsLoss });
   if (duty.kind !== 'step' || host.isBusy) return;
   try {
     Array.from(takeStep(host, duty.request, { now: () => now, hasPatch: () => false }));

@@ -6,8 +6,10 @@ import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/co
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import type { Requester } from '../hosts/host-request.ts';
 import { interruptionOf } from '../hosts/interruption.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { adoptionSteps, afterAdoption } from '../upgrade/adoption-steps.ts';
 import {
   backSteps,
@@ -19,7 +21,6 @@ import {
 } from '../upgrade/conversion-steps.ts';
 import { groupWith } from '../upgrade/database-group.ts';
 import { describeRemoval, requireReplaceable } from '../upgrade/removal-plan.ts';
-import { SSH_UPGRADE } from '../upgrade/ssh-upgrade.ts';
 import {
   type Course,
   commandOf,
@@ -28,7 +29,6 @@ import {
   hostsBefore,
   type Wish,
 } from '../upgrade/upgrade-course.ts';
-import type { UpgradeExecutor } from '../upgrade/upgrade-executor.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
 import {
@@ -56,7 +56,7 @@ export interface UpgradeOptions extends SurveyOptions {
 interface Job {
   readonly session: CommandRun;
   readonly options: UpgradeOptions;
-  readonly executor: UpgradeExecutor;
+  readonly executor: Requester;
   readonly seen: Survey;
   readonly hosts: UpgradeHosts;
   readonly interpreter: UpgradeInterpreter;
@@ -67,12 +67,12 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
   if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
   if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
     throw misused('--programs needs an absolute path with letters, digits and /._+-');
-  return await upgradePostgresql(session, SSH_UPGRADE, Number(written), options);
+  return await upgradePostgresql(session, sshWith(options), Number(written), options);
 };
 
 export async function upgradePostgresql(
   session: CommandRun,
-  executor: UpgradeExecutor,
+  executor: Requester,
   version: number,
   options: UpgradeOptions,
 ): Promise<undefined> {

@@ -30,6 +30,10 @@ export interface Requester extends Surveyor {
   pipe(from: Request, to: Request): Promise<Said>;
   /** Runs koi-admin. */
   order(host: Host, order: Order): Promise<Said>;
+  /** Touches a file on the host every few seconds, each time by a new login. Returns the function that ends that. */
+  pulse(host: Host, file: string): () => void;
+  /** From now on the command continues if its terminal is closed. */
+  outlastTerminal(): void;
 }
 
 export function requestLine({ host, command, body, locks }: Request): string {

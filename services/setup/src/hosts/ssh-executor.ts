@@ -7,6 +7,7 @@ import { EXIT } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { jsonOf, Refusal } from '@koi/lib/terminal/json-message';
 import { ERROR_FORMAT } from '@koi/lib/terminal/run-program';
+import { outlastTerminal } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { printedRefusal } from '../own-host/earlier-release.ts';
 import { parseTree } from '../own-host/service-tree.ts';
@@ -35,6 +36,8 @@ const STEP_MAX: Duration = 900_000;
 
 /** A shorter --timeout is meant for waits, and would cut healthy steps. */
 const STEP_MIN: Duration = 60_000;
+
+const PULSE_EVERY: Duration = 3_000;
 
 /** Runs a command within a limit, and reads the failures of koi's programs. `lineWith` passes each host through `at`. */
 async function run(
@@ -94,6 +97,13 @@ export const SSH: Executor = {
   ...SSH_SURVEYOR,
   clock: REAL_CLOCK,
   ...stepsWithin(),
+  pulse(host, file) {
+    // A login that fails is no error here: the watcher notices that the pulse is missing.
+    const touch = () => void ask(host, words('touch', '-c', file)).catch(() => {});
+    const timer = setInterval(touch, PULSE_EVERY);
+    return () => clearInterval(timer);
+  },
+  outlastTerminal,
   resolve: (nodes) => resolveNodes(nodes),
   async knowsName(host, name) {
     const line = `! ${words('getent', 'ahosts', name)} >/dev/null || echo known`;

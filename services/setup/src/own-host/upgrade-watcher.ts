@@ -25,6 +25,7 @@ import {
   standingOf,
   type Watch,
 } from '@koi/lib/services/major-upgrade';
+import { orderWords } from './admin-orders.ts';
 import { storedUpgrade } from './postgresql-service.ts';
 import { dutyOf, SILENCE_MAX, type WatchedGroup } from './watcher-duty.ts';
 
@@ -73,9 +74,11 @@ function orderOf(
   kind: 'elect' | 'promote',
   { candidate, acceptsLoss, group }: Watch,
 ): readonly string[] {
-  const loss = acceptsLoss ? ['--accept-loss', '--yes'] : [];
-  const order = kind === 'elect' ? [kind] : [kind, candidate, '--force', ...loss];
-  return ['koi-admin', ...order, ...(group === '' ? [] : ['--group', group])];
+  return orderWords(
+    kind === 'elect'
+      ? { kind, group }
+      : { kind: 'force-promote', name: candidate, acceptsLoss, group },
+  );
 }
 
 /** `say` gets each line for the log. */

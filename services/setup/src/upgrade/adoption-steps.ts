@@ -5,18 +5,18 @@ import type { Database } from './upgrade-plan.ts';
 import { type Step, untilReady } from './upgrade-steps.ts';
 
 export function adoptionSteps(
-  { service, names, group: { option } }: Database,
+  { service, names, group: { group } }: Database,
   { primary, moves, version }: Pick<Upgrade, 'primary' | 'moves' | 'version'>,
   identity: string,
 ): readonly Step[] {
   return [
-    { kind: 'stop-services', title: `stops the services of ${names.join(', ')}`, names, option },
+    { kind: 'stop-services', title: `stops the services of ${names.join(', ')}`, names, group },
     { kind: 'await-stopped', title: 'waits until they are down', service, names },
     {
       kind: 'adopt',
       title: `gives them PostgreSQL ${version}`,
       names,
-      option,
+      group,
       primary,
       moves,
       identity,

@@ -8,12 +8,13 @@ export async function adoptData(
   hosts: UpgradeHosts,
   work: AdoptionWork,
 ): Promise<readonly string[]> {
-  const { names, option } = work;
+  const { names, group } = work;
   if (work.kind === 'stop-services') {
     // In this order no standby with the old data is promoted.
-    for (const name of names) await hosts.order({ kind: 'stop', name, option });
-    await hosts.order({ kind: 'end-maintenance' });
-    await hosts.order({ kind: 'demote', waits: false, option });
+    for (const name of names)
+      await hosts.order({ kind: 'stop-services', name, group, returnsAtOnce: true });
+    await hosts.order({ kind: 'maintenance', isOn: false, returnsAtOnce: true });
+    await hosts.order({ kind: 'demote', returnsAtOnce: true, group });
     return [];
   }
   const { primary, moves, identity } = work;
@@ -21,8 +22,8 @@ export async function adoptData(
     const move = moveOf(moves, name);
     return hosts.request(name, { step: 'adopt', move, ...(name === primary && { identity }) });
   });
-  await hosts.order({ kind: 'reconfigure' });
-  await hosts.order({ kind: 'recover', option });
-  for (const name of names) await hosts.order({ kind: 'start', name, option });
+  await hosts.order({ kind: 'reconfigure-all' });
+  await hosts.order({ kind: 'recover-all', group });
+  for (const name of names) await hosts.order({ kind: 'start-services', name, group });
   return notesOf(answers);
 }

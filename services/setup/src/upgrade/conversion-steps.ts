@@ -60,7 +60,7 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
       kind: 'demote',
       title: `demotes ${primary}: from now on nobody can write`,
       upgrade,
-      option: group.option,
+      group: group.group,
     },
     {
       kind: 'compare',

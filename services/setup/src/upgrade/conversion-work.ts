@@ -54,7 +54,7 @@ export class Conversion {
         return [];
       case 'demote':
         await hosts.take(upgrade.primary, 'hold', upgrade);
-        await hosts.order({ kind: 'demote', waits: true, option: work.option });
+        await hosts.order({ kind: 'demote', group: work.group });
         return [];
       case 'compare':
         return await this.#compare(upgrade, work.standbys, work.needsStandby);

@@ -1,7 +1,8 @@
 // Says what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
 import type { Removal, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { EARLIER_RELEASE, notesOf } from './upgrade-hosts.ts';
+import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
+import { notesOf } from './upgrade-hosts.ts';
 
 type Answers = ReadonlyMap<string, UpgradeAnswer>;
 

@@ -37,12 +37,12 @@ async function noteUpgraded(hosts: UpgradeHosts, work: WorkOf<'note-upgraded'>) 
 async function undo(hosts: UpgradeHosts, { upgrade, names, demotes }: WorkOf<'undo'>) {
   for (const name of names) await hosts.take(name, 'note', upgrade);
   if (demotes) {
-    const { option } = await hosts.group(upgrade.service);
-    await hosts.order({ kind: 'demote', waits: true, option });
+    const { group } = await hosts.group(upgrade.service);
+    await hosts.order({ kind: 'demote', group });
   }
   const answers = await hosts.takeOnAll(names, 'undo', upgrade);
   await hosts.takeOnAll(names, 'note', { ...upgrade, stage: 'returning' });
-  await hosts.order({ kind: 'reconfigure' });
+  await hosts.order({ kind: 'reconfigure-all' });
   return notesOf(answers);
 }
 
@@ -82,7 +82,7 @@ export async function switchData(
       // No host may start it while another would still go back without asking.
       await hosts.takeOnAll(work.unaware, 'note', upgrade);
       await hosts.takeOnAll(work.names, 'open', upgrade);
-      await hosts.order({ kind: 'reconfigure' });
+      await hosts.order({ kind: 'reconfigure-all' });
       return [];
     case 'note-upgraded':
       return await noteUpgraded(hosts, work);

@@ -4,7 +4,6 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
-  parseUpgradeJson,
   pulseFileOf,
   type StepRequest,
   standingOf,
@@ -15,30 +14,26 @@ import {
   type UpgradeStep,
   type Watch,
 } from '@koi/lib/services/major-upgrade';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { Survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
+import {
+  answerFrom,
+  answerTo,
+  failureOn,
+  type Request,
+  type Requester,
+} from '../hosts/host-request.ts';
 import { patiently } from '../hosts/setup-steps.ts';
-import { type Host, overSsh, type Said } from '../hosts/shell-host.ts';
+import { ANSWER_MAX, type Host, overSsh, type Said } from '../hosts/shell-host.ts';
+import type { Order } from '../own-host/admin-orders.ts';
 import { type DatabaseGroup, groupWith } from './database-group.ts';
-import type { HostRequest, Order, UpgradeExecutor } from './upgrade-executor.ts';
 
 /** Clients may be waiting, and ssh itself would wait for a dead host for hours. */
 const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
 
-export const EARLIER_RELEASE = 'has an earlier release of koi: upgrade that first';
-
-/** A login may print something first. */
-function lastLine({ out }: Said): string {
-  return out.trimEnd().split('\n').at(-1) ?? '';
-}
-
-function failureOn(name: string, { errors }: Said): Error {
-  if (/unknown command|the request is not valid: (step|upgrade\.stage):/.test(errors))
-    return refused(`${name} ${EARLIER_RELEASE}`);
-  const text = errors.replaceAll(/^koi-setup: (error|hint): /gm, '');
-  return refused(`on ${name}: ${text || 'the step was interrupted'}`);
-}
+/** Statistics take long, and must not delay the way back. */
+const UNLOCKED = ['tend', 'watch'];
 
 /** Waits for all, so that no step is still under way when another one fails. */
 export async function onAll<Value>(
@@ -48,10 +43,9 @@ export async function onAll<Value>(
   const results = await Promise.allSettled(
     names.map(async (one) => [one, await work(one)] as const),
   );
-  const failures = results.flatMap((one) =>
-    one.status === 'rejected' ? messageOf(one.reason) : [],
-  );
-  if (failures.length > 0) throw refused(failures.join('\n'));
+  const failures = results.flatMap((one) => (one.status === 'rejected' ? [one.reason] : []));
+  const hints = new Set(failures.flatMap((one) => (one instanceof Failure ? one.hints : [])));
+  if (failures.length > 0) throw refused(failures.map(messageOf).join('\n'), ...hints);
   return new Map(results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
 }
 
@@ -68,7 +62,7 @@ export class UpgradeHosts {
   readonly facts = new Map<string, UpgradeFacts>();
   /** The others, each with the reason. */
   readonly absent: Map<string, string>;
-  readonly #executor: UpgradeExecutor;
+  readonly #executor: Requester;
   readonly #hosts: ReadonlyMap<string, Host>;
   readonly #voters: readonly string[];
   readonly #clusterName: string;
@@ -76,7 +70,7 @@ export class UpgradeHosts {
   readonly #pulses = new Map<string, () => void>();
   #turn = 0;
 
-  constructor(executor: UpgradeExecutor, { members, absent, via }: Survey) {
+  constructor(executor: Requester, { members, absent, via }: Survey) {
     this.#executor = executor;
     this.#clusterName = via.config.cluster;
     const options = IMPATIENT.flatMap((option) => ['-o', option]);
@@ -98,18 +92,20 @@ export class UpgradeHosts {
 
   async look(): Promise<void> {
     const answers = await onAll([...this.#hosts.keys()], (name) =>
-      this.#executor.describe(this.#host(name)),
+      this.#executor.request({
+        host: this.#host(name),
+        command: ['describe-postgresql'],
+        limit: ANSWER_MAX,
+      }),
     );
     this.facts.clear();
     for (const [name, said] of answers) {
       if (said.succeeded) {
-        this.facts.set(
-          name,
-          parseUpgradeJson(UpgradeFacts, lastLine(said), `the answer of ${name}`),
-        );
+        this.facts.set(name, answerFrom(name, said, UpgradeFacts));
         this.absent.delete(name);
       } else {
-        this.absent.set(name, failureOn(name, said).message);
+        const { message, hints } = failureOn(name, said);
+        this.absent.set(name, [message, ...hints].join('\n'));
         this.endPulses([name]);
       }
     }
@@ -144,7 +140,7 @@ export class UpgradeHosts {
   }
 
   async request(name: string, request: StepRequest): Promise<UpgradeAnswer> {
-    return this.#answer(name, await this.#executor.request({ host: this.#host(name), request }));
+    return await answerTo(this.#executor, this.#addressed(name, request), UpgradeAnswer);
   }
 
   /** The host stores the upgrade first. */
@@ -159,9 +155,9 @@ export class UpgradeHosts {
   /** Sends the old primary's new files to a standby. That host's own stage stays as it is. */
   async link(name: string, upgrade: Upgrade): Promise<void> {
     const own = this.facts.get(upgrade.primary)?.upgrade ?? upgrade;
-    const pack = this.#addressed(upgrade.primary, 'pack', own);
-    const link = this.#addressed(name, 'link', upgrade);
-    this.#answer(name, await this.#executor.pipe(pack, link));
+    const pack = this.#addressed(upgrade.primary, this.#storing(upgrade.primary, 'pack', own));
+    const link = this.#addressed(name, this.#storing(name, 'link', upgrade));
+    answerFrom(name, await this.#executor.pipe(pack, link), UpgradeAnswer);
   }
 
   /** Runs koi-admin on a host that votes. */
@@ -173,8 +169,7 @@ export class UpgradeHosts {
   /** Throws if the order is refused. */
   async order(order: Order): Promise<void> {
     const said = await this.admin(order);
-    if (!said.succeeded)
-      throw refused(said.errors.replaceAll(/^koi-admin: \w+: /gm, '') || said.out);
+    if (!said.succeeded) throw refused(said.errors || said.out, ...(said.hints ?? []));
   }
 
   /** Undefined: nobody leads. */
@@ -199,7 +194,7 @@ export class UpgradeHosts {
 
   /** What the cluster calls its database: the first word of the text that the last primary has stored. */
   async identity(name: string, service: string): Promise<string> {
-    const { out } = await this.#executor.local(this.#host(name));
+    const { out } = await this.#executor.order(this.#host(name), { kind: 'local' });
     const values = out
       .split('\n')
       .filter((line) => line.startsWith('{'))
@@ -235,12 +230,9 @@ export class UpgradeHosts {
     return { step, upgrade, expected: standingOf(facts?.upgrade) };
   }
 
-  #addressed(name: string, step: UpgradeStep, upgrade: Upgrade): HostRequest {
-    return { request: this.#storing(name, step, upgrade), host: this.#host(name) };
-  }
-
-  #answer(name: string, said: Said): UpgradeAnswer {
-    if (!said.succeeded) throw failureOn(name, said);
-    return parseUpgradeJson(UpgradeAnswer, lastLine(said), `the answer of ${name}`);
+  /** pg_upgrade may take hours, and so may the wait for its lock. ssh notices a host that dies meanwhile. */
+  #addressed(name: string, body: StepRequest): Request {
+    const locks = !UNLOCKED.includes(body.step);
+    return { host: this.#host(name), command: ['upgrade-step'], body, locks, limit: 'none' };
   }
 }

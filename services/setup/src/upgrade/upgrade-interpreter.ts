@@ -4,11 +4,11 @@ import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type Clock, type Interpreter, lacking, type Outcome } from '../hosts/setup-steps.ts';
+import type { Order } from '../own-host/admin-orders.ts';
 import { adoptData } from './adoption-work.ts';
 import { Conversion } from './conversion-work.ts';
 import { groupWith, whyNotStopped } from './database-group.ts';
 import { switchData } from './switch-work.ts';
-import type { Order } from './upgrade-executor.ts';
 import type { UpgradeHosts } from './upgrade-hosts.ts';
 import type { Serve, UpgradeWork, Watching } from './upgrade-steps.ts';
 
@@ -95,12 +95,12 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     const cluster = await this.#hosts.cluster();
     if (cluster === undefined) return 'nobody leads';
     if (cluster.maintenance) return 'maintenance is on: `koi-admin maintenance off` ends it';
-    const { manual, isServed, runners, option, waiting } = groupWith(service, cluster);
+    const { manual, isServed, runners, group, waiting } = groupWith(service, cluster);
     if (isServed && !manual) return undefined;
     // A service fails if its settings have changed much later than its data.
     if (!this.#recovered.has(work) && runners.some(({ state }) => state === RunnerState.FAILED)) {
       this.#recovered.add(work);
-      await this.#hosts.admin({ kind: 'recover', option });
+      await this.#hosts.admin({ kind: 'recover-all', group });
     }
     // The leader takes a held host for a lost one, but that still has all commits.
     if (!manual && waiting.includes('--accept-loss'))
@@ -112,9 +112,9 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     if (name === undefined && candidates.length > 0) return `${candidates[0]} is not heard`;
     const order: Order =
       name === undefined
-        ? { kind: 'elect', option }
-        : { kind: 'promote', name, acceptsLoss, option };
+        ? { kind: 'elect', group }
+        : { kind: 'force-promote', name, acceptsLoss, group };
     const { errors } = await this.#hosts.admin(order);
-    return errors.split('\n')[0]?.replace('koi-admin: error: ', '') || 'nobody is primary yet';
+    return errors.split('\n')[0] || 'nobody is primary yet';
   }
 }

@@ -5,13 +5,10 @@ import type { Side } from './upgrade-course.ts';
 
 type Names = readonly string[];
 
-/** The words that name the database's group to koi-admin. */
-export type GroupOption = readonly string[];
-
 /** These steps hand their findings to the next ones, and Ctrl-C ends the command before any of them. */
 export type ConversionWork = { readonly upgrade: Upgrade } & (
   | { readonly kind: 'prepare'; readonly standbys: Names }
-  | { readonly kind: 'demote'; readonly option: GroupOption }
+  | { readonly kind: 'demote'; readonly group: string }
   /** `needsStandby`: commits need a standby besides the way back. */
   | { readonly kind: 'compare'; readonly standbys: Names; readonly needsStandby: boolean }
   | { readonly kind: 'convert' }
@@ -48,12 +45,12 @@ export type SwitchWork = { readonly upgrade: Upgrade } & (
 );
 
 export type AdoptionWork =
-  | { readonly kind: 'stop-services'; readonly names: Names; readonly option: GroupOption }
+  | { readonly kind: 'stop-services'; readonly names: Names; readonly group: string }
   /** `identity`: what the cluster calls its database. */
   | ({
       readonly kind: 'adopt';
       readonly names: Names;
-      readonly option: GroupOption;
+      readonly group: string;
       readonly identity: string;
     } & Pick<Upgrade, 'primary' | 'moves'>);
 
