@@ -26,7 +26,7 @@ const LATER: readonly (readonly [string, string, string])[] = [
 ];
 
 /** Makes the package of a release in a new directory, by the release's own recipe. Returns its path. */
-async function packRelease(commit: string, place: string, ...options: readonly string[]) {
+export async function packRelease(commit: string, place: string, ...options: readonly string[]) {
   mkdirSync(place);
   unpackRelease(commit, place);
   const made = `${git('show', '--no-patch', '--format=%ct', commit)}`.trim();

@@ -127,7 +127,8 @@ async function run(agent: string, settings: Settings, action: string, changes = 
   const script = `env -i ${words.join(' ')} ${home}/${action}`;
   // The server keeps the output open.
   const { code } = await guest.attempt(
-    `mkdir -p /run/tell/50-trial /run/tell/ask\n${script} >/run/said 2>&1 </dev/null`,
+    `mkdir -p /run/tell/50-trial /run/tell/ask ${agent} && cd ${agent} && touch koi-service.yaml
+    ${script} >/run/said 2>&1 </dev/null`,
   );
   return { code, said: (await guest.type('cat /run/said')).trim() };
 }
@@ -163,6 +164,11 @@ async function stateOf(unit: string): Promise<string> {
   return `${await guest.property(unit, 'ActiveState')} ${enabled.out.trim()}`;
 }
 
+async function requireGuard(unit: string): Promise<void> {
+  await guest.untilSucceeds(`systemctl show -p RefuseManualStop ${unit} | grep yes`, 500);
+  await guest.type(`systemctl restart ${unit} 2>&1 | grep 'Operation refused'`);
+}
+
 here('a PostgreSQL of PGDG is taken over from its unit, but no other one', async (t) => {
   await guest.type(BEGIN);
   const other = await run('postgresql', { ...postgresql, data: '/pgdata/16' }, 'start');
@@ -172,7 +178,13 @@ here('a PostgreSQL of PGDG is taken over from its unit, but no other one', async
   const master = { KOI_IS_PROMOTED: '1', KOI_STATE: 'master', KOI_MASTER: 'a' };
   const end = await run('postgresql', postgresql, 'promote', master);
   t.is(end.code, 0, end.said);
-  t.is(await stateOf('postgresql-15'), 'inactive disabled');
+  await requireGuard('postgresql-15');
+  t.is(await stateOf('postgresql-15'), 'active disabled');
+  t.is(await guest.property('postgresql-15', 'MainPID'), '0');
+  await guest.type(
+    'echo work_mem=5MB >>/pgdata/15/postgresql.conf; systemctl reload postgresql-15',
+  );
+  await guest.untilSucceeds("runuser -u postgres -- psql -XAtc 'show work_mem' | grep 5MB");
   const ask = "runuser -u postgres -- psql -XAtc 'show data_directory; table deed'";
   t.is(await guest.type(ask), '/pgdata/15\n1\n');
 });
@@ -181,6 +193,7 @@ here('a Redis of RHEL 8 is taken over from its unit', async (t) => {
   t.is(await stateOf('redis'), 'active enabled');
   const end = await run('redis', redis, 'start');
   t.is(end.code, 0, end.said);
+  await requireGuard('redis');
   t.is(await stateOf('redis'), 'inactive disabled');
   t.is(await guest.type('REDISCLI_AUTH=secret redis-cli ping'), 'PONG\n');
 });

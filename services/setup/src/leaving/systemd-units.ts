@@ -1,6 +1,7 @@
 // Asks systemd about a unit, and gives a unit back to it.
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { call, demand } from '../own-host/local-programs.ts';
 import { replaceFile } from '../pki/pki-directory.ts';
@@ -38,6 +39,8 @@ export function writeUnitFile(name: string, lines: readonly string[]): void {
 }
 
 export function enableUnit(unit: string): void {
+  // The guards of a removed service go in the background, which may not have happened yet.
+  demand([join(shippedAgents(), 'resident/unit-guards'), 'apply']);
   demand(['systemctl', 'enable', '--', unit]);
   // For a unit without an [Install] section, that has done nothing.
   if (propertyOf(unit, 'UnitFileState') === 'static')

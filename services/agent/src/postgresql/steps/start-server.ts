@@ -152,19 +152,26 @@ export async function prepareStart(
   );
 }
 
+/** It exists if systemd runs. agents/resident/unit-guards writes its drop-ins there. */
+const UNITS = '/run/systemd/system';
+
 /** Keeps systemd from starting or stopping a server with these data. */
 async function takeFromSystemd({ places, settings, run }: Instance, task: Task): Promise<void> {
   if (places.unit !== '' && !(await task.asRoot('disable-unit', places.unit))) {
     throw new Error(`koi cannot disable ${places.unit}, which would start this server, too`);
   }
+  const unit = places.unit || `postgresql@${settings.cluster.replace('/', '-')}`;
   // When Debian's server has ended, its unit runs `pg_ctlcluster stop`, which would stop the new one. This waits for
   // it.
   if (
     !run.has('settings') &&
     isSameFile(places.configuration, `/etc/postgresql/${settings.cluster}`)
   ) {
-    await task.asRoot('stop-unit', `postgresql@${settings.cluster.replace('/', '-')}`);
+    await task.asRoot('stop-unit', unit);
   }
+  // Commits may wait for this start, so a unit that has its guard costs no step.
+  if (existsSync(UNITS) && !existsSync(`${UNITS}/${unit}.service.d/zz-koi-refusal.conf`))
+    await task.asRoot('guard-units');
 }
 
 async function removeLeftovers(instance: Instance): Promise<void> {
