@@ -6,12 +6,12 @@ import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import {
-  parseUpgradeJson,
   standingOf,
   Upgrade,
   type UpgradeRequest,
   type UpgradeStep,
 } from '@koi/lib/services/major-upgrade';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import { textOf } from '../../services/agent/src/io/owned-files.ts';
 import { pidFileOf, postmasterOf } from '../../services/agent/src/postgresql/server/postmaster.ts';
 import { NEWEST_POSTGRESQL } from '../lanes.ts';
@@ -128,7 +128,7 @@ export class ThreeDiskHost {
 
   take(setup: string, step: UpgradeStep, upgrade: Upgrade, input?: Buffer): Buffer {
     const text = textOf(this.#upgradeFile);
-    const stored = text === undefined ? undefined : parseUpgradeJson(Upgrade, text, 'the file');
+    const stored = text === undefined ? undefined : parseMessage(Upgrade, text, 'the file');
     return this.request(setup, { step, upgrade, expected: standingOf(stored) }, input);
   }
 

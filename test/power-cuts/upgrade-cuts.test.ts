@@ -14,12 +14,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingProgram } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
-import {
-  parseUpgradeJson,
-  type Upgrade,
-  UpgradeAnswer,
-  type UpgradeStep,
-} from '@koi/lib/services/major-upgrade';
+import { type Upgrade, UpgradeAnswer, type UpgradeStep } from '@koi/lib/services/major-upgrade';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import anyTest from 'ava';
 import { placesText } from '../../services/agent/src/postgresql/server/places.ts';
 import { editorOf } from '../sim/mutants/mutant.ts';
@@ -57,7 +53,7 @@ anyTest.after.always(() => {
 });
 
 function answerIn(output: Buffer): UpgradeAnswer {
-  return parseUpgradeJson(UpgradeAnswer, output.toString(), 'the answer');
+  return parseMessage(UpgradeAnswer, output.toString(), 'the answer');
 }
 
 /** The key belongs to root and the group postgres, as PostgreSQL allows. postgres cannot read the earlier key. */

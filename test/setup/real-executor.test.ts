@@ -109,6 +109,17 @@ test.serial('the failures of an earlier release are understood', async (t) => {
     t.regex(await failureOf(t, request), /a has an earlier release of koi/);
 });
 
+test.serial(
+  'a parcel after a greeting is read, and an empty one is no equal configuration',
+  async (t) => {
+    hosts(t);
+    const compare = (...options: readonly string[]) =>
+      SSH.pipe(shell('echo Welcome; echo null'), { host, command: ['compare-config', ...options] });
+    t.like(await compare(), { errors: 'the primary does not have this service' });
+    t.like(await compare('--new'), { out: '{}\n' });
+  },
+);
+
 test.serial('the check of staged services passes on warnings and mistakes', async (t) => {
   const { place, path } = hosts(t);
   const check = async () =>

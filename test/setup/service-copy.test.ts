@@ -127,7 +127,10 @@ test('password files arrive whole, and replace only an empty one', (t) => {
   const on = ({ folder }: HostDirectory) => names.map((name) => join(folder, 'keys', name));
   const { out } = from.setup(['pack-passwords', ...on(from)]);
   const cut = to.setup(['take-passwords', ...on(to)], out.slice(0, -9));
-  t.like(cut, { exit: 1, err: 'koi-setup: error: the passwords have not arrived whole\n' });
+  t.like(cut, {
+    exit: 1,
+    err: 'koi-setup: error: the copy of the passwords is not complete JSON\n',
+  });
   t.like(to.setup(['take-passwords', ...on(to)], `Welcome\n${out}`), { exit: 0, err: '' });
   t.deepEqual(to.read('keys'), { empty: 'of a', own: 'own', 'new/one': 'of a' });
   t.is(statSync(join(to.folder, 'keys/empty')).mode & 0o777, 0o600);

@@ -77,7 +77,9 @@ test('a tree cannot name a path outside of its directories', (t) => {
     { 'other/x': link },
     { 'services/a': link, 'services/a/b': link },
   ])
-    t.throws(() => parseTree(JSON.stringify(tree)), { message: /not arrived whole/ });
+    t.throws(() => parseTree(JSON.stringify(tree)), {
+      message: /the copy of the services is not valid/,
+    });
 });
 
 test('a copy says what it adds, changes and leaves, and finds what may be a mistake', async (t) => {

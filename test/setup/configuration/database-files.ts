@@ -3,7 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Findings, parseMessage } from '@koi/lib/services/configuration-copy';
+import { Findings } from '@koi/lib/services/configuration-copy';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { ExecutionContext } from 'ava';
 import { type Files, HostDirectory } from '../host-directory.ts';
 
@@ -60,9 +61,7 @@ export class DatabaseFiles {
 
   compare(...options: readonly string[]): Findings {
     const out = this.#general(this.#succeed(['compare-config', ...options]));
-    const findings = parseMessage(Findings, out);
-    if (findings === undefined) throw new Error(`no findings: ${out}`);
-    return findings;
+    return parseMessage(Findings, out, 'the answer');
   }
 
   take(...options: readonly string[]) {

@@ -2,8 +2,8 @@
 // The standard output has the answer, or the refusal with its hints.
 import { text } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { parseMessage } from '@koi/lib/services/configuration-copy';
 import { Failure } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type * as v from 'valibot';
 
 export async function answerSetup<Schema extends v.GenericSchema>(
@@ -14,8 +14,7 @@ export async function answerSetup<Schema extends v.GenericSchema>(
   const print = (reply: object) =>
     process.stdout.write(`${JSON.stringify(reply)}\n`, () => process.exit());
   try {
-    const request = parseMessage(schema, await text(process.stdin));
-    if (request === undefined) throw new Error('the request is not valid: install koi again');
+    const request = parseMessage(schema, await text(process.stdin), 'the request');
     print({ answer: await work(request) });
   } catch (error) {
     print({ error: messageOf(error), hints: error instanceof Failure ? error.hints : [] });

@@ -1,10 +1,9 @@
-// The hidden commands with which a host packs, compares, takes and reloads a database's configuration. A parcel goes
-// from one host's standard output to another's input, since it has passwords.
-import { text } from 'node:stream/consumers';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import { type CopiedService, Parcel, parseMessage } from '@koi/lib/services/configuration-copy';
+import { type CopiedService, Parcel } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { pipedLine } from '../own-host/earlier-release.ts';
 import { askAgent, replaceAsRoot } from './agent-step.ts';
 import { installedServices, passwordOf, plannedService } from './copied-services.ts';
 
@@ -30,10 +29,11 @@ async function serviceNamed(session: CommandRun, name: string): Promise<CopiedSe
 
 /** Undefined if the service has no files. A new standby has no settings of its own yet. */
 async function requestFrom(session: CommandRun, options: TakeOptions) {
-  const parcel = parseMessage(Parcel, await text(process.stdin));
-  if (parcel === undefined) throw refused('the primary has not sent its configuration');
-  if (parcel === null) return undefined;
+  const parcel = parseMessage(Parcel, await pipedLine(), "the primary's configuration");
   const isNew = options.new === true;
+  if (parcel === null && isNew) return undefined;
+  if (parcel === null)
+    throw refused('the primary does not have this service', '`koi-setup copy-services` brings it');
   const service = isNew ? parcel.service : await serviceNamed(session, parcel.service.name);
   return { service, source: parcel.source, isNew, keepsFiles: options.keep === true };
 }

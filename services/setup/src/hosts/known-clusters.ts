@@ -6,6 +6,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { replaceFile, SECRET_MODE } from '../pki/pki-directory.ts';
@@ -92,7 +93,9 @@ export function rememberHosts(
 }
 
 function clustersIn(file: string): readonly KnownCluster[] {
-  return existsSync(file) ? v.parse(Content, JSON.parse(readFileSync(file, 'utf8'))).clusters : [];
+  return existsSync(file)
+    ? parseMessage(Content, readFileSync(file, 'utf8'), 'the file').clusters
+    : [];
 }
 
 function write(file: string, clusters: readonly KnownCluster[]): void {

@@ -5,8 +5,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type CopiedService, parseMessage } from '@koi/lib/services/configuration-copy';
+import type { CopiedService } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage, Refusal } from '@koi/lib/terminal/json-message';
 import * as v from 'valibot';
 
 /** From this program's directory: in a package, and in a checkout. */
@@ -16,8 +17,6 @@ const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
 export const AGENT_ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
 };
-
-const Refusal = v.object({ error: v.string(), hints: v.array(v.string()) });
 
 interface User {
   readonly name: string;
@@ -53,7 +52,7 @@ export function agentBundle(): string {
   return bundle;
 }
 
-/** `task`: as in the agent's main.ts. Throws the program's refusal. */
+/** `task`: as in the agent's main.ts. Throws the program's refusal. The request's time limit ends the program too. */
 export async function askProgram<Schema extends v.GenericSchema>(
   task: string,
   request: { readonly service: CopiedService },
@@ -70,9 +69,10 @@ export async function askProgram<Schema extends v.GenericSchema>(
     text(agent.stderr),
     once(agent, 'exit'),
   ]);
-  const refusal = parseMessage(Refusal, out);
-  if (refusal !== undefined) throw refused(`${service.name}: ${refusal.error}`, ...refusal.hints);
-  const reply = parseMessage(v.object({ answer: answer as v.GenericSchema }), out);
-  if (reply !== undefined) return reply.answer;
-  throw refused(`${service.name}: ${errors.trim() || 'koi-agent has ended without an answer'}`);
+  if (out === '')
+    throw refused(`${service.name}: ${errors.trim() || 'koi-agent has ended without an answer'}`);
+  const Reply = v.union([Refusal, v.object({ answer: answer as v.GenericSchema })]);
+  const reply = parseMessage(Reply, out, `the answer of koi-agent for ${service.name}`);
+  if ('answer' in reply) return reply.answer;
+  throw refused(`${service.name}: ${reply.error}`, ...reply.hints);
 }

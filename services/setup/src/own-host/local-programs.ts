@@ -1,4 +1,5 @@
-// Runs the programs of this host, as root or as the user of a server.
+// Runs the programs of this host, as root or as the user of a server. They stay in the process group of the request,
+// so its time limit ends them too.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

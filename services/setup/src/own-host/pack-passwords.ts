@@ -4,14 +4,19 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
 import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
+import * as v from 'valibot';
 
-export interface PackedPassword {
-  readonly base64: string;
-  readonly mode: number;
-  /** Names, since the numbers differ between hosts. Empty: the number has no name. */
-  readonly user: string;
-  readonly group: string;
-}
+export const PackedPasswords = v.array(
+  v.object({
+    base64: v.string(),
+    mode: v.number(),
+    /** Names, since the numbers differ between hosts. Empty: the number has no name. */
+    user: v.string(),
+    group: v.string(),
+  }),
+);
+
+export type PackedPassword = v.InferOutput<typeof PackedPasswords>[number];
 
 export const run: Run = async (session, files) => {
   session.terminal.out(`${JSON.stringify(files.map(packed))}\n`);

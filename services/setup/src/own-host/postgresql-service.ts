@@ -3,16 +3,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Config } from '@koi/lib/config/config';
-import {
-  parseUpgradeJson,
-  UPGRADE_FILE,
-  Upgrade,
-  type UpgradeFacts,
-} from '@koi/lib/services/major-upgrade';
+import { UPGRADE_FILE, Upgrade, type UpgradeFacts } from '@koi/lib/services/major-upgrade';
 import { agentFoldersOf, agentNameOf } from '@koi/lib/settings/agent-folders';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
@@ -49,7 +45,7 @@ export async function serviceWith(
 export function storedUpgrade(): Upgrade | undefined {
   if (!existsSync(UPGRADE_FILE)) return undefined;
   try {
-    return parseUpgradeJson(Upgrade, readFileSync(UPGRADE_FILE, 'utf8'), UPGRADE_FILE);
+    return parseMessage(Upgrade, readFileSync(UPGRADE_FILE, 'utf8'), UPGRADE_FILE);
   } catch (error) {
     throw refused(messageOf(error), 'copy that file from another host');
   }

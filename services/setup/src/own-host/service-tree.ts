@@ -6,7 +6,7 @@ import { ACTIONS } from '@koi/lib/base/service-action';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { PYTHON_CACHE } from '@koi/lib/settings/local-agent';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import * as v from 'valibot';
 import { namedAgents } from './list-agents.ts';
 import { serviceEntries } from './service-entries.ts';
@@ -53,14 +53,8 @@ function staysInside(path: string, tree: object): boolean {
   );
 }
 
-/** A login may print other lines before it. */
-export function parseTree(output: string): ServiceTree {
-  try {
-    return v.parse(Tree, JSON.parse(output.trimEnd().split('\n').at(-1) ?? ''));
-  } catch {
-    // The parser's message would repeat a part of its input.
-    throw refused('the services have not arrived whole');
-  }
+export function parseTree(json: string): ServiceTree {
+  return parseMessage(Tree, json, 'the copy of the services');
 }
 
 /** Where a path of the tree is, for this services directory. */

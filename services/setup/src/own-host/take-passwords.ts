@@ -1,14 +1,15 @@
 // `koi-setup take-passwords FILE...`: writes the files from `pack-passwords` that this host lacks.
 import { lstatSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { replaceFile } from '../pki/pki-directory.ts';
-import { accountOf, copyFailure, type PackedPassword } from './pack-passwords.ts';
+import { pipedLine } from './earlier-release.ts';
+import { accountOf, copyFailure, type PackedPassword, PackedPasswords } from './pack-passwords.ts';
 
 export const run: Run = async (session, files) => {
-  const passwords = passwordsIn(await text(process.stdin));
+  const passwords = parseMessage(PackedPasswords, await pipedLine(), 'the copy of the passwords');
   for (const [index, file] of files.entries()) {
     const password = passwords[index];
     if (password === undefined) throw refused(`${file} has not arrived`);
@@ -19,16 +20,6 @@ export const run: Run = async (session, files) => {
     }
   }
 };
-
-/** A login may print other lines before it. */
-function passwordsIn(input: string): readonly PackedPassword[] {
-  try {
-    return JSON.parse(input.trimEnd().split('\n').at(-1) ?? '');
-  } catch {
-    // The parser's message would repeat a part of its input.
-    throw refused('the passwords have not arrived whole');
-  }
-}
 
 function take(file: string, password: PackedPassword, say: (remark: string) => void): void {
   using place = new GuardedPath(file, { makesDirectories: true });

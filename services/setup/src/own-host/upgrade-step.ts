@@ -7,7 +7,6 @@ import type { Config } from '@koi/lib/config/config';
 import {
   LAYOUT_SETTINGS,
   type LayoutSettings,
-  parseUpgradeJson,
   StepRequest,
   standingOf,
   UPGRADE_FILE,
@@ -16,8 +15,9 @@ import {
 } from '@koi/lib/services/major-upgrade';
 import { readAgent } from '@koi/lib/settings/agent-file';
 import { propertyOf, valueOfSetting, variableOf } from '@koi/lib/settings/setting';
-import { EXIT, refused } from '@koi/lib/terminal/command-failure';
+import { EXIT, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { replaceFile } from '../pki/pki-directory.ts';
@@ -81,7 +81,7 @@ export function settingsAfter(request: UpgradeRequest, host: string): LayoutSett
 }
 
 export const run: Run = async (session, [text = '']) => {
-  const request = parseUpgradeJson(StepRequest, text, 'the request');
+  const request = parseMessage(StepRequest, text, 'the request', misused);
   if ('upgrade' in request) store(request.upgrade, request.expected);
   if (request.step === 'note') return void session.terminal.out('{}\n');
   const config = await readConfig(session);

@@ -4,12 +4,12 @@ import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
-  parseUpgradeJson,
   type Upgrade,
   type UpgradeAnswer,
   UpgradeRequest,
   type UpgradeStep,
 } from '@koi/lib/services/major-upgrade';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import { POSTGRESQL_SETTINGS } from '../../io/agent-settings.ts';
 import { settingsOf } from '../../io/call-settings.ts';
 import { RunFiles } from '../server/run-files.ts';
@@ -98,7 +98,7 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
 export async function answerRequest(directory: string): Promise<void> {
   try {
     const text = process.env['AGENT_REQUEST'] ?? '';
-    const request = parseUpgradeJson(UpgradeRequest, text, 'the request');
+    const request = parseMessage(UpgradeRequest, text, 'the request');
     const answer = await answerOf(request, new RunFiles(directory));
     if (request.step !== 'pack') process.stdout.write(`${JSON.stringify(answer)}\n`);
   } catch (error) {
