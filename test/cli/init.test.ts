@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
 import { HostDirectory } from '../setup/host-directory.ts';
 
-/** It moves /etc/koi into a directory for each host. Logins that match DENIED fail with the text WHY. */
+/** It moves /etc/koi and /var/cache into a directory for each host. Logins that match DENIED fail with the text WHY. */
 const SSH = `#!/bin/sh
 [ "$1" != -G ] || { echo "user $SSH_USER"; exit; }
 while [ "$1" = -o ]; do shift 2; done
@@ -15,7 +15,7 @@ printf '%s ' "$1" >>HERE/calls
 case $1 in $DENIED) echo "$WHY" >&2; exit 255 ;; esac
 export HOST=HERE/\${1#*@} SSH_CONNECTION="10.9.9.9 50000 $ARRIVES_AT 22"
 mkdir -p "$HOST"
-exec sh -c "$(printf %s "$2" | sed "s|/etc/koi|$HOST|g")"
+exec sh -c "$(printf %s "$2" | sed "s|/etc/koi|$HOST|g; s|/var/cache|$HOST|g")"
 `;
 
 const RECORDER = '#!/bin/sh\necho "$(basename "$0") $*" >>HERE/calls\n';
@@ -30,7 +30,10 @@ echo 'then on each host'
 
 function workstation(t: ExecutionContext, variables: Readonly<Record<string, string>> = {}) {
   const place = new HostDirectory(t);
-  const recorders = ['koi-elector', 'tar', 'sync', 'mv', 'ip'].map((name) => [name, RECORDER]);
+  const recorders = ['koi-elector', 'koi-setup', 'tar', 'sync', 'mv', 'ip'].map((name) => [
+    name,
+    RECORDER,
+  ]);
   place.write('bin', {
     ...Object.fromEntries(recorders),
     ssh: SSH,
@@ -160,6 +163,20 @@ test('the error of a failed step has its command', (t) => {
   const { status, stderr } = workstation(t).init('a', '--package', '/nowhere/koi.deb');
   t.is(status, 1);
   t.regex(stderr, /this step has failed: installs koi.deb on a\n.*the command was: ssh root@a /);
+});
+
+test("apt's output shows only if it fails", (t) => {
+  const { init, place } = workstation(t);
+  place.write('.', { 'koi.deb': '' });
+  const installWith = (code: number) => {
+    place.write('bin', {
+      'apt-get': `#!/bin/sh\necho unpacking; echo trouble >&2; exit ${code}\n`,
+    });
+    return init('a', '--package', join(place.folder, 'koi.deb'));
+  };
+  t.regex(installWith(100).stderr, /unpacking\n.*trouble\n.*this step has failed/);
+  const { status, stdout, stderr } = installWith(0);
+  t.deepEqual([status, stderr, stdout.includes('unpacking')], [0, '', false]);
 });
 
 test('a virtual machine gets advice on the times, unless its koi.yaml has some', (t) => {

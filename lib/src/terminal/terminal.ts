@@ -55,8 +55,8 @@ export interface Terminal {
   readonly watched: boolean;
   /** For full-screen views; undefined: this is not an interactive terminal. */
   readonly screen: Screen | undefined;
-  /** Asks a question and returns the typed answer; undefined: nobody can answer. */
-  readonly ask: ((question: string) => Promise<string>) | undefined;
+  /** Asks a question and returns the typed answer, or `usual` for a bare Enter; undefined: nobody can answer. */
+  readonly ask: ((question: string, usual?: string) => Promise<string>) | undefined;
   /** Draws a line on standard error in place of the last one; an empty text erases it. Only if `watched`. */
   redraw(text: string): void;
   /** Calls the listener at Ctrl-C or SIGTERM, instead of ending the process. */
@@ -128,12 +128,12 @@ function processScreen(): Screen {
 }
 
 /** The last line of the question is the prompt. Ctrl-C is an empty answer. */
-async function askPerson(question: string): Promise<string> {
+async function askPerson(question: string, usual = ''): Promise<string> {
   const { default: input } = await import('@inquirer/input');
   const lines = question.split('\n');
   const message = lines.pop()?.trim() ?? '';
   for (const line of lines) process.stderr.write(`${line}\n`);
-  return await input({ message }, { output: process.stderr }).catch((error) =>
+  return await input({ message, default: usual }, { output: process.stderr }).catch((error) =>
     error instanceof Error && error.name === 'ExitPromptError' ? '' : Promise.reject(error),
   );
 }

@@ -59,7 +59,8 @@ function addStatus(program: KoiCommand): void {
     .description('show the cluster, and whether it is READY for a failover')
     .addOptions(REACH)
     .details(`
-Exit codes: 0 READY, 1 BLOCKED, 3 no host answers or nobody leads.`)
+It also names unfinished commands of koi-setup, and what to type.
+Exit codes: 0 READY, 1 BLOCKED or DOWN, 3 no host answers or nobody leads.`)
     .examples('status', 'status --via ops@a', 'status -o json')
     .runs(() => import('./commands/show-status.ts'));
 }
@@ -200,6 +201,7 @@ function addOwnHost(program: KoiCommand): void {
   hidden('write-times <preset> [setting...]')
     .option('--check')
     .runs(() => import('./own-host/write-times.ts'));
+  hidden('try-port <trial>').runs(() => import('./own-host/port-trial.ts'));
   hidden('pack-services').runs(() => import('./own-host/pack-services.ts'));
   hidden('receive-services <digest>').runs(() => import('./own-host/receive-services.ts'));
   hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));

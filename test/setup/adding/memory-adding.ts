@@ -41,7 +41,14 @@ async function catalogFor(agent: string): Promise<Catalog> {
 
 const factsWith = remembering((name: string, config: string) => {
   const units = name === 'w' ? 'elector' : 'elector\nrunner';
-  const files = { trusted: '', certificate: '', authority: '', unfinished: '', rebootDue: '' };
+  const files = {
+    trusted: '',
+    certificate: '',
+    authority: '',
+    unfinished: '',
+    rebootDue: '',
+    noteFiles: '',
+  };
   return factsIn(name, {
     hostname: name,
     setup: 'koi-setup',

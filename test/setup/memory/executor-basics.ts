@@ -46,7 +46,14 @@ export const memberFacts = remembering(
       runner: JSON.parse(runner || '{}'),
     });
     const units = runner === '' ? 'elector' : 'elector\nrunner';
-    const files = { trusted: '', certificate: '', authority: '', unfinished: '', rebootDue: '' };
+    const files = {
+      trusted: '',
+      certificate: '',
+      authority: '',
+      unfinished: '',
+      rebootDue: '',
+      noteFiles: '',
+    };
     return factsIn(name, {
       ...files,
       hostname: name,

@@ -1,7 +1,13 @@
 // Interrupts `koi-setup init` at every moment.
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
+import { prepare as addHost } from '../../../services/setup/src/commands/add-host.ts';
 import { init } from '../../../services/setup/src/commands/init.ts';
+import { commandOn } from '../../../services/setup/src/hosts/host-interpreter.ts';
+import type { Executor } from '../../../services/setup/src/hosts/host-work.ts';
+import type { Said } from '../../../services/setup/src/hosts/shell-host.ts';
+import type { PortTrial } from '../../../services/setup/src/own-host/port-trial.ts';
+import { failed, printed } from './executor-basics.ts';
 import { authorityKept, oneMajority, requireMembers, requireTimes } from './host-invariants.ts';
 import { quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
@@ -51,9 +57,9 @@ async function typeInit(
 ): Promise<string> {
   const lines: string[] = [];
   const quiet = quietSession(lines);
-  const ask = async (question: string) => {
+  const ask = async (question: string, usual?: string) => {
     lines.push(question);
-    return answer ?? '';
+    return (answer === '\n' ? usual : answer) ?? '';
   };
   const session = answer === undefined ? quiet : { ...quiet, terminal: { ...quiet.terminal, ask } };
   await init(executorOn(world), session, ['a', 'b', 'c'], { package: 'koi.deb', ...options });
@@ -66,6 +72,7 @@ const ADVICE = /^note: b, c are virtual machines.*`koi-setup set-times patient`/
 
 for (const [title, virtual, answer, options, preset, says] of [
   ['a person takes the offer', 'bc', 'yes', {}, 'patient', QUESTION],
+  ['Enter takes it', 'bc', '\n', {}, 'patient', QUESTION],
   ['a person declines it', 'bc', 'no', {}, 'default', QUESTION],
   ['a script gets advice', 'bc', undefined, {}, 'default', ADVICE],
   ['--times answers the question', 'bc', 'yes', { times: 'fast' }, 'fast', undefined],
@@ -95,4 +102,51 @@ test('init, times: a cluster that has started keeps its times', async (t) => {
     message: 'the cluster has started, and a has other times than patient',
   });
   requireTimes(world, PRESETS.default);
+});
+
+function withTrial(world: MemoryCluster, answer: (trial: PortTrial) => Promise<Said>): Executor {
+  return { ...executorOn(world), request: ({ body }) => answer(body as PortTrial) };
+}
+
+async function allClosed({ name, peers, listener }: PortTrial): Promise<Said> {
+  return failed(
+    `${name}${listener ? ' listens and' : ''} tries ${peers.map((one) => one.name)}`,
+    1,
+  );
+}
+
+const initOn = (executor: Executor) =>
+  init(executor, quietSession(), ['a', 'b', 'c'], { package: 'koi.deb' });
+
+test('init, ports: a closed port ends it before any daemon starts, and it continues later', async (t) => {
+  const world = blankHosts('');
+  await t.throwsAsync(initOn(withTrial(world, allClosed)), {
+    message: /^a listens and tries b,c\nb listens and tries a,c\nc listens and tries a,b\n/,
+  });
+  t.true(world.hosts.every(({ running }) => running.size === 0));
+  await initOn(executorOn(world));
+});
+
+test('init, ports: neither an earlier release nor a slow login passes for a firewall', async (t) => {
+  const earlier = async ({ name }: PortTrial) => failed('no', name === 'b' ? 2 : 1);
+  await t.notThrowsAsync(initOn(withTrial(blankHosts(''), earlier)));
+  const world = blankHosts('');
+  const slow = async ({ name, limit = 0 }: PortTrial) => {
+    if (name === 'b') await world.moments.sleep(10_000 + limit);
+    return limit > 10_000 ? printed() : failed('refused', 1);
+  };
+  await t.notThrowsAsync(initOn(withTrial(world, slow)));
+});
+
+test('add-host, ports: the others try the new host only if it will vote', async (t) => {
+  for (const [vote, message] of [
+    [true, /^c listens and tries a,b\na tries c\nb tries c\nthis step/],
+    [false, /^c tries a,b\nthis step/],
+  ] as const) {
+    const world = clusterOf({ voters: 'ab', runners: 'ab', blank: 'c' });
+    const run = commandOn(withTrial(world, allClosed), addHost);
+    await t.throwsAsync(run(quietSession(), ['c'], { via: 'a', package: 'koi.deb', vote }), {
+      message,
+    });
+  }
 });

@@ -1,5 +1,6 @@
 // The executor for hosts in memory. ssh's executor is hosts/ssh-executor.ts.
 import type { Duration } from '@koi/lib/base/time';
+import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
@@ -61,6 +62,8 @@ export function executorOn(world: MemoryCluster): Executor {
     askOrFail(host, (machine) => servicesIn(machine, directory));
   return {
     ...basicsOn(world.moments),
+    // The only request is the trial of ports, and these hosts have no firewalls.
+    request: async ({ host }) => ask(host, () => printed()) ?? failed(),
     act: (action) => act(world, action),
     order: (host, order) => act(world, { ...order, host }),
     hostAt: async (name, _address, user) =>
@@ -78,7 +81,7 @@ export function executorOn(world: MemoryCluster): Executor {
       })),
     async status(host) {
       const leader = ask(host, (machine) => viewFrom(world, machine))?.leader;
-      const out = leader ? `READY: ${leader} leads` : 'UNKNOWN: nobody leads';
+      const out = leader ? 'automatic failover: READY' : 'UNKNOWN: nobody leads';
       return { succeeded: Boolean(leader), code: leader ? 0 : 3, out, errors: '' };
     },
     cluster: async (host) => ask(host, (machine) => viewFrom(world, machine)),
@@ -131,6 +134,7 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
     certificate: read(CERTIFICATE),
     authority: read(`${PKI}/ca.pem`),
     unfinished: read(UNFINISHED),
+    noteFiles: [HANDED_BACK, UNWATCHED].filter((path) => disk.has(path)).join('\n'),
     rebootDue: read(REBOOT_DUE),
     units: [...running.keys()].toSorted().join('\n'),
     enabled: [...enabled].toSorted().join('\n'),

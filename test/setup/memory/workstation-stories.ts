@@ -2,6 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { create } from '@bufbuild/protobuf';
+import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { CheckResult, Prevents } from '@koi/gen/koi/cluster/v1/service_pb';
+import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test, { type ExecutionContext } from 'ava';
 import { prepare as addHost } from '../../../services/setup/src/commands/add-host.ts';
@@ -15,6 +19,7 @@ import {
 } from '../../../services/setup/src/hosts/cluster-survey.ts';
 import type { Executor } from '../../../services/setup/src/hosts/host-work.ts';
 import { knownClusters } from '../../../services/setup/src/hosts/known-clusters.ts';
+import { printed } from './executor-basics.ts';
 import { quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { executorOn } from './memory-executor.ts';
@@ -111,15 +116,56 @@ test('a user with sudo on a member logs in to the others under the own name', as
 test('status: it does not wait for a host that is off, and has 3 without a leader', async (t) => {
   const [{ look, session, said }, world] = [workstation(t), clusterOf(PAIR)];
   await look(world, { via: 'a' });
+  lose(world, 'a');
   const usual = executorOn(world);
   const facts: Executor['facts'] = (host) =>
     host.name === 'a' ? new Promise(() => {}) : usual.facts(host);
   t.is(await showStatus({ ...usual, facts }, session, {}), 0);
-  t.regex(said.join('\n'), /^READY/m);
+  t.regex(said.join('\n'), /READY/);
   lose(world, 'ab');
   t.is(await showStatus(usual, session, {}), 3);
   lose(world, 'c');
   t.like(await t.throwsAsync(showStatus(usual, session, {})), { exitCode: 3 });
+});
+
+test('status: after an interrupted hand-back it is not READY, also on the witness', async (t) => {
+  const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'a' })];
+  world.host('b').disk.store(HANDED_BACK, '');
+  const handover = {
+    service: 'db',
+    primary: 'b',
+    address: '',
+    epoch: 1,
+    hosts: [],
+    keepsStandbys: false,
+  };
+  const services = [
+    { name: 'db', agent: 'redis', isInstalled: false, note: { handover, stage: 'noted' } },
+  ];
+  const executor = { ...executorOn(world), request: async () => printed({ services }) };
+  t.is(await showStatus(executor, session, {}), 1);
+  t.regex(
+    said.splice(0).join('\n'),
+    /^DOWN: koi has given up db,.*\n+warning: .*`koi-setup hand-back db`/,
+  );
+  const status = async () => printed({ elector: 'a' });
+  t.is(
+    await showStatus({ ...executor, status }, { ...session, options: { output: 'json' } }, {}),
+    1,
+  );
+  t.like(JSON.parse(said[0] ?? ''), {
+    elector: 'a',
+    unfinished: [{ command: 'koi-setup hand-back db', mayBeDown: ['db'] }],
+  });
+});
+
+test('status: a master that fails its clients is not READY', async (t) => {
+  const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'b' })];
+  const checks = [{ name: 'answers', result: CheckResult.FAILED, prevents: Prevents.SERVING }];
+  const runners = [{ name: 'b', services: [{ checks }] }];
+  const cluster = async () => create(ClusterSchema, { master: 'b', runners });
+  t.is(await showStatus({ ...executorOn(world), cluster }, session, {}), 1);
+  t.regex(said.join(), /^DOWN: the master b fails a check/);
 });
 
 test('without a leader, only electors that are stopped are to be started', async (t) => {

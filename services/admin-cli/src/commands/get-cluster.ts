@@ -5,7 +5,7 @@ import {
   type GetNodeResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { checks } from '@koi/lib/protocol/wire-health';
+import { masterServes } from '@koi/lib/protocol/wire-health';
 import { isWide, printPage } from '@koi/lib/terminal/answer';
 import {
   asClause,
@@ -88,22 +88,12 @@ function verdictOn(cluster: Cluster | undefined) {
   if (reasons.length > 0) {
     return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };
   }
-  if (!groupsOf(cluster).every(({ view }) => serves(view)))
+  if (!groupsOf(cluster).every(({ view }) => masterServes(view)))
     return { text: `DOWN: ${cluster.warnings.map(asClause).join('; ')}`, exit: EXIT.REFUSED };
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
   const time = takeoverClause(cluster.takeover, ...groups.map(({ takeover }) => takeover));
   const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}`;
   return { text, exit: EXIT.DONE };
-}
-
-/** A takeover would work, but monitoring must not be silent about a master that fails its clients. */
-function serves({ runners, master }: Pick<Cluster, 'runners' | 'master'>): boolean {
-  return !runners
-    .filter(({ name }) => name === master)
-    .flatMap(({ services }) => services.flatMap((one) => checks.fromWire(one.checks, 'checks')))
-    .some(
-      ({ result, prevents, untried }) => result === 'failed' && prevents === 'serving' && !untried,
-    );
 }
 
 /** The output of `koi-admin get-node` and `status NODE`: an elector, a runner or both. */

@@ -40,6 +40,7 @@ import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
 import { meetHost, type Newcomer, nodeByLogin, type ReachedHost } from '../hosts/new-host.ts';
+import { portTrial } from '../hosts/open-ports.ts';
 import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
@@ -142,6 +143,7 @@ function planAddition(
   const subject = { host, runsServices: runs(host.facts, 'runner') };
   return [
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
+    portTrial({ newcomers: [host], members: seen.members, list: wanted }),
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),

@@ -12,9 +12,10 @@ import type { Executor, Step } from '../hosts/host-work.ts';
 import { formatOf, installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
 import { meetHost, nodeByLogin } from '../hosts/new-host.ts';
+import { portTrial } from '../hosts/open-ports.ts';
 import { remark, type StepOptions, takeSteps } from '../hosts/setup-steps.ts';
 import { type Host, requireUser } from '../hosts/shell-host.ts';
-import { ATTENDED_SSH, SSH } from '../hosts/ssh-executor.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
 import { requireName, type WantedNode } from '../pki/node-address.ts';
 
 interface InitOptions extends StepOptions {
@@ -33,7 +34,7 @@ interface Founder extends Host {
 }
 
 export const run: Run<InitOptions> = (session, hosts, options) =>
-  init(session.options.output === 'json' ? SSH : ATTENDED_SSH, session, hosts, options);
+  init(SSH, session, hosts, options);
 
 export async function init(
   executor: Executor,
@@ -153,6 +154,7 @@ function stepsFor(
             : `copies the certificate and koi.yaml of ${host.name}`,
       }),
     ),
+    portTrial({ newcomers: hosts, members: [] }),
     ...hosts.map(
       (host): Step => ({
         kind: 'enable',

@@ -1,8 +1,14 @@
 // `koi-setup status`: shows the cluster and the verdict of `koi-admin get-cluster --check`, from any machine. It asks
-// all remembered hosts at once, so a host that is off causes no delay.
-import { printPage } from '@koi/lib/terminal/answer';
+// all remembered hosts at once, so a host that is off causes no delay. It also names unfinished commands.
+
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
+import { masterServes } from '@koi/lib/protocol/wire-health';
+import { printAnswer, printPage } from '@koi/lib/terminal/answer';
 import { EXIT, type ExitCode, Failure, unreachable } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import * as v from 'valibot';
 import {
   announce,
   findEntrance,
@@ -10,11 +16,13 @@ import {
   type ReachOptions,
   whyNoEntrance,
 } from '../hosts/cluster-entrance.ts';
-import { survey } from '../hosts/cluster-survey.ts';
+import { groupsIn, survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import type { Said } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
+import { collectNotes } from './host-notes.ts';
+import { type UnfinishedCommand, unfinishedCommands } from './unfinished-commands.ts';
 
 const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 
@@ -46,17 +54,48 @@ export async function showStatus(
     throw unreachable(reasons.join('\n'), 'name a host that votes with --via');
   });
   if (isRemembered) announce(session, view.member);
-  const { out, errors } = view.said;
-  if (session.options.output !== 'json') printPage(session, out.trimEnd().split('\n'));
-  else if (out.includes('{')) session.terminal.out(out.slice(out.indexOf('{')));
-  else session.terminal.err(out);
+  const cluster = await executor.cluster(view.member);
+  const notes = await collectNotes(executor, session, options, { ...view, cluster });
+  const unfinished = unfinishedCommands(
+    notes.filter((one) => typeof one !== 'string'),
+    cluster,
+  );
+  const outage = outageOf(unfinished, cluster);
+  printView(session, view.said, unfinished, outage);
+  const warnings = [
+    ...notes.flatMap((why) =>
+      typeof why === 'string' ? `cannot look for unfinished commands: ${why}` : [],
+    ),
+    ...unfinished.map(({ text }) => text),
+  ];
+  for (const text of warnings) session.terminal.err(`warning: ${escapeControlCharacters(text)}\n`);
+  return outage !== undefined && view.verdict === EXIT.DONE ? EXIT.REFUSED : view.verdict;
+}
+
+/** Why clients may get no service, even if a failover would work. */
+function outageOf(unfinished: readonly UnfinishedCommand[], cluster: Cluster | undefined) {
+  const services = unfinished.flatMap(({ mayBeDown }) => mayBeDown).join(', ');
+  if (services !== '')
+    return `koi has given up ${services}, and systemd has not taken over on all hosts`;
+  const failing = cluster && groupsIn(cluster).find((group) => !masterServes(group));
+  return failing && `the master ${failing.master} fails a check that its clients need`;
+}
+
+function printView(
+  session: CommandRun,
+  { out, errors }: Said,
+  unfinished: readonly UnfinishedCommand[],
+  outage: string | undefined,
+): void {
+  if (session.options.output !== 'json') {
+    const page = out.trimEnd().split('\n');
+    const others = page.filter((text) => !text.startsWith('automatic failover: READY'));
+    printPage(session, outage === undefined ? page : [...others, `DOWN: ${outage}`]);
+  } else if (out.startsWith('{')) {
+    const answer = parseMessage(v.looseObject({}), out, 'the answer of get-cluster');
+    printAnswer(session, { ...answer, unfinished }, []);
+  } else session.terminal.err(out);
   if (errors !== '') session.terminal.err(`${errors}\n`);
-  const [command] = view.member.facts.unfinished.split('\n');
-  if (command)
-    session.terminal.err(
-      `warning: a change is not complete, and may have left maintenance on: type \`${command}\` again\n`,
-    );
-  return view.verdict;
 }
 
 async function askHosts(executor: Executor, session: CommandRun, options: ReachOptions) {

@@ -43,10 +43,9 @@ export async function chooseTimes(
   if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
     return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times patient\` changes to it` };
   const question = [risk, OFFER, PRICE, 'Use the preset patient? Type yes or no:'].join('\n');
-  const answer = (await ask(question)).trim();
+  const answer = (await ask(question, 'yes')).trim();
   if (/^y(es)?$/i.test(answer)) return { preset: 'patient' };
   if (/^no?$/i.test(answer)) return {};
-  // Ctrl-C is an empty answer.
   throw refused(
     'nothing was changed',
     'answer yes or no, or add --times patient or --times default',

@@ -5,6 +5,8 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
+import { HANDED_BACK } from '@koi/lib/services/hand-back';
+import { UPGRADE_FILE } from '@koi/lib/services/major-upgrade';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { parseDocument } from 'yaml';
 import { ask, type Host } from './shell-host.ts';
@@ -32,6 +34,7 @@ const QUESTIONS = {
   authority: `cat ${PKI}/ca.pem`,
   unfinished: `cat ${UNFINISHED}`,
   rebootDue: `cat ${REBOOT_DUE}`,
+  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED}`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };

@@ -8,8 +8,9 @@ import * as v from 'valibot';
 import { isOrder } from '../own-host/admin-orders.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import type { Requester } from './host-request.ts';
-import type { Action, Executor, Step, Wait } from './host-work.ts';
+import type { Action, Executor, Step, Wait, Work } from './host-work.ts';
 import { attemptMasters } from './master-wait.ts';
+import { tryPorts } from './open-ports.ts';
 import {
   type Interpreter,
   lacking,
@@ -31,6 +32,9 @@ const SHOWN: readonly Action['kind'][] = [
   'take-services',
   'collect',
 ];
+
+const NO_FIRST_LEADER =
+  "check the hosts' firewalls and clocks: `journalctl -u koi-elector` shows why they do not connect";
 
 /** Of `koi-admin check-config -o json`. */
 const Checked = v.object({
@@ -64,15 +68,18 @@ export function commandOn<Options extends StepOptions>(
   };
 }
 
-export function interpreterOn(executor: Executor): Interpreter<Action | Wait> {
+export function interpreterOn(executor: Executor): Interpreter<Work> {
   return {
     clock: executor.clock,
-    commandOf: (work) => (isWait(work) ? undefined : lineOf(work)),
-    attempt: (work, waited) => (isWait(work) ? look(executor, work, waited) : act(executor, work)),
+    commandOf: (work) => (isWait(work) || work.kind === 'try-ports' ? undefined : lineOf(work)),
+    attempt(work, waited) {
+      if (work.kind === 'try-ports') return tryPorts(executor, work);
+      return isWait(work) ? look(executor, work, waited) : act(executor, work);
+    },
   };
 }
 
-function isWait(work: Action | Wait): work is Wait {
+function isWait(work: Work): work is Wait {
   return work.kind.startsWith('await-');
 }
 
@@ -85,6 +92,9 @@ export async function act(
   );
   if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
     return { kind: 'done', notes: [...said.errors.split('\n'), ...(said.hints ?? [])] };
+  // koi-admin's own hints are for a cluster that has lost hosts.
+  if (action.kind === 'show-cluster' && said.code === EXIT.UNREACHABLE)
+    return { kind: 'failed', said: { ...said, hints: [NO_FIRST_LEADER] } };
   if (action.kind === 'check-services' && said.out !== '') return outcomeOfCheck(said);
   return outcomeOf(said, SHOWN.includes(action.kind));
 }

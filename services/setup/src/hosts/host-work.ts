@@ -5,7 +5,8 @@ import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
 import type { Unfinished } from './change-note.ts';
-import type { List } from './cluster-survey.ts';
+import type { List, Member } from './cluster-survey.ts';
+import type { Facts } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { StepOf } from './setup-steps.ts';
 import type { Host, Said } from './shell-host.ts';
@@ -123,7 +124,17 @@ export type Wait =
   /** Gives orders if a group waits for the lost hosts. `runners`: those that are left. */
   | On<'await-masters', { lost: Names; runners: Names }>;
 
-export type Step = StepOf<Action | Wait>;
+export interface PortsWork {
+  readonly kind: 'try-ports';
+  readonly newcomers: readonly (Host & { readonly facts: Facts })[];
+  readonly members: readonly Member[];
+  /** Absent: the list that the first newcomer has got by then. */
+  readonly list?: List;
+}
+
+export type Work = Action | Wait | PortsWork;
+
+export type Step = StepOf<Work>;
 
 /** The only way from a command to the hosts. */
 export interface Executor extends Requester {

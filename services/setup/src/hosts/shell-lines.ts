@@ -52,7 +52,8 @@ const LINES: Lines = {
     const line = inTurn(
       `rm -rf ${PACKAGE}*`,
       `cat >${PACKAGE}${format}`,
-      INSTALLERS[format],
+      // Only a failure shows this, and dpkg prints its causes on both outputs.
+      `{ ${INSTALLERS[format]}; } >&2`,
       `rm -r ${PACKAGE}*`,
     );
     return `${on(host, line)} <${words(file)}`;

@@ -1,6 +1,4 @@
 // The executor for real hosts: each action and each question is a shell command.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import type { Duration } from '@koi/lib/base/time';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { EXIT } from '@koi/lib/terminal/command-failure';
@@ -15,7 +13,7 @@ import { resolveNodes } from '../pki/node-address.ts';
 import { PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
 import { orderLine, outputFrom, pipeLine, type Request, requestLine } from './host-request.ts';
 import type { Executor, ShellAction } from './host-work.ts';
-import { bashWords, runLine } from './local-shell.ts';
+import { runLine } from './local-shell.ts';
 import { REAL_CLOCK, type StepOptions } from './setup-steps.ts';
 import {
   ANSWER_MAX,
@@ -172,16 +170,6 @@ export const SSH: Executor = {
   async hasBooted(host) {
     const { out } = await ask(host, `test -e ${REBOOT_DUE} || echo booted`);
     return out.includes('booted');
-  },
-};
-
-/** Its actions have the terminal, so people see an installation at work. */
-export const ATTENDED_SSH: Executor = {
-  ...SSH,
-  async act(action) {
-    const child = spawn('bash', bashWords(lineOf(action)), { stdio: 'inherit' });
-    const [code] = await once(child, 'exit');
-    return { succeeded: code === 0, code, out: '', errors: '' };
   },
 };
 

@@ -1,0 +1,132 @@
+// Decides from the hosts' notes which commands of koi-setup are unfinished. Such a command may also still be running.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import type { HostService } from '@koi/lib/services/hand-back';
+import type { Stage, Upgrade } from '@koi/lib/services/major-upgrade';
+import { groupsIn } from '../hosts/cluster-survey.ts';
+import type { Facts } from '../hosts/host-facts.ts';
+import { words } from '../hosts/shell-host.ts';
+import { commandOf, furthestOf, hostsBefore } from '../upgrade/upgrade-course.ts';
+
+export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
+  readonly name: string;
+  /** The services in which it differs on purpose. */
+  readonly differs: readonly string[];
+  readonly isUnwatched: boolean;
+  /** Empty if no hand-back has ever begun there. */
+  readonly services: readonly HostService[];
+  readonly upgrade: Upgrade | undefined;
+}
+
+export interface UnfinishedCommand {
+  readonly command: string;
+  /** The state of the hosts, and what to type. */
+  readonly text: string;
+  /** The services that neither koi nor systemd may be running. The cluster's verdict does not cover them. */
+  readonly mayBeDown: readonly string[];
+}
+
+type Hosts = readonly HostNotes[];
+type Found = readonly UnfinishedCommand[];
+
+/** The other stages continue without an option. */
+const UPGRADE_OPTIONS: Partial<Record<Stage, string>> = {
+  'going-back': '--go-back',
+  returning: '--go-back',
+  'gone-back': '--go-back',
+  finishing: '--finish',
+  finished: '--finish',
+};
+
+export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): Found {
+  const noted = [changes, handBacks, upgrades, reboots, copies].flatMap((find) => find(hosts));
+  // Those commands explain a missing service better.
+  return noted.length > 0 || cluster === undefined ? noted : additions(hosts, cluster);
+}
+
+function unfinished(command: string, state: string, how = 'again'): UnfinishedCommand {
+  return { command, text: `${state}: type \`${command}\` ${how}`, mayBeDown: [] };
+}
+
+function namesOf(all: readonly { readonly name: string }[]): readonly string[] {
+  return [...new Set(all.map(({ name }) => name))];
+}
+
+/** add-host, remove-host, continue-without and set-times. */
+function changes(hosts: Hosts): Found {
+  const commands = new Set(hosts.flatMap((host) => host.unfinished.split('\n')[0] || []));
+  return [...commands].map((command) =>
+    unfinished(command, 'a change is not complete, and may have left maintenance on'),
+  );
+}
+
+function handBacks(hosts: Hosts): Found {
+  // Only the primary's note gets beyond `released`.
+  const open = hosts.flatMap(({ name, services }) =>
+    services.filter(
+      ({ note }) =>
+        note?.stage === 'noted' || (note?.stage === 'released' && note.handover.primary === name),
+    ),
+  );
+  const byWish = Map.groupBy(open, ({ note }) => note?.handover.keepsStandbys);
+  return [...byWish].map(([keepsStandbys, services]) => {
+    const option = keepsStandbys ? ['--keep-standbys'] : [];
+    const command = words('koi-setup', 'hand-back', ...namesOf(services), ...option);
+    const withdrawn = services.filter((one) => !one.isInstalled && one.note?.stage === 'noted');
+    return { ...unfinished(command, 'a hand-back is not complete'), mayBeDown: namesOf(withdrawn) };
+  });
+}
+
+function upgrades(hosts: Hosts): Found {
+  const stored = new Map(hosts.map(({ name, upgrade }) => [name, upgrade]));
+  const upgrade = furthestOf(stored);
+  if (upgrade === undefined) return [];
+  const { stage, version } = upgrade;
+  const subject = `the upgrade to PostgreSQL ${version}`;
+  const isEverywhere = hostsBefore(stage, upgrade, stored).length === 0;
+  if (isEverywhere && (stage === 'finished' || stage === 'gone-back')) return [];
+  if (isEverywhere && stage === 'upgraded')
+    return [
+      unfinished(
+        commandOf(upgrade, '--finish'),
+        `${subject} still keeps the old data`,
+        'to remove them',
+      ),
+    ];
+  return [unfinished(commandOf(upgrade, UPGRADE_OPTIONS[stage]), `${subject} is not complete`)];
+}
+
+function reboots(hosts: Hosts): Found {
+  const due = namesOf(hosts.filter(({ rebootDue }) => rebootDue !== ''));
+  if (!hosts.some(({ rebootDue }) => rebootDue === 'due')) return [];
+  return [unfinished('koi-setup reboot', `a reboot has not reached ${due.join(', ')}`)];
+}
+
+function copies(hosts: Hosts): Found {
+  const names = namesOf(hosts.filter(({ isUnwatched }) => isUnwatched)).join(', ');
+  if (names === '') return [];
+  const state = `the services that were copied to ${names} have not been seen to work`;
+  return [unfinished('koi-setup copy-services', state, 'again, with the same arguments')];
+}
+
+/** add-service leaves no note. It shows only by a service that some hosts lack. */
+function additions(hosts: Hosts, cluster: Cluster): Found {
+  return groupsIn(cluster).flatMap(({ runners }) => {
+    const working = runners.filter(
+      ({ state }) => state === RunnerState.MASTER || state === RunnerState.STANDBY,
+    );
+    return namesOf(working.flatMap(({ services }) => services)).flatMap((service) => {
+      const without = namesOf(
+        working.filter(({ services }) => !namesOf(services).includes(service)),
+      );
+      const lacking = hosts.filter(({ name }) => without.includes(name));
+      if (lacking.length === 0 || hosts.some(({ differs }) => differs.includes(service))) return [];
+      const state = `${service} is missing on ${namesOf(lacking).join(', ')}`;
+      return unfinished(
+        'koi-setup add-service',
+        state,
+        'again with the same arguments, if it was interrupted',
+      );
+    });
+  });
+}

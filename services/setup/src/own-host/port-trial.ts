@@ -1,0 +1,90 @@
+// `koi-setup try-port TRIAL`: tries whether this host reaches a port of the others, while they do the same. A server may
+// listen on loopback alone, or not run yet, and a firewall's refusal looks like a closed port. So each host listens
+// itself, if the port is free.
+import { once } from 'node:events';
+import { connect, createServer, isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { parseMessage } from '@koi/lib/terminal/json-message';
+import type { Run } from '@koi/lib/terminal/terminal';
+import * as v from 'valibot';
+
+/** The other hosts may start much later, as on a busy machine. */
+const TRIAL_MAX: Duration = 30_000;
+const CONNECT_MAX: Duration = 3_000;
+const RETRY_EVERY: Duration = 200;
+
+const PLACE = { address: v.string(), port: v.number() };
+
+const PortTrial = v.object({
+  name: v.string(),
+  peers: v.array(v.object({ name: v.string(), ...PLACE })),
+  /** It ends when the callers' addresses have connected, or else at the limit. */
+  listener: v.optional(v.object({ ...PLACE, callers: v.array(v.string()) })),
+  limit: v.optional(v.number()),
+});
+
+export type PortTrial = v.InferOutput<typeof PortTrial>;
+
+async function whyUnreachable(
+  { name, address, port }: PortTrial['peers'][number],
+  end: AbortSignal,
+) {
+  let why = 'no answer';
+  do {
+    const socket = connect(port, address);
+    try {
+      const signal = AbortSignal.any([end, AbortSignal.timeout(CONNECT_MAX)]);
+      await once(socket, 'connect', { signal });
+      return [];
+    } catch (error) {
+      if (!hasCode(error, 'ABORT_ERR')) why = messageOf(error);
+    } finally {
+      socket.destroy();
+    }
+    await sleep(RETRY_EVERY);
+  } while (!end.aborted);
+  return [`port ${port} of ${name} at ${address}: ${why}`];
+}
+
+async function answerCallers({ listener }: PortTrial, end: AbortSignal): Promise<void> {
+  if (listener === undefined) return;
+  const { address, port, callers } = listener;
+  const awaited = new Set(callers);
+  const all = Promise.withResolvers<void>();
+  end.addEventListener('abort', () => all.resolve());
+  const server = createServer((socket) => {
+    awaited.delete(socket.remoteAddress?.replace(/^::ffff:/, '') ?? '');
+    socket.destroy();
+    if (awaited.size === 0) all.resolve();
+  });
+  const listen = (host?: string) => once(server.listen(port, host), 'listening');
+  try {
+    // A host's own name may lead to loopback, and its address may be that of a router.
+    await listen(isIP(address) ? address : undefined).catch((error) =>
+      hasCode(error, 'EADDRNOTAVAIL') ? listen() : Promise.reject(error),
+    );
+    await all.promise;
+  } catch (error) {
+    // Then the server itself answers.
+    if (!hasCode(error, 'EADDRINUSE')) throw error;
+  } finally {
+    server.close();
+  }
+}
+
+/** Throws with each port that this host does not reach. */
+export async function tryPort(trial: PortTrial): Promise<undefined> {
+  const end = AbortSignal.timeout(trial.limit ?? TRIAL_MAX);
+  const [, ...faults] = await Promise.all([
+    answerCallers(trial, end),
+    ...trial.peers.map((peer) => whyUnreachable(peer, end)),
+  ]);
+  const lines = faults.flat().map((fault) => `${trial.name} does not reach ${fault}`);
+  if (lines.length > 0)
+    throw refused(lines.join('\n'), 'open that port between the hosts in their firewalls');
+}
+
+export const run: Run = (_, [json = '']) => tryPort(parseMessage(PortTrial, json, 'the request'));
