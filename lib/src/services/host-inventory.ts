@@ -83,6 +83,13 @@ const FoundServer = v.object({
   /** What the data are, for people: "the database shop". */
   contents: Names,
   databases: listOf(UserDatabase),
+  /** The accounts that users have made, for people: "the role clerk". Absent: they are unknown. */
+  accounts: v.optional(Names),
+  hasOnlyAccounts: v.optional(v.boolean()),
+  /** Sentences about each login that would stop working under koi. */
+  losses: v.optional(Names),
+  /** Redis: the entries of its directory that have data. The others may be anybody's. */
+  dataNames: v.optional(Names),
   /** Whether koi has managed these data. */
   isMarked: v.boolean(),
   bytes: v.number(),
@@ -99,6 +106,8 @@ const FoundServer = v.object({
   archives: v.optional(v.boolean()),
   /** The addresses on which it will listen under koi. Absent: all, or they are unknown. */
   bind: v.optional(Names),
+  /** FILE:LINE of these addresses. */
+  bindPlace: v.optional(v.string()),
   /** PostgreSQL and Redis: whether it listens on loopback alone. */
   isLocalOnly: v.optional(v.boolean()),
   /** Redis: the digest of the password in its configuration. Absent: it has none. */
@@ -116,7 +125,7 @@ const FoundPooler = v.object({
 export type FoundPooler = v.InferOutput<typeof FoundPooler>;
 
 /** The part of an inventory that depends on the agent. */
-const AgentInventory = v.object({
+export const AgentInventory = v.object({
   servers: v.optional(listOf(FoundServer)),
   /** The versions of the server's programs that are installed. */
   versions: v.optional(Names),

@@ -48,6 +48,24 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
     giveUpRoot();
     await answerCopyRequest((request) => finders[request.service.agent](request));
   },
+  // One question or step of `add-service`, likewise.
+  inventory: async () => {
+    const { InventoryRequest } = await import('@koi/lib/services/inventory-request');
+    const { answerSetup } = await import('./io/setup-request.ts');
+    const mysql = await import('./mysql/inventory.ts');
+    const inventories = {
+      postgresql: await import('./postgresql/inventory.ts'),
+      mariadb: mysql,
+      mysql,
+      redis: await import('./redis/inventory.ts'),
+      pgbouncer: await import('./pgbouncer/inventory.ts'),
+    };
+    const giveUpRoot = prepareUser(user);
+    giveUpRoot();
+    await answerSetup(InventoryRequest, (request) =>
+      inventories[request.service.agent].answerInventory(request),
+    );
+  },
 };
 
 async function serve<Snapshot, Step extends AnyStep, Findings, Memory extends CallMemory>(

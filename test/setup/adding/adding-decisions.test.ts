@@ -3,8 +3,17 @@
 import type { FoundServer } from '@koi/lib/services/host-inventory';
 import test from 'ava';
 import type { AddingOptions } from '../../../services/setup/src/adding/add-service.ts';
-import { type HostSketch, MIB, SHOP, type Sketch, server, withServers } from './adding-world.ts';
-import { tryAdding } from './memory-adding.ts';
+import { Moments, quietSession } from '../memory/interruptions.ts';
+import {
+  AddingWorld,
+  type HostSketch,
+  MIB,
+  SHOP,
+  type Sketch,
+  server,
+  withServers,
+} from './adding-world.ts';
+import { addService, tryAdding } from './memory-adding.ts';
 
 interface Row extends Omit<Sketch, 'hosts'> {
   readonly title: string;
@@ -44,7 +53,76 @@ const network = (name: string, last: number) => ({
 });
 const NETWORK = { a: network('eth0', 1), b: network('eth0', 2) };
 
+const ONLY_ACCOUNTS = {
+  data: 'own',
+  hasOnlyAccounts: true,
+  accounts: ['the account x', 'the account y'],
+} as const;
+const OPEN_REDIS = redis({ data: 'own', losses: ['the server has no password'] });
+
+/** A host with PostgreSQL under koi. */
+function listening(last: number, ...bind: readonly string[]): HostSketch {
+  const found = server({ ...SHOP, isMarked: true, bind, bindPlace: 'postgresql.conf:60' });
+  return { ...RUNNING, ...network('eth0', last), ...withServers(found) };
+}
+
 const PLANS: readonly Row[] = [
+  {
+    title: 'a server with accounts alone is the first, not an empty one',
+    a: mariadb(),
+    b: mariadb(ONLY_ACCOUNTS),
+    line: 'mariadb',
+    says: /runs on b/,
+  },
+  {
+    title: 'accounts that the copy brings back need no question',
+    a: mariadb(ONLY_ACCOUNTS),
+    b: mariadb(ONLY_ACCOUNTS),
+    line: 'mariadb',
+    says: /gives b the configuration of a.*runs on a/s,
+  },
+  {
+    title: '--yes discards accounts, and names them',
+    a: withServers(server(ONLY_ACCOUNTS)),
+    b: FILLED,
+    options: { yes: true },
+    says: /on a: a copy of b discards the account x, the account y\n.*gives a the configuration.*runs on b/s,
+  },
+  {
+    title: 'a dry run names a lock-out without a question',
+    a: OPEN_REDIS,
+    line: 'redis',
+    options: { dryRun: true },
+    says: /# on a: the server has no password/,
+  },
+  {
+    title: 'people learn what to do with cron jobs',
+    a: FILLED,
+    options: { group: 'shop' },
+    says: /READY.*Cron jobs.*`koi-admin is-master --group shop && COMMAND`/s,
+  },
+  {
+    title: 'an address needs no edit if the servers listen on it',
+    a: listening(1, '*'),
+    b: listening(2, '192.0.2.2', '192.0.2.9'),
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /READY/,
+    omits: /listens only/,
+  },
+  {
+    title: 'an address that may be for another service is added, with the edit for the database',
+    a: listening(1, '0.0.0.0'),
+    b: { ...listening(2, '192.0.2.2'), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /READY.*\nOn b, PostgreSQL listens only.*\nThen type `koi-admin restart`/,
+  },
+  {
+    title: 'so is an address for a foreign listener',
+    a: listening(1, '192.0.2.1'),
+    b: listening(2, '192.0.2.2'),
+    line: 'virtual-ip address=192.0.2.9/32 foreign-listener=yes',
+    says: /READY/,
+  },
   {
     title: 'the host with the data becomes master, and the other copies it',
     a: EMPTY,
@@ -224,7 +302,7 @@ const PLANS: readonly Row[] = [
     a: mariadb({ ...SHOP, bind: ['192.0.2.1'] }),
     b: mariadb(),
     line: 'mariadb',
-    says: /listens only on 192\.0\.2\.1\. For a virtual address, write `bind-address = \*`/,
+    says: /listens only on 192\.0\.2\.1: for a virtual address, write `bind-address = \*`.*\nDo the same on b/,
   },
   {
     title: 'a Redis without keys keeps its password',
@@ -309,6 +387,54 @@ const PLANS: readonly Row[] = [
 ];
 
 const REFUSALS: readonly Row[] = [
+  {
+    title: 'with all obstacles of all hosts at once',
+    a: { ...FILLED, mistakes: ['a mistake'], passwords: { [PASSFILE]: 'one' } },
+    b: { ...withServers(server({ freeBytes: MIB, isRunning: false })), ports: [5432] },
+    c: { ...FILLED, extensions: ['cron'], passwords: { [PASSFILE]: 'two' } },
+    line: 'postgresql first-host=a',
+    says: /on b another program.*b has 1.0 MiB free.*make room.*c has the database.*differs between.*a mistake.*c lacks cron/s,
+  },
+  {
+    title: 'with each host that lacks a unit',
+    a: { obstacle: 'no unit' },
+    b: { obstacle: 'no unit' },
+    line: 'systemd-unit unit=web',
+    says: /on a: no unit.*on b: no unit/s,
+  },
+  {
+    title: 'to discard an account without a question',
+    a: mariadb({ ...SHOP, accounts: ['the account x'] }),
+    b: mariadb(ONLY_ACCOUNTS),
+    line: 'mariadb',
+    says: /needs --yes\n.*on b: a copy of a discards the account y\n$/,
+  },
+  {
+    title: 'to lock clients out without a question, before it installs anything',
+    a: OPEN_REDIS,
+    line: 'redis',
+    says: /needs --yes\n.*on a: the server has no password/,
+  },
+  {
+    title: 'accounts alone next to the standby of another primary',
+    a: withServers(server(ONLY_ACCOUNTS)),
+    b: STANDBY,
+    says: /no primary with data/,
+  },
+  {
+    title: 'an address on which the database does not listen',
+    a: listening(1, 'localhost', '192.0.2.1'),
+    b: listening(2, 'localhost', '::'),
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /on a, PostgreSQL listens only.*`listen_addresses = '\*'` in postgresql.conf:60.*on b, PostgreSQL listens only.*koi-admin restart/s,
+  },
+  {
+    title: 'a database that would not listen on the address',
+    a: { ...mariadb({ ...SHOP, bind: ['192.0.2.1'] }), services: ADDRESS },
+    b: { ...mariadb(), services: ADDRESS },
+    line: 'mariadb',
+    says: /refused at 192.0.2.10\n.*on a, MariaDB .*`bind-address = \*`.*\n.*it restarts the servers/,
+  },
   {
     title: 'two hosts with data, even if one is stopped',
     a: FILLED,
@@ -535,9 +661,32 @@ for (const row of REFUSALS) {
   test(`add-service refuses ${row.title}`, async (t) => {
     const { failure, world } = await type(row);
     t.regex(failure, row.says);
-    t.deepEqual(world.moments.trace, []);
+    t.deepEqual(
+      world.moments.trace.filter((effect) => !/^(check|try-port) /.test(effect)),
+      [],
+    );
   });
 }
+
+test('add-service: after an obstacle, the ports and the other hosts are still checked', async (t) => {
+  const { world } = await tryAdding({ hosts: { a: FILLED, b: FILLED } }, 'postgresql first-host=a');
+  t.deepEqual(world.moments.trace, ['try-port on a', 'try-port on b', 'check on a']);
+});
+
+test('add-service: a question is asked once, also if packages are installed after it', async (t) => {
+  const hosts = { a: { ...OPEN_REDIS, packages: ['tool'] }, b: redis() };
+  const world = new AddingWorld(new Moments(), { hosts });
+  const answers = ['no', 'add'];
+  const quiet = quietSession();
+  const session = {
+    ...quiet,
+    terminal: { ...quiet.terminal, ask: async () => answers.shift() ?? '' },
+  };
+  await t.throwsAsync(addService(world, session, 'redis'), { message: /not confirmed/ });
+  t.deepEqual(world.moments.trace, []);
+  await addService(world, session, 'redis');
+  t.is(world.firstMasters.get('redis'), 'a');
+});
 
 test('add-service: a dry run takes the checks, and nothing else', async (t) => {
   const { world, said } = await tryAdding({ hosts: { a: FILLED, b: EMPTY } }, 'postgresql', {

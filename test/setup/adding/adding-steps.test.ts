@@ -4,28 +4,33 @@ import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { AddingRequest } from '@koi/lib/services/adding-request';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
+import type { Logins } from '@koi/lib/services/inventory-request';
 import test from 'ava';
-import { mysqlDataIn } from '../../../services/setup/src/adding/mysql-inventory.ts';
+import { dataIn } from '../../../services/agent/src/mysql/inventory.ts';
+import { MARIADB, MYSQL } from '../../../services/agent/src/mysql/server/dialect.ts';
+import { placesIn } from '../../../services/agent/src/mysql/server/places.ts';
+import { answerInventory as askPooler } from '../../../services/agent/src/pgbouncer/inventory.ts';
+import { contentsOfCluster } from '../../../services/agent/src/postgresql/inventory.ts';
+import { configurationIn } from '../../../services/agent/src/redis/configuration.ts';
+import { whyOtherPassword } from '../../../services/agent/src/redis/filed-users.ts';
+import { answerInventory as askRedis } from '../../../services/agent/src/redis/inventory.ts';
 import { makePassword } from '../../../services/setup/src/adding/new-password.ts';
 import { whyNotOffered } from '../../../services/setup/src/adding/package-installer.ts';
-import { configurePooler, poolerIn } from '../../../services/setup/src/adding/pooler-setup.ts';
 import { tryPort } from '../../../services/setup/src/adding/port-trial.ts';
-import { contentsOfCluster } from '../../../services/setup/src/adding/postgresql-inventory.ts';
-import {
-  openRedis,
-  readRedisConf,
-  redisPasswordOf,
-  whyOtherPassword,
-} from '../../../services/setup/src/adding/redis-conf.ts';
-import { hasSavedKeys } from '../../../services/setup/src/adding/redis-inventory.ts';
+import { draftedService } from '../../../services/setup/src/adding/server-inventory.ts';
 import { builtPrograms } from '../../cluster/built-programs.ts';
 import { type Files, HostDirectory } from '../host-directory.ts';
 
 function step(host: HostDirectory, request: AddingRequest) {
   return host.setup(['add-service-step', JSON.stringify(request)]);
+}
+
+async function requestFor(agent: string, configuration: string) {
+  const service = await draftedService(dirname(configuration), agent, { configuration });
+  return { step: 'configure', service, password: '', ports: [], logins: [] } as const;
 }
 
 function filesOf(...paths: readonly string[]): Files {
@@ -46,7 +51,7 @@ test("a new cluster of PostgreSQL has no contents, and a user's objects count wh
   }
 });
 
-test('the files of MariaDB and MySQL show databases and replicas', (t) => {
+test('the files of MariaDB and MySQL show databases and replicas', async (t) => {
   const host = new HostDirectory(t);
   const rows: readonly (readonly [Files, FoundServer['data']])[] = [
     [filesOf('lost+found/x'), 'none'],
@@ -58,19 +63,16 @@ test('the files of MariaDB and MySQL show databases and replicas', (t) => {
   ];
   for (const [index, [files, data]] of rows.entries()) {
     host.write(`${index}`, files);
-    t.is(mysqlDataIn(join(host.folder, `${index}`)).data, data, Object.keys(files).join());
+    const places = {
+      ...placesIn(`${host.folder}/${index}\n${host.folder}/socket`),
+      relayLog: 'b-relay-bin',
+    };
+    const dialect = 'master.info' in files ? MARIADB : MYSQL;
+    t.is((await dataIn(places, dialect, 'false')).data, data, Object.keys(files).join());
   }
 });
 
-test('the files of Redis show whether it has keys', (t) => {
-  const host = new HostDirectory(t);
-  host.write('data', { 'dump.rdb': 'REDIS0010', 'appendonlydir/appendonly.aof.manifest': '$' });
-  t.false(hasSavedKeys(join(host.folder, 'data'), new Map()));
-  host.write('data', { 'appendonlydir/appendonly.aof.1.incr.aof': '*2\r\n$6\r\nSELECT' });
-  t.true(hasSavedKeys(join(host.folder, 'data'), new Map()));
-});
-
-test('Redis is opened only if it listens on loopback alone, also by an included file', (t) => {
+test('Redis is opened only if it listens on loopback alone, also by an included file', async (t) => {
   const host = new HostDirectory(t);
   const rows = [
     ['# bind ::1\nbind 127.0.0.1 -::1\n', ['*', '-::*']],
@@ -81,8 +83,8 @@ test('Redis is opened only if it listens on loopback alone, also by an included 
   const configuration = join(host.folder, 'redis.conf');
   for (const [text, addresses] of rows) {
     host.write('.', { 'redis.conf': text, 'more/own.conf': 'bind localhost' });
-    openRedis({ configuration });
-    t.deepEqual(readRedisConf(configuration).get('bind'), addresses, text);
+    await askRedis(await requestFor('redis', configuration));
+    t.deepEqual(configurationIn(configuration).get('bind')?.split(' '), addresses, text);
   }
 });
 
@@ -108,7 +110,7 @@ test("the users in Redis' files count instead of requirepass", (t) => {
   }
 });
 
-test("a password is made once, for its owner alone, and Redis keeps its clients' one", (t) => {
+test("a password is made once, for its owner alone, and Redis keeps its clients' one", async (t) => {
   const host = new HostDirectory(t);
   const [file, configuration] = [join(host.folder, 'password'), join(host.folder, 'redis.conf')];
   makePassword(file, 'mysql');
@@ -117,23 +119,31 @@ test("a password is made once, for its owner alone, and Redis keeps its clients'
   t.is(statSync(file).mode & 0o777, 0o600);
   makePassword(file, 'mysql');
   t.is(readFileSync(file, 'utf8'), made);
-  host.write('.', { password: '', 'redis.conf': 'requirepass "a \\"b\\x21"\n' });
-  makePassword(file, 'redis', redisPasswordOf({ configuration }));
+  host.write('.', { password: '', 'redis.conf': 'requirepass a" \\"b\\x21"\n' });
+  const { password } = await askRedis({
+    ...(await requestFor('redis', configuration)),
+    step: 'secrets',
+  });
+  makePassword(file, 'redis', password);
   t.is(readFileSync(file, 'utf8'), 'a "b!\n');
 });
 
-test("PgBouncer's first configuration keeps the users that it has, and is written once", (t) => {
+test("PgBouncer's first configuration keeps the users that it has, and is written once", async (t) => {
   const host = new HostDirectory(t);
   const ini = '[databases]\n; x =\n[users]\n[pgbouncer]\nlisten_port = 7000\nauth_type = trust\n';
   host.write('pooler', { 'pgbouncer.ini': ini, 'userlist.txt': '"shop" "own"' });
   const file = join(host.folder, 'pooler/pgbouncer.ini');
-  t.deepEqual(poolerIn(ini), { port: 7000, isConfigured: false });
-  const logins = [
+  const request = await requestFor('pgbouncer', file);
+  t.deepEqual((await askPooler({ ...request, step: 'find' })).found?.pooler, {
+    port: 7000,
+    isConfigured: false,
+  });
+  const logins: Logins = [
     ['shop', 'hash'],
     ['b"ü', 'hash'],
     ['x\n"postgres', 'hash'],
   ];
-  configurePooler(file, `Welcome\n${JSON.stringify(logins)}\n`);
+  await askPooler({ ...request, logins });
   const written = host.read('pooler');
   t.is(written['userlist.txt'], '"shop" "own"\n"b""ü" "hash"\n');
   t.regex(
@@ -141,9 +151,14 @@ test("PgBouncer's first configuration keeps the users that it has, and is writte
     /^\[databases\]\n\* =\n.*pool_mode = transaction\nauth_type = md5\n/s,
   );
   t.notRegex(written['pgbouncer.ini'] ?? '', /trust/);
-  configurePooler(file, '[["late", "hash"]]');
+  await askPooler({ ...request, logins: [['late', 'hash']] });
   t.deepEqual(host.read('pooler'), written);
-  t.notRegex(t.throws(() => configurePooler(file, '[["shop", "secret'))?.message ?? '', /secret/);
+  const { err } = host.setup(
+    ['add-service-step', JSON.stringify({ kind: 'configure-pooler', file })],
+    '[["shop", "secret',
+  );
+  t.regex(err, /users is not complete/);
+  t.notRegex(err, /secret/);
 });
 
 test('apt must offer the version of the other hosts', (t) => {

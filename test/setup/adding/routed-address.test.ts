@@ -61,13 +61,14 @@ test('add-service puts an address for BGP on lo, and refuses a whole network', a
     t.regex((await add(wide)).failure, /would announce a whole network/);
 });
 
-test('A1: a host objects to a program that its agent would not run', (t) => {
+test('A1: a host objects to a program that its agent would not run', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'koi-provider-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const provider = join(folder, 'programs/move');
   const question = { kind: 'inventory', agent: 'virtual-ip', settings: { provider } } as const;
-  const obstacle = () => inventoryOf({ ...question, passwords: [] }).obstacle ?? 'none';
-  t.regex(obstacle(), /is missing/);
+  const obstacle = async () =>
+    (await inventoryOf(folder, { ...question, passwords: [] })).obstacle ?? 'none';
+  t.regex(await obstacle(), /is missing/);
   mkdirSync(join(folder, 'programs'));
   writeFileSync(provider, '');
   for (const [directoryMode, mode, sentence] of [
@@ -78,6 +79,6 @@ test('A1: a host objects to a program that its agent would not run', (t) => {
   ] as const) {
     chmodSync(join(folder, 'programs'), directoryMode);
     chmodSync(provider, mode);
-    t.regex(obstacle(), sentence);
+    t.regex(await obstacle(), sentence);
   }
 });

@@ -173,7 +173,7 @@ export async function compareWith(
 export async function putInPlace({
   directories,
   changes,
-}: Comparison): Promise<readonly RootChange[]> {
+}: Omit<Comparison, 'findings'>): Promise<readonly RootChange[]> {
   const isOwn = ({ path }: RootChange) => mayFill(dirname(path));
   const own = changes.filter(isOwn);
   for (const directory of [...directories, ...own.map(({ path }) => dirname(path))]) {

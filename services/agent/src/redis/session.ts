@@ -64,10 +64,15 @@ export type DriverFor = (endpoint: Endpoint, onEnd: () => void) => Driver;
 
 /** Not `createClient`, which makes a class with all commands for each new address: that takes 20 MB each time. */
 export function socketDriverFor({ address, port }: Endpoint, onEnd: () => void): Driver {
+  // A server from before koi may have only a Unix socket.
+  const place =
+    port === 0 && address.startsWith('/')
+      ? { path: address, tls: false as const }
+      : { host: address, port };
   // The client sends nothing by itself, repeats nothing, and gives up no command: callers limit their own waits.
   const client = new RedisClient({
     RESP: 2,
-    socket: { host: address, port, connectTimeout: connectMax, reconnectStrategy: false },
+    socket: { ...place, connectTimeout: connectMax, reconnectStrategy: false },
     disableClientInfo: true,
     disableOfflineQueue: true,
     commandOptions: { timeout: 0 },

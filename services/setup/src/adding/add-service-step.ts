@@ -1,20 +1,26 @@
 // `koi-setup add-service-step REQUEST`: one question or step of `add-service` on this host.
+
 import { existsSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
 import { AddingRequest } from '@koi/lib/services/adding-request';
-import { parseMessage } from '@koi/lib/services/configuration-copy';
+import { Logins } from '@koi/lib/services/inventory-request';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { pipedLine } from '../own-host/earlier-release.ts';
 import { call, demand } from '../own-host/local-programs.ts';
+import { DATABASE_KINDS } from './database-kinds.ts';
 import { readGuarded, writeGuarded } from './guarded-file.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
 import { installPackages } from './package-installer.ts';
-import { configurePooler } from './pooler-setup.ts';
 import { tryPort } from './port-trial.ts';
-import { loginsOf } from './postgresql-inventory.ts';
-import { openRedis, redisPasswordOf } from './redis-conf.ts';
+import {
+  askInventory,
+  configureServer,
+  draftedService,
+  pooledDatabase,
+} from './server-inventory.ts';
 import { checkService, placeService } from './service-placing.ts';
 
 /** The exit code of pg_ctlcluster for a server that does not run. */
@@ -36,7 +42,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
     case 'catalog':
       return JSON.stringify(await catalogOf(services, request.agent));
     case 'inventory':
-      return JSON.stringify(inventoryOf(request));
+      return JSON.stringify(await inventoryOf(services, request));
     case 'install':
       return void installPackages(request.packages, request.version);
     case 'create-cluster': {
@@ -47,24 +53,29 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
     }
     case 'stop-cluster':
       return void stopCluster(request.cluster);
-    case 'create-data':
-      // MySQL's unit creates the data at its first start.
-      return void demand(
-        request.agent === 'mariadb'
-          ? ['mariadb-install-db', '--user=mysql']
-          : ['systemctl', 'start', 'mysqld'],
-      );
+    case 'create-data': {
+      const command = DATABASE_KINDS[request.agent]?.createsData;
+      return command && void demand(command);
+    }
     case 'make-password': {
       const { file, agent, settings } = request;
-      // The clients of Redis keep the password that they have.
-      return void makePassword(file, agent, agent === 'redis' ? redisPasswordOf(settings) : '');
+      if (!DATABASE_KINDS[agent]?.sharesPassword) return void makePassword(file, agent);
+      // The clients keep the password that they have.
+      const service = await draftedService(services, agent, settings);
+      const { password } = await askInventory({ step: 'secrets', service });
+      return void makePassword(file, agent, password);
     }
     case 'open-redis':
-      return void openRedis(request.settings);
-    case 'pack-logins':
-      return loginsOf(request.database).replaceAll('\n', '');
-    case 'configure-pooler':
-      return void configurePooler(request.file, await text(process.stdin));
+      return await configureServer(await draftedService(services, 'redis', request.settings));
+    case 'pack-logins': {
+      const service = await pooledDatabase(services, request.database);
+      return JSON.stringify((await askInventory({ step: 'secrets', service })).logins);
+    }
+    case 'configure-pooler': {
+      const logins = parseMessage(Logins, await pipedLine(), "the list of PostgreSQL's users");
+      const service = await draftedService(services, 'pgbouncer', { configuration: request.file });
+      return await configureServer(service, logins);
+    }
     case 'disable-unit':
       return void demand([
         'systemctl',
@@ -86,8 +97,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
 }
 
 export const run: Run = async (session, [json = '']) => {
-  const request = parseMessage(AddingRequest, json);
-  if (request === undefined) throw misused('this release of koi does not know that step');
+  const request = parseMessage(AddingRequest, json, 'the request', misused);
   // A package manager that is interrupted leaves more work than one that ends.
   outlastTerminal();
   const answer = await serve(session, request);

@@ -1,6 +1,8 @@
 // `koi-setup add-service`: adds a service to all hosts that run services, and waits until it is protected.
+
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import type { SurveyOptions } from '../hosts/cluster-survey.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
@@ -8,12 +10,21 @@ import { addingInterpreter } from './adding-interpreter.ts';
 import { type AddingPlan, planService, whyNoFailover } from './adding-plan.ts';
 import { type AddingSurvey, canBeMaster, groupOf, surveyForService } from './adding-survey.ts';
 import type { AddingExecutor, AddingStep } from './adding-work.ts';
+import { Obstacles } from './obstacles.ts';
 import type { Wish } from './service-draft.ts';
-import { installSteps, namesOf } from './service-recipe.ts';
+import { installSteps, namesOf, type Target } from './service-recipe.ts';
 import { SSH_ADDING } from './ssh-adding.ts';
 
 export interface AddingOptions extends SurveyOptions, Pick<Wish, 'name' | 'group' | 'priority'> {
   readonly keepConfig?: boolean;
+  readonly yes?: boolean;
+}
+
+/** Takes steps that change nothing, also after one has failed. */
+type Trial = (steps: readonly AddingStep[], obstacles: Obstacles) => Promise<void>;
+
+function hasServer({ database }: AddingPlan, { name }: { readonly name: string }): boolean {
+  return !database?.serverless.some((host) => host.name === name);
 }
 
 /** In maintenance nothing restarts, and people read these sentences first. */
@@ -21,34 +32,80 @@ async function withOwnTrial(
   executor: AddingExecutor,
   plan: AddingPlan,
   { maintenance }: AddingSurvey,
+  obstacles: Obstacles,
 ): Promise<AddingPlan> {
-  if (plan.preparation.length > 0 || plan.restarted === undefined) return plan;
-  const mistakes = await executor.tryPrimary(plan.restarted);
+  const { restarted } = plan;
+  if (restarted === undefined || !hasServer(plan, restarted.primary)) return plan;
+  const note = (error: unknown) => obstacles.add(error, restarted.primary);
+  const mistakes = (await executor.tryPrimary(restarted).catch(note)) ?? [];
   if (maintenance || mistakes.length === 0)
     return { ...plan, remarks: [...plan.remarks, ...mistakes] };
-  throw refused(
-    [...mistakes, 'so its server would not work after the restart'].join('\n'),
-    'correct that, and type the same command again',
-  );
+  const cause = [...mistakes, 'so its server would not work after the restart'].join('\n');
+  note(refused(cause, 'correct that, and type the same command again'));
+  return plan;
 }
 
-/** A standby is compared with the primary when it has a server. It may then need the packages of extensions. */
+/** A standby is compared with the primary when both have a server. It may then need the packages of extensions. */
 async function withComparison(
   executor: AddingExecutor,
   plan: AddingPlan,
   isDryRun: boolean,
+  obstacles: Obstacles,
 ): Promise<AddingPlan> {
-  if (plan.preparation.length > 0) return plan;
-  const verdicts = await Promise.all(
-    plan.standbys.map(async (one) => ({ ...(await executor.checkStandby(one)), ...one })),
+  const [remarks, preparation] = [[...plan.remarks], [...plan.preparation]];
+  const lacks = new Map<Target, readonly string[]>();
+  for (const one of plan.standbys) {
+    const { primary, standby, keepsFiles } = one;
+    if (!hasServer(plan, primary) || !hasServer(plan, standby)) continue;
+    const verdict = await executor
+      .checkStandby(one)
+      .catch((error) => obstacles.add(error, standby));
+    if (verdict === undefined) continue;
+    preparation.push(
+      ...(obstacles.try(() => installSteps(standby, verdict.packages), standby) ?? []),
+    );
+    if (verdict.lacking.length > 0) lacks.set(standby, verdict.lacking);
+    // Otherwise the step prints them.
+    if (isDryRun && !keepsFiles) remarks.push(...verdict.notes);
+  }
+  // After the packages, the next round shows what is left.
+  const installs = preparation.length > 0 && obstacles.areNone;
+  for (const [standby, lacking] of lacks) {
+    if (!installs)
+      obstacles.add(refused(lacking.join('\n'), 'then type the same command again'), standby);
+    else if (isDryRun) remarks.push(...lacking);
+  }
+  return { ...plan, remarks, preparation };
+}
+
+/** Plans one round. Throws all obstacles that can be seen without a change. */
+async function planRound(
+  executor: AddingExecutor,
+  seen: AddingSurvey,
+  keepsFiles: boolean,
+  trial: Trial,
+): Promise<AddingPlan> {
+  const obstacles = new Obstacles();
+  const planned = planService(seen, keepsFiles, obstacles);
+  if (planned.preparation.length > 0 && obstacles.areNone) return planned;
+  const tried = await withOwnTrial(executor, planned, seen, obstacles);
+  const plan = await withComparison(executor, tried, seen.isDryRun, obstacles);
+  if (plan.preparation.length > 0 && obstacles.areNone) return plan;
+  if (!seen.isDryRun) await trial(plan.portTrial, obstacles);
+  if (obstacles.areNone) return plan;
+  if (plan.database === undefined) throw obstacles.failure();
+  // A host's check would repeat its obstacle, or miss what koi installs.
+  const isPrepared = planned.preparation.length === 0;
+  const checks = plan.checks.filter(
+    ({ host }) => isPrepared && host.hasAgent && !obstacles.areOn(host),
   );
-  const preparation = verdicts.flatMap(({ standby, packages }) => installSteps(standby, packages));
-  if (preparation.length > 0) return { ...plan, preparation };
-  const lacking = verdicts.flatMap((verdict) => verdict.lacking);
-  if (lacking.length > 0) throw refused(lacking.join('\n'), 'then type the same command again');
-  const notes = verdicts.flatMap((verdict) => (verdict.keepsFiles ? [] : verdict.notes));
-  // Otherwise the step prints them.
-  return isDryRun ? { ...plan, remarks: [...plan.remarks, ...notes] } : plan;
+  await trial(
+    checks.map(({ step }) => step),
+    obstacles,
+  );
+  throw obstacles.failure(
+    ...(isPrepared ? [] : ['koi then installs what is missing, and can check the rest']),
+  );
 }
 
 async function printResult(
@@ -88,34 +145,58 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
     const wish = { agent, words, name, group, priority };
     const interpreter = addingInterpreter(executor, options.timeout);
     const take = (steps: readonly AddingStep[]) => takeSteps(session, interpreter, steps, options);
-    const check = (steps: readonly AddingStep[]) =>
-      takeSteps(session, interpreter, steps, { ...options, dryRun: false });
+    const trial: Trial = async (steps, obstacles) => {
+      const real = { ...options, dryRun: false };
+      for (const step of steps)
+        await takeSteps(session, interpreter, [step], real).catch((error) => obstacles.add(error));
+    };
+    const check = async (checks: AddingPlan['checks']) => {
+      const obstacles = new Obstacles();
+      await trial(
+        checks.map(({ step }) => step),
+        obstacles,
+      );
+      obstacles.requireNone();
+    };
     const told = new Set<string>();
     // Each round installs something, and shows more: the server's package, its cluster, the extensions.
     for (;;) {
       const seen = await surveyForService(executor, session, wish, options);
-      const tried = await withOwnTrial(executor, planService(seen, keepConfig), seen);
-      const plan = await withComparison(executor, tried, seen.isDryRun);
+      const plan = await planRound(executor, seen, keepConfig, trial);
       const futile = plan.preparation.find(({ title }) => told.has(title));
       if (futile !== undefined)
         throw refused(
           `this step has not helped: ${futile.title}`,
           'do that by hand, and try again',
         );
-      const steps = [
-        ...plan.remarks.filter((one) => !told.has(one)).map(remark),
-        ...plan.preparation,
-      ];
-      await take(steps);
-      for (const { title } of steps) told.add(title);
+      const { remarks, losses = [], preparation } = plan;
+      const risks = losses.filter((one) => !told.has(one));
+      await take(remarks.filter((one) => !told.has(one)).map(remark));
+      if (dryRun || options.yes) await take(risks.map(remark));
+      else if (risks.length > 0)
+        await confirmByTyping(session, { word: 'add', needs: 'add-service', risks });
+      await take(preparation);
+      for (const text of [...remarks, ...losses, ...preparation.map(({ title }) => title)])
+        told.add(text);
       if (plan.preparation.length > 0) {
         if (!dryRun) continue;
         await take([remark('looks again, and installs what else is missing, such as extensions')]);
       }
-      // They change nothing, and show what would happen to each host's data.
-      if (dryRun && plan.preparation.length === 0) await check(plan.checks);
-      await take(plan.steps);
-      return dryRun ? undefined : void (await printResult(executor, session, seen, plan));
+      const { portTrial, configuration, checks, start } = plan;
+      if (dryRun) {
+        // The checks show what would happen to each host's data.
+        if (preparation.length === 0) await check(checks.filter(({ host }) => host.hasAgent));
+        return await take([
+          ...portTrial,
+          ...configuration,
+          ...checks.map(({ step }) => step),
+          ...start,
+        ]);
+      }
+      await take(configuration);
+      await check(checks);
+      await take(start);
+      return void (await printResult(executor, session, seen, plan));
     }
   };
 }

@@ -1,5 +1,6 @@
 // Plans `add-service`. All hosts are checked before the service goes live on any. Then it starts on the first host
 // alone, so that the others get it only if it works, and so that no empty server can become the primary.
+
 import { join } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration } from '@koi/lib/base/time';
@@ -18,6 +19,7 @@ import { addressRecipe } from './address-recipe.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { databaseRecipe } from './database-recipe.ts';
 import { dnsRecipe } from './dns-recipe.ts';
+import type { Obstacles } from './obstacles.ts';
 import { poolerRecipe } from './pooler-recipe.ts';
 import { ADDRESS_AGENTS, pathOf, serviceTextOf } from './service-draft.ts';
 import {
@@ -37,14 +39,14 @@ const READY_MAX: Duration = 120_000;
 /** Fewer electors cannot replace one of them. */
 const ELECTORS_MIN = 3;
 
-const RECIPES: Readonly<Record<string, (situation: Situation) => Recipe>> = {
+const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacles) => Recipe>> = {
   pgbouncer: poolerRecipe,
   'virtual-ip': addressRecipe,
   dns: dnsRecipe,
   'systemd-unit': unitRecipe,
 };
 
-export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice'> {
+export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'database'> {
   readonly remarks: readonly string[];
   /** After these steps the hosts are asked again, and `steps` may change. */
   readonly preparation: readonly AddingStep[];
@@ -52,9 +54,11 @@ export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice'> {
   readonly standbys: readonly (NewStandby & { readonly standby: Target })[];
   /** The first host's own files, if its server has data. It may run with earlier ones, and has to start again. */
   readonly restarted: FirstPrimary | undefined;
-  readonly steps: readonly AddingStep[];
-  /** The checks among them that a dry run can take. */
-  readonly checks: readonly AddingStep[];
+  /** The following parts come in this order. The first one and the checks change nothing. */
+  readonly portTrial: readonly AddingStep[];
+  readonly configuration: readonly AddingStep[];
+  readonly checks: readonly { readonly host: Target; readonly step: AddingStep }[];
+  readonly start: readonly AddingStep[];
 }
 
 interface Work extends AddingSurvey {
@@ -75,14 +79,22 @@ function usualRecipe(situation: Situation): Recipe {
   return { preparation, first, found: { 'first-host': first.name } };
 }
 
-function recipeFor(situation: Situation): Recipe {
+function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
   const { name } = situation.draft.agent;
-  const newcomers = newcomersOf(situation);
-  const hindered = newcomers.find(({ inventory }) => inventory.obstacle !== undefined);
-  if (hindered !== undefined) throw refused(`on ${hindered.name}: ${hindered.inventory.obstacle}`);
+  for (const host of newcomersOf(situation)) {
+    const { obstacle } = host.inventory;
+    if (obstacle !== undefined) obstacles.add(refused(`on ${host.name}: ${obstacle}`), host);
+  }
   const kind = DATABASE_KINDS[name];
-  if (kind !== undefined) return databaseRecipe(situation, kind);
-  return (RECIPES[name] ?? usualRecipe)(situation);
+  // Such a host may be the one with the data.
+  if (kind !== undefined) obstacles.requireNone();
+  const recipe = obstacles.try(() =>
+    kind === undefined
+      ? (RECIPES[name] ?? usualRecipe)(situation, obstacles)
+      : databaseRecipe(situation, kind, obstacles),
+  );
+  if (recipe === undefined) throw obstacles.failure();
+  return recipe;
 }
 
 function requireStart({ draft, cluster, first, newcomers }: Work): void {
@@ -199,7 +211,8 @@ function blankHostsOf(
 
 function dataCheckOn(host: Target, { recipe, draft, maintenance }: Work): DataCheck {
   if (recipe.tried?.includes(host)) return 'accepted';
-  if (recipe.database === undefined || draft.agent.name === 'redis') return 'unasked';
+  if (recipe.database === undefined || DATABASE_KINDS[draft.agent.name]?.startsOnMaster)
+    return 'unasked';
   // People then read the answer before anything starts, and the old manager may still run.
   if (maintenance || host.inventory.manager !== undefined) return 'shown';
   if (recipe.database.latecomers.includes(host)) return 'unasked';
@@ -313,10 +326,14 @@ function fileRemarks({ service, first, draft, newcomers }: Work): readonly strin
   return [`${file} for ${namesOf(newcomers)}:`, ...lines.map((line) => `  ${line}`)];
 }
 
-/** Throws if the service cannot be added safely. */
-export function planService(seen: AddingSurvey, keepsFiles: boolean): AddingPlan {
+/** The plan is safe only if it has added no obstacles. Throws if they leave no plan at all. */
+export function planService(
+  seen: AddingSurvey,
+  keepsFiles: boolean,
+  obstacles: Obstacles,
+): AddingPlan {
   const { draft } = seen;
-  const recipe = recipeFor(seen);
+  const recipe = recipeFor(seen, obstacles);
   const settings = { ...recipe.found, ...draft.settings };
   const newcomers = newcomersOf(seen);
   const holder = seen.targets.find((host) => host.hasService && canBeMaster(host, draft));
@@ -329,7 +346,7 @@ export function planService(seen: AddingSurvey, keepsFiles: boolean): AddingPlan
     settings,
     service: { path: pathOf(draft), text: serviceTextOf(draft, settings) },
   };
-  requireStart(work);
+  obstacles.try(() => requireStart(work));
   const standbys = standbysOf(work, keepsFiles);
   const configure = (standby: NewStandby): AddingStep => {
     const [to, from] = [standby.standby.name, standby.primary.name];
@@ -344,19 +361,18 @@ export function planService(seen: AddingSurvey, keepsFiles: boolean): AddingPlan
     preparation: recipe.preparation ?? [],
     standbys,
     restarted: restartedOf(work),
-    checks: newcomers.filter(({ hasAgent }) => hasAgent).map((host) => checkStep(host, work)),
-    steps: [
+    portTrial: portSteps(work),
+    configuration: [
       ...fileRemarks(work).map(remark),
-      ...portSteps(work),
-      ...agentSteps(work),
-      ...passwordFilesOf(draft).flatMap((file) => passwordSteps(file, work)),
+      ...(obstacles.try(() => agentSteps(work)) ?? []),
+      ...passwordFilesOf(draft).flatMap(
+        (file) => obstacles.try(() => passwordSteps(file, work)) ?? [],
+      ),
       ...standbys.map(configure),
       ...(recipe.configuration ?? []),
       ...blankHostsOf(work, keepsFiles).map(configure),
-      ...newcomers.map((host) => checkStep(host, work)),
-      ...sparingSteps(work),
-      ...(recipe.takeover ?? []),
-      ...liveSteps(work),
     ],
+    checks: newcomers.map((host) => ({ host, step: checkStep(host, work) })),
+    start: [...sparingSteps(work), ...(recipe.takeover ?? []), ...liveSteps(work)],
   };
 }

@@ -1,10 +1,12 @@
 // Asks the cluster and its hosts for all that the plan of `add-service` needs. It changes nothing.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { messageOf } from '@koi/lib/base/caught-error';
 import { fullName } from '@koi/lib/base/host-names';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { listIn, textIn } from '@koi/lib/services/host-inventory';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
@@ -18,6 +20,9 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import type { AddingExecutor } from './adding-work.ts';
+import type { Listener } from './address-listeners.ts';
+import { DATABASE_KINDS } from './database-kinds.ts';
+import { Obstacles } from './obstacles.ts';
 import { type Draft, draftService, pooledService, type Wish } from './service-draft.ts';
 import { namesOf, type Situation, type Target } from './service-recipe.ts';
 
@@ -77,7 +82,10 @@ export function passwordFilesOf({ agent, settings }: Pick<Draft, 'agent' | 'sett
   return agent.passwords.map((name) => textIn(settings, name)).filter((one) => one.startsWith('/'));
 }
 
-export function canBeMaster({ name, config }: Member, { settings }: Draft): boolean {
+export function canBeMaster(
+  { name, config }: Member,
+  { settings }: Pick<Draft, 'settings'>,
+): boolean {
   const replicas = ['read-replicas', 'delayed-replicas'].flatMap((one) => listIn(settings, one));
   return config.runner.mode !== 'passive' && !replicas.includes(name);
 }
@@ -113,6 +121,35 @@ function requireFirstHost(hosts: readonly Member[], { settings, existing }: Draf
   throw refused(`first-host: ${named} is none of the hosts for this service: ${namesOf(hosts)}`);
 }
 
+/** A database that cannot be asked is no reason to refuse an address: the check `has-listener` remains. */
+async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], draft: Draft) {
+  const listeners: Listener[] = [];
+  const unasked: string[] = [];
+  const neighbours = draft.others.filter(({ group }) => group === draft.group);
+  for (const { name, written: settings } of draft.agent.name === 'virtual-ip' ? neighbours : []) {
+    const agent = textIn(settings, 'agent');
+    const kind = DATABASE_KINDS[agent];
+    if (kind === undefined) continue;
+    for (const host of hosts.filter((one) => canBeMaster(one, { settings }))) {
+      try {
+        const question = { kind: 'inventory', agent, settings, passwords: [] } as const;
+        const { servers = [] } = await executor.inventory(host, question);
+        const server =
+          servers.find(({ key }) => key === settings['cluster']) ??
+          servers.find(({ isMarked }) => isMarked) ??
+          servers[0];
+        if (server !== undefined) listeners.push({ host: host.name, kind, server });
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        unasked.push(
+          `koi cannot tell where ${name} listens: ${messageOf(error).replaceAll('\n', ': ')}`,
+        );
+      }
+    }
+  }
+  return { listeners, unasked };
+}
+
 export async function surveyForService(
   executor: AddingExecutor,
   session: CommandRun,
@@ -134,7 +171,7 @@ export async function surveyForService(
   );
   const hosts = runners.filter((host) => getsService(host, draft));
   requireFirstHost(hosts, draft);
-  const targets = await Promise.all(
+  const answers = await Promise.allSettled(
     asked
       .filter(({ host }) => hosts.includes(host))
       .map(async ({ host, catalog }) => ({
@@ -145,9 +182,15 @@ export async function surveyForService(
         address: cluster.runners.find(({ name }) => name === host.name)?.address ?? '',
       })),
   );
+  const obstacles = new Obstacles();
+  const targets = answers.flatMap((answer) =>
+    answer.status === 'fulfilled' ? answer.value : (obstacles.add(answer.reason) ?? []),
+  );
+  obstacles.requireNone();
   return {
     draft,
     targets,
+    ...(await listenersFor(executor, hosts, draft)),
     ...mastersAmong(targets, cluster, draft),
     maintenance: cluster.maintenance,
     isDryRun: options.dryRun === true,

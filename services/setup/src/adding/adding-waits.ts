@@ -12,6 +12,9 @@ import type { AddingWait } from './adding-work.ts';
 /** Until then the leader's view may be from before the last step. */
 const VIEW_AGE_MAX: Duration = 5_000;
 
+/** Until then a check may be about the server from before its restart. */
+const CHECK_AGE_MAX: Duration = 15_000;
+
 /** A group has found its master by then, even after an election. */
 const ELECTION_MAX: Duration = 30_000;
 
@@ -49,6 +52,18 @@ function requireNoFailure(group: Group, { names, service }: AddingWait): void {
       'correct the cause, and type the same command again: it continues',
     );
   }
+}
+
+/** A server reads its addresses only at its start, so no wait mends this check of a virtual address. */
+function requireListener(group: Group): void {
+  const faults = (group?.runners ?? []).flatMap(({ name: host, services }) =>
+    services
+      .flatMap(({ checks }) => checks)
+      .filter(({ name, result }) => name === 'has-listener' && result === CheckResult.FAILED)
+      .map(({ text }) => `on ${host}: ${text}`),
+  );
+  if (faults.length > 0)
+    throw refused(faults.join('\n'), 'the service is in place, and koi is READY after that');
 }
 
 function progressOn(group: Group, host: string, service: string): readonly string[] {
@@ -135,5 +150,8 @@ export function delayOf(
   const group = groupOf(cluster, wait.group);
   if (waited > VIEW_AGE_MAX) requireNoFailure(group, wait);
   if (wait.kind === 'await-promotion') return whyUnpromoted(group, wait, waited);
-  return wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait);
+  const delay =
+    wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait);
+  if (delay !== undefined && !delay.isBusy && waited > CHECK_AGE_MAX) requireListener(group);
+  return delay;
 }

@@ -1,7 +1,10 @@
 // The recipe for virtual addresses: it finds their interface, and refuses an address that a host has.
+
 import { BlockList, isIPv4 } from 'node:net';
 import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { editsFor, requireListeners, restartAdvice, withoutPrefix } from './address-listeners.ts';
+import type { Obstacles } from './obstacles.ts';
 import {
   installSteps,
   newcomersOf,
@@ -10,10 +13,6 @@ import {
   type Target,
 } from './service-recipe.ts';
 import { missingSetting, textInForce } from './typed-settings.ts';
-
-function withoutPrefix(network: string): string {
-  return network.replace(/\/.*/, '');
-}
 
 function contains(network: string, address: string): boolean {
   const [start = '', length] = network.split('/');
@@ -75,8 +74,9 @@ function requireSingleAddresses(networks: readonly string[]): void {
     throw refused(`${wide} would announce a whole network`, 'write /32, or /128 for IPv6');
 }
 
-export function addressRecipe(situation: Situation): Recipe {
-  const { agent, settings } = situation.draft;
+export function addressRecipe(situation: Situation, obstacles: Obstacles): Recipe {
+  const { draft, listeners, unasked } = situation;
+  const { agent, settings } = draft;
   const networks = textInForce(agent, settings, 'addresses').split('\n');
   const addresses = networks.map(withoutPrefix);
   const [address = ''] = addresses;
@@ -86,15 +86,23 @@ export function addressRecipe(situation: Situation): Recipe {
   const name =
     textIn(settings, 'interface') || (usesBgp ? 'lo' : findInterface(situation.targets, address));
   const newcomers = newcomersOf(situation);
-  if (newcomers.length > 0) requireCredentials(situation);
+  if (newcomers.length > 0) {
+    obstacles.try(() => requireCredentials(situation));
+    obstacles.try(() => requireListeners(listeners, settings, draft, true));
+  }
   for (const host of newcomers) {
-    requireUnused(host, addresses);
+    obstacles.try(() => requireUnused(host, addresses), host);
     if (!interfacesOf(host).some(([one]) => one === name))
-      throw refused(`${host.name} has no interface ${name}`, describeInterfaces(host));
+      obstacles.add(
+        refused(`${host.name} has no interface ${name}`, describeInterfaces(host)),
+        host,
+      );
   }
   return {
     found: { interface: name },
     preparation: newcomers.flatMap((host) => installSteps(host)),
+    remarks: unasked,
+    advice: restartAdvice(editsFor(listeners, addresses), draft),
     connection: addresses.join(', '),
   };
 }

@@ -1,4 +1,4 @@
-// What differs between the databases that koi ships: their packages, and how clients connect.
+// What differs between the databases that koi ships: their packages, their passwords, and how clients connect.
 import type { Inventory, UserDatabase } from '@koi/lib/services/host-inventory';
 
 export interface Endpoint {
@@ -27,6 +27,38 @@ export interface DatabaseKind {
   readonly guide: string;
   /** The server's package comes first. `isVersioned`: its name decides the version. */
   packages(wanted: Wanted): { readonly names: readonly string[]; readonly isVersioned?: boolean };
+  /** Further programs that the agent needs. Each has a package of its name. */
+  readonly tools?: readonly string[];
+  /** The servers among which the setting `program` chooses. */
+  readonly programs?: readonly string[];
+  /** The processes of other cluster managers. */
+  readonly managers?: readonly string[];
+  /** The setting `cluster` chooses among the servers of a host. */
+  readonly hasClusters?: boolean;
+  /** The command that creates empty data, if neither the package nor the agent does. */
+  readonly createsData?: readonly string[];
+  /** The agent has no `first-host` and no dry run: the first master keeps its data. */
+  readonly startsOnMaster?: boolean;
+  /** Before koi, a standby compares its data only by its own login at a running primary. */
+  readonly asksItsPrimary?: boolean;
+  /** koi's mark is next to the data directory, with this ending. */
+  readonly markEnding?: string;
+  /** The usual names of the data, if their directory may have anybody's files. */
+  readonly dataNames?: readonly string[];
+  /** The line of a new password file. `random`: so many bytes, in hexadecimal. */
+  newPassword?(random: (bytes: number) => string): string;
+  /** The user who reads that file itself. The other agents get the password from root. */
+  readonly passwordOwner?: string;
+  /** Its clients use the password in that file, too. */
+  readonly sharesPassword?: boolean;
+  /** The line with which it listens on all addresses. */
+  readonly allAddresses: string;
+  /** The step that writes this line, if the agent does not open a server on loopback itself. */
+  readonly opening?: 'open-redis';
+  /** The file that admits clients. */
+  readonly accessFile?: string;
+  /** Its clients find the primary among the hosts, and need no virtual address. */
+  readonly findsPrimary?: boolean;
   connection(endpoint: Endpoint): string;
 }
 
@@ -68,6 +100,15 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
         return { names: [version ? `postgresql-${version}` : 'postgresql'], isVersioned: true };
       return { names: [`postgresql${isPgdg ? version : ''}-server`], isVersioned: isPgdg };
     },
+    managers: ['patroni', 'repmgrd', 'pg_autoctl'],
+    hasClusters: true,
+    asksItsPrimary: true,
+    markEnding: '.koi',
+    newPassword: (random) => `*:*:*:koi:${random(24)}`,
+    passwordOwner: 'postgres',
+    allAddresses: "listen_addresses = '*'",
+    accessFile: 'pg_hba.conf',
+    findsPrimary: true,
     connection({ hosts, port, databases }) {
       const { user, database } = loginOf(databases);
       const list = hosts.map((host) => inUrl(host, port, 5432)).join(',');
@@ -79,6 +120,9 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
     oldest: '10.11',
     guide: 'guides/mysql.md',
     packages: () => ({ names: ['mariadb-server'] }),
+    tools: ['mariadb-backup', 'openssl'],
+    createsData: ['mariadb-install-db', '--user=mysql'],
+    allAddresses: 'bind-address = *',
     connection: jdbc('mariadb'),
   },
   mysql: {
@@ -86,6 +130,11 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
     oldest: '8.0',
     guide: 'guides/mysql.md',
     packages: () => ({ names: ['mysql-server'] }),
+    // The unit creates the data at its first start.
+    createsData: ['systemctl', 'start', 'mysqld'],
+    // MySQL allows 32 bytes, and the first four satisfy validate_password.
+    newPassword: (random) => `Ko1-${random(14)}`,
+    allAddresses: 'bind-address = *',
     connection: jdbc('mysql'),
   },
   redis: {
@@ -96,6 +145,13 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
       const family = key.startsWith('valkey') ? 'valkey' : 'redis';
       return { names: [installer === 'apt-get' ? `${family}-server` : family] };
     },
+    programs: ['redis-server', 'valkey-server'],
+    managers: ['redis-sentinel', 'valkey-sentinel'],
+    startsOnMaster: true,
+    dataNames: ['dump.rdb', 'appendonly.aof', 'appendonlydir'],
+    sharesPassword: true,
+    allAddresses: 'bind * -::*',
+    opening: 'open-redis',
     connection: ({ address, port }) => `redis://${inUrl(address, port)}`,
   },
 };

@@ -1,26 +1,51 @@
 // The recipe for PostgreSQL, MariaDB, MySQL and Redis.
+
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
+import { groupOption } from '@koi/lib/base/group-name';
 import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { canBeMaster } from './adding-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
+import {
+  editsFor,
+  type Listener,
+  requireListeners,
+  restartAdvice,
+  withoutPrefix,
+} from './address-listeners.ts';
 import type { DatabaseKind } from './database-kinds.ts';
-import { type Goal, judgeHost, prepareHost, serverOn } from './database-targets.ts';
+import {
+  type Goal,
+  judgeHost,
+  keepsData,
+  lossesOn,
+  prepareHost,
+  requireSameFamily,
+  serverOn,
+} from './database-targets.ts';
 import { type Choice, chooseFirst, describeData } from './first-server.ts';
+import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
-import { newcomersOf, type Recipe, type Situation, type Target } from './service-recipe.ts';
+import {
+  namesOf,
+  newcomersOf,
+  type Recipe,
+  type Situation,
+  type Target,
+} from './service-recipe.ts';
 import { textInForce } from './typed-settings.ts';
 
 /** The settings by which a second service of the same agent gets a server of its own. */
 const OF_ANOTHER_SERVER = ['cluster', 'configuration', 'data'];
 
-const ALL_ADDRESSES = ['*', '0.0.0.0', '::'];
-
 /** The key of the server that the settings name. Empty: they name none. */
-function wantedKey({ draft: { agent, settings, existing }, usual, targets }: Situation): string {
-  if (agent.name === 'redis') return basename(textIn(settings, 'program'));
-  if (agent.name !== 'postgresql') return '';
+function wantedKey(
+  { draft: { agent, settings, existing }, usual, targets }: Situation,
+  kind: DatabaseKind,
+): string {
+  if (!kind.hasClusters) return basename(textIn(settings, 'program'));
   const cluster = textIn(settings, 'cluster');
   if (usual.inventory.installer !== 'apt-get') return cluster.replace(/\/.*/, '');
   if (cluster !== '' && !/^\d+\/\w[\w.-]*$/.test(cluster))
@@ -31,7 +56,7 @@ function wantedKey({ draft: { agent, settings, existing }, usual, targets }: Sit
   return oldestMain(keys) ?? textInForce(agent, settings, 'cluster');
 }
 
-function choose(situation: Situation, key: string): Choice {
+function choose(situation: Situation, key: string, kind: DatabaseKind): Choice {
   const { draft, targets, promoted, usual } = situation;
   const all = targets
     .flatMap((host) => (host.inventory.servers ?? []).map((server) => ({ host, server })))
@@ -41,14 +66,14 @@ function choose(situation: Situation, key: string): Choice {
   const holder = promoted ?? named ?? holders.find((host) => host === usual) ?? holders[0];
   // A Redis without keys may still have clients, which keep its password.
   const inUse = all.find(({ server }) => server.password !== undefined)?.host;
-  if (!holder?.hasService) return chooseFirst(all, named, inUse ?? usual);
+  if (!holder?.hasService) return chooseFirst(all, named, inUse ?? usual, kind);
   return { first: holder, model: all.find(({ host }) => host === holder)?.server };
 }
 
 function goalOf(situation: Situation, kind: DatabaseKind): Goal {
   const { draft } = situation;
-  const wanted = wantedKey(situation);
-  const choice = choose(situation, wanted);
+  const wanted = wantedKey(situation, kind);
+  const choice = choose(situation, wanted, kind);
   const { model } = choice;
   const isDecided = 'port' in draft.settings || draft.existing !== undefined || !model;
   return {
@@ -61,13 +86,13 @@ function goalOf(situation: Situation, kind: DatabaseKind): Goal {
   };
 }
 
-function requireOwnServer({ agent, settings, others, existing }: Draft): void {
+function requireOwnServer({ agent, settings, others, existing }: Draft, kind: DatabaseKind): void {
   const [twin] = withAgent(others, agent.name);
   if (!twin || existing || OF_ANOTHER_SERVER.some((name) => name in settings)) return;
   throw refused(
     `the service ${twin.name} has the agent ${agent.name} already`,
     `if you mean that service, add --name ${twin.name}`,
-    `a second server needs its own ${agent.name === 'postgresql' ? 'cluster' : 'configuration'}=`,
+    `a second server needs its own ${kind.hasClusters ? 'cluster' : 'configuration'}=`,
   );
 }
 
@@ -78,16 +103,19 @@ function requireUsable({ kind, version, first, draft }: Goal, { maintenance }: S
       'upgrade it first',
     );
   }
-  // Redis has no first-host, so the master has to be chosen before the others get the service.
-  if (maintenance && draft.agent.name === 'redis' && draft.existing === undefined)
-    throw refused('Redis cannot be added in maintenance', 'type `koi-admin maintenance off`');
+  // Without first-host, the master has to be chosen before the others get the service.
+  if (maintenance && kind.startsOnMaster && draft.existing === undefined)
+    throw refused(
+      `${kind.title} cannot be added in maintenance`,
+      'type `koi-admin maintenance off`',
+    );
 }
 
 /** Another manager may run as long as koi starts nothing. Returns a remark then. */
 function judgeManagers({ kind }: Goal, situation: Situation): readonly string[] {
-  const managed = newcomersOf(situation).find(({ inventory }) => inventory.manager !== undefined);
-  if (managed === undefined) return [];
-  const cause = `${managed.inventory.manager} runs on ${managed.name}, and would manage the servers too`;
+  const managed = newcomersOf(situation).filter(({ inventory }) => inventory.manager !== undefined);
+  if (managed.length === 0) return [];
+  const cause = `${managed[0]?.inventory.manager} runs on ${namesOf(managed)}, and would manage the servers too`;
   const remedy = `stop it before koi takes over: see ${kind.guide} in the manual`;
   if (situation.maintenance || situation.isDryRun) return [`${cause}: ${remedy}`];
   throw refused(cause, remedy);
@@ -110,47 +138,49 @@ function remarksOn(goal: Goal, others: readonly Target[]): readonly string[] {
     server.isRunning
       ? `its ${title} restarts once, under koi: clients are disconnected for some seconds`
       : `koi starts its ${title}`,
-    ...postgresqlRemarks(goal),
-    ...others.map((host) =>
-      serverOn(host, goal)?.data === 'standby'
-        ? `${host.name} keeps its data as a standby, and restarts once too`
-        : `${host.name} gets a copy of ${first.name}`,
-    ),
-  ];
-}
-
-function postgresqlRemarks(goal: Goal): readonly string[] {
-  const { first, draft } = goal;
-  const { isLocalOnly, archives } = serverOn(first, goal) ?? {};
-  const remarks = [
-    isLocalOnly &&
-      'it listens on localhost alone, and then also on the network: pg_hba.conf decides who may connect',
-    archives &&
+    server.isLocalOnly &&
+      kind.accessFile &&
+      `it listens on localhost alone, and then also on the network: ${kind.accessFile} decides who may connect`,
+    server.archives &&
       'it archives its WAL: each host has to reach that archive, or its disk fills up after a takeover',
-  ];
-  return draft.agent.name === 'postgresql' ? remarks.filter((one) => typeof one === 'string') : [];
+    ...others.map((host) => fateOf(host, goal)),
+  ].filter((one) => typeof one === 'string');
 }
 
-/** Before koi, a standby of PostgreSQL asks its primary with its own login. */
+function fateOf(host: Target, goal: Goal): string {
+  const { data, accounts } = serverOn(host, goal) ?? {};
+  if (data === 'standby') return `${host.name} keeps its data as a standby, and restarts once too`;
+  const areUnknown = data === 'empty' && accounts === undefined && !goal.kind.sharesPassword;
+  const warning = areUnknown
+    ? ', which replaces its own accounts: koi cannot tell whether it has any'
+    : '';
+  return `${host.name} gets a copy of ${goal.first.name}${warning}`;
+}
+
 function isLatecomer(host: Target, goal: Goal): boolean {
   const server = serverOn(host, goal);
-  if (goal.draft.agent.name !== 'postgresql' || server?.data !== 'standby') return false;
+  if (!goal.kind.asksItsPrimary || server?.data !== 'standby') return false;
   return server.isParked === true || goal.model?.isRunning === false;
 }
 
-function redisSteps(goal: Goal, newcomers: readonly Target[], settings: Written): AddingStep[] {
+function openingSteps(goal: Goal, newcomers: readonly Target[], settings: Written): AddingStep[] {
+  const { opening } = goal.kind;
+  if (opening === undefined) return [];
   // A new standby may get the primary's `bind`.
   const isClosed = (host: Target) => serverOn(host, goal)?.isLocalOnly !== false;
   return newcomers
     .filter((host) => isClosed(host) || isClosed(goal.first))
     .map((host) => {
-      const title = `lets Redis on ${host.name} listen on the network from its next start`;
-      return requestStep(host, { kind: 'open-redis', settings }, title);
+      const title = `lets ${goal.kind.title} on ${host.name} listen on the network from its next start`;
+      return requestStep(host, { kind: opening, settings }, title);
     });
 }
 
-/** Redis is the only database whose clients use the password of koi's file. */
-function redisRemarks({ first, model, draft }: Goal, { targets }: Situation): readonly string[] {
+function passwordRemarks(
+  { first, model, draft, kind }: Goal,
+  { targets }: Situation,
+): readonly string[] {
+  if (!kind.sharesPassword) return [];
   const file = textIn(draft.settings, 'password-file');
   const holders = targets.filter(({ inventory }) => file in inventory.passwords);
   if ('user' in draft.settings) {
@@ -171,75 +201,95 @@ function redisRemarks({ first, model, draft }: Goal, { targets }: Situation): re
   );
 }
 
-/** koi is READY all the same, since it does not know which addresses the clients use. */
-function bindAdvice({ model, draft }: Goal, virtual: string): string | false {
-  const { bind } = model ?? {};
-  const isReached = (one: string) => [...ALL_ADDRESSES, virtual].includes(one.replace(/^-/, ''));
-  if (bind === undefined || bind.some(isReached)) return false;
-  const line = draft.agent.name === 'redis' ? 'bind * -::*' : 'bind-address = *';
-  return (
-    `The server listens only on ${bind.join(', ')}. For a virtual address, write \`${line}\` ` +
-    'into its configuration on each host, and type `koi-admin restart`.'
-  );
+function listenersAmong(hosts: readonly Target[], goal: Goal): readonly Listener[] {
+  return hosts.flatMap((host) => {
+    const server = serverOn(host, goal);
+    return server === undefined ? [] : { host: host.name, kind: goal.kind, server };
+  });
+}
+
+function addressesFor({ others, group }: Draft): readonly Written[] {
+  const services = withAgent(others, 'virtual-ip').filter((service) => service.group === group);
+  return services.map(({ written }) => written);
 }
 
 function clientsOf(goal: Goal, { targets }: Situation): Pick<Recipe, 'connection' | 'advice'> {
   const { draft, kind, port, model } = goal;
-  const { agent, settings, others, group } = draft;
-  const replicas = ['read-replicas', 'delayed-replicas'].flatMap((one) => listIn(settings, one));
-  const hosts = targets
-    .filter(({ name, config }) => config.runner.mode !== 'passive' && !replicas.includes(name))
+  const { settings, group } = draft;
+  const eligible = targets.filter((host) => canBeMaster(host, draft));
+  const hosts = eligible
     // If ssh needs the address, so do clients.
     .map(({ name, destination }) => (isIP(destination) === 0 ? name : destination));
-  const [virtual] = withAgent(others, 'virtual-ip')
-    .filter((service) => service.group === group)
-    .flatMap(({ written }) => listIn(written, 'addresses'));
-  const address = virtual?.replace(/\/.*/, '') ?? 'ADDRESS';
+  const [virtual] = addressesFor(draft).flatMap((written) => listIn(written, 'addresses'));
+  const address = withoutPrefix(virtual ?? 'ADDRESS');
   const place = group === '' ? '' : ` --name ${group}-address --group ${group}`;
   const addition = `add-service virtual-ip address=ADDRESS/32${place}`;
+  const edits = editsFor(listenersAmong(eligible, goal), [address]);
+  // A new standby may get the primary's line, with its own address.
+  const copies = eligible.filter((host) => !host.hasService && !keepsData(host, goal));
+  const isCopied =
+    copies.length > 0 && editsFor(listenersAmong([goal.first], goal), [address]).length > 0;
   const advice = [
-    agent.name === 'postgresql' &&
-      'To admit clients, edit pg_hba.conf on the primary, and type `koi-setup copy-config`.',
-    agent.name === 'redis' &&
-      `The password is in ${textIn(settings, 'password-file')} on each host.`,
-    agent.name !== 'postgresql' &&
+    kind.accessFile &&
+      `To admit clients, edit ${kind.accessFile} on the primary, and type \`koi-setup copy-config\`.`,
+    kind.sharesPassword && `The password is in ${textIn(settings, 'password-file')} on each host.`,
+    !kind.findsPrimary &&
       virtual === undefined &&
       `For an ADDRESS that follows the primary, type \`koi-setup ${addition}\`.`,
-    bindAdvice(goal, address),
+    ...restartAdvice([...edits, ...(isCopied ? [`Do the same on ${namesOf(copies)}`] : [])], draft),
+    'Cron jobs and timers stay on their host when the primary moves. ' +
+      `Put them on each host, as \`koi-admin is-master${groupOption(group)} && COMMAND\`.`,
   ];
   return {
     connection: kind.connection({ hosts, address, port, databases: model?.databases ?? [] }),
-    advice: advice.filter((text) => text !== false),
+    advice: advice.filter((text) => typeof text === 'string'),
   };
 }
 
-export function databaseRecipe(situation: Situation, kind: DatabaseKind): Recipe {
+export function databaseRecipe(
+  situation: Situation,
+  kind: DatabaseKind,
+  obstacles: Obstacles,
+): Recipe {
   const { draft } = situation;
-  requireOwnServer(draft);
+  requireOwnServer(draft, kind);
   const goal = goalOf(situation, kind);
   const { first, port } = goal;
   const newcomers = newcomersOf(situation);
   requireUsable(goal, situation);
+  for (const host of newcomers) requireSameFamily(host, goal);
   const warnings = [
-    ...judgeManagers(goal, situation),
-    ...newcomers.flatMap((host) => judgeHost(host, goal)),
+    ...(obstacles.try(() => judgeManagers(goal, situation)) ?? []),
+    ...newcomers.flatMap((host) => judgeHost(host, goal, obstacles)),
   ];
+  const listeners = listenersAmong(
+    newcomers.filter((host) => canBeMaster(host, draft)),
+    goal,
+  );
+  for (const address of addressesFor(draft))
+    obstacles.try(() => requireListeners(listeners, address, draft, false));
   const others = newcomers.filter((host) => host !== first);
   const found = foundSettings(goal);
-  const isRedis = draft.agent.name === 'redis';
   const remarks = first.hasService
     ? []
-    : [...remarksOn(goal, others), ...(isRedis ? redisRemarks(goal, situation) : [])];
-  const hasData = (host: Target) => ['own', 'standby'].includes(serverOn(host, goal)?.data ?? '');
+    : [
+        ...remarksOn(goal, others),
+        ...(obstacles.try(() => passwordRemarks(goal, situation)) ?? []),
+      ];
+  const preparations = newcomers.map((host) => obstacles.try(() => prepareHost(host, goal), host));
   return {
     first,
     found,
     remarks: [...remarks, ...warnings],
-    preparation: newcomers.flatMap((host) => prepareHost(host, goal)),
-    configuration: isRedis ? redisSteps(goal, newcomers, { ...found, ...draft.settings }) : [],
+    losses: newcomers.flatMap((host) => lossesOn(host, goal)),
+    preparation: preparations.flatMap((steps) => steps ?? []),
+    configuration: openingSteps(goal, newcomers, { ...found, ...draft.settings }),
     database: {
       port,
-      keepers: newcomers.filter(hasData),
+      keepers: newcomers.filter((host) => keepsData(host, goal)),
+      serverless: newcomers.filter(
+        (host) => !serverOn(host, goal) || !host.inventory.versions?.includes(goal.version),
+      ),
       latecomers: others.filter((host) => isLatecomer(host, goal)),
     },
     ...clientsOf(goal, situation),

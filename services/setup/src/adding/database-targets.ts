@@ -5,7 +5,8 @@ import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';
-import { type Choice, describeData, moveAway } from './first-server.ts';
+import { type Choice, describeData, isFilled, moveAway } from './first-server.ts';
+import type { Obstacles } from './obstacles.ts';
 import type { Draft } from './service-draft.ts';
 import { installSteps, type Target } from './service-recipe.ts';
 
@@ -27,8 +28,8 @@ export function serverOn({ inventory }: Target, { key }: Goal): FoundServer | un
 }
 
 /** Only there can a host have several servers, each with a directory of its own for the configuration. */
-function hasClusters({ inventory }: Target, { draft }: Goal): boolean {
-  return draft.agent.name === 'postgresql' && inventory.installer === 'apt-get';
+function hasClusters({ inventory }: Target, { kind }: Goal): boolean {
+  return kind.hasClusters === true && inventory.installer === 'apt-get';
 }
 
 /** The empty clusters of Debian's packages that are in the way. */
@@ -37,25 +38,28 @@ function spareClusters(host: Target, goal: Goal): readonly FoundServer[] {
     key === goal.key
       ? port !== goal.port && isRunning
       : port === goal.port && (isRunning || startsAtBoot);
+  const isSpare = ({ key, data, hasOnlyAccounts }: FoundServer) =>
+    data === 'empty' ||
+    (data === 'own' && hasOnlyAccounts && key === goal.key && host !== goal.first);
   const servers = hasClusters(host, goal) ? (host.inventory.servers ?? []) : [];
-  return servers.filter((one) => one.data === 'empty' && !one.isMarked && isInTheWay(one));
+  return servers.filter((one) => isSpare(one) && !one.isMarked && isInTheWay(one));
 }
 
-function requireSpareData(host: Target, server: FoundServer, { first, draft }: Goal): void {
+function requireSpareData(host: Target, server: FoundServer, { first, draft, kind }: Goal): void {
   const placed = { host, server };
   if (server.isMarked) {
     if (draft.existing !== undefined) return;
     throw refused(
       `koi manages the data in ${server.directory} on ${host.name}, or has not handed them back`,
       'if their service was removed, put it back with `koi-setup copy-services DIR`',
-      moveAway(placed),
+      moveAway(placed, kind),
     );
   }
   if (server.obstacle !== undefined) throw refused(`on ${host.name}: ${server.obstacle}`);
-  if (host === first || server.data !== 'own') return;
+  if (host === first || !isFilled(server)) return;
   throw refused(
     `${describeData(placed)}\na copy of ${first.name} would replace that, so nothing was changed`,
-    moveAway(placed),
+    moveAway(placed, kind),
   );
 }
 
@@ -98,16 +102,34 @@ function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): r
   return isTight ? [`${room}: too little for a second copy, which a repair may need`] : [];
 }
 
-/** Throws if the host cannot get the service. Returns remarks. */
-export function judgeHost(host: Target, goal: Goal): readonly string[] {
-  const { first, draft } = goal;
-  if (draft.agent.name === 'postgresql' && hasClusters(host, goal) !== hasClusters(first, goal))
-    throw refused(`${host.name} and ${first.name} need the same family of distributions`);
+export function requireSameFamily(host: Target, goal: Goal): void {
+  if (hasClusters(host, goal) !== hasClusters(goal.first, goal))
+    throw refused(`${host.name} and ${goal.first.name} need the same family of distributions`);
+}
+
+/** Notes all reasons why the host cannot get the service. Returns remarks. */
+export function judgeHost(host: Target, goal: Goal, obstacles: Obstacles): readonly string[] {
   const server = serverOn(host, goal);
-  if (server !== undefined) requireSpareData(host, server, goal);
-  requireSameVersion(host, goal);
-  requireFreePort(host, goal);
-  return server === undefined ? [] : judgeRoom(host, server, goal);
+  obstacles.try(() => server && requireSpareData(host, server, goal), host);
+  obstacles.try(() => requireSameVersion(host, goal), host);
+  obstacles.try(() => requireFreePort(host, goal), host);
+  return obstacles.try(() => server && judgeRoom(host, server, goal), host) ?? [];
+}
+
+/** Whether the host's data stay, as those of the primary or of a standby. */
+export function keepsData(host: Target, goal: Goal): boolean {
+  const { data, isMarked } = serverOn(host, goal) ?? {};
+  return data === 'standby' || (data === 'own' && (host === goal.first || isMarked === true));
+}
+
+/** The logins on a host that stop working. An account that the first host has, too, comes back with the copy. */
+export function lossesOn(host: Target, goal: Goal): readonly string[] {
+  const { accounts = [], losses = [] } = serverOn(host, goal) ?? {};
+  const copied = serverOn(goal.first, goal)?.accounts ?? [];
+  const lost = keepsData(host, goal) ? [] : accounts.filter((one) => !copied.includes(one));
+  const discards =
+    lost.length === 0 ? [] : [`a copy of ${goal.first.name} discards ${lost.join(', ')}`];
+  return [...discards, ...losses].map((loss) => `on ${host.name}: ${loss}`);
 }
 
 function serverPackages(host: Target, goal: Goal): readonly AddingStep[] {
@@ -145,7 +167,7 @@ export function prepareHost(host: Target, goal: Goal): readonly AddingStep[] {
   if (installation.length > 0) return installation;
   if (hasClusters(host, goal)) return clusterSteps(host, goal);
   const { name: agent } = goal.draft.agent;
-  const needsData = ['mariadb', 'mysql'].includes(agent) && host === goal.first;
+  const needsData = goal.kind.createsData !== undefined && host === goal.first;
   if (!needsData || serverOn(host, goal)?.data !== 'none') return [];
   const title = `creates an empty database on ${host.name}`;
   return [requestStep(host, { kind: 'create-data', agent }, title)];

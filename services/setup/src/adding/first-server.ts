@@ -3,6 +3,8 @@
 import type { FoundServer } from '@koi/lib/services/host-inventory';
 import { writeBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { inTurn, words } from '../hosts/shell-host.ts';
+import type { DatabaseKind } from './database-kinds.ts';
 import type { Target } from './service-recipe.ts';
 
 export interface Placed {
@@ -27,10 +29,27 @@ export function describeData({ host, server }: Placed): string {
   return `${host.name} has ${what} in ${directory} (${writeBytes(bytes)}), and its server ${state}`;
 }
 
-/** The remedy for data that are not needed. The agents take a missing directory for an empty one. */
-export function moveAway({ host, server: { directory } }: Placed): string {
-  const command = `mv ${directory} ${directory}.old`;
-  return `if ${host.name} does not need its data: stop its server, and type there: ${command}`;
+/** The directory itself stays: a server needs its owner and its mode, and it may be a mount point or a link. */
+export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
+  const { directory, isMarked, dataNames = kind.dataNames } = server;
+  const aside = words(`${directory}.old`);
+  const named = dataNames?.map((name) => words('-name', name)).join(' -o ');
+  const choice = named === undefined ? '! -name lost+found' : `\\( ${named} \\)`;
+  return inTurn(
+    `mkdir -m 700 ${aside}`,
+    `find ${words(`${directory}/`)} -mindepth 1 -maxdepth 1 ${choice} -exec mv -t ${aside} {} +`,
+    ...(isMarked && kind.markEnding ? [`mv ${words(directory + kind.markEnding)} ${aside}`] : []),
+  );
+}
+
+/** The remedy for data that are not needed. */
+export function moveAway({ host, server }: Placed, kind: DatabaseKind): string {
+  return `if ${host.name} does not need its data: stop its server, and type there: ${movingCommand(server, kind)}`;
+}
+
+/** Accounts alone may be replaced, if people agree. */
+export function isFilled({ data, hasOnlyAccounts }: FoundServer): boolean {
+  return data === 'own' && !hasOnlyAccounts;
 }
 
 function refuseSeveral(all: readonly Placed[]): never {
@@ -60,8 +79,9 @@ export function chooseFirst(
   all: readonly Placed[],
   named: Target | undefined,
   usual: Target,
+  kind: DatabaseKind,
 ): Choice {
-  const filled = all.filter(({ server }) => server.data === 'own');
+  const filled = all.filter(({ server }) => isFilled(server));
   const eligible = filled.filter(({ host }) => named === undefined || host === named);
   if (eligible.length > 1) refuseSeveral(eligible);
   const [chosen] = eligible;
@@ -74,9 +94,21 @@ export function chooseFirst(
         ...filled.map(describeData),
       ].join('\n'),
       `to keep these data, write first-host=${other.host.name}`,
-      moveAway(other),
+      moveAway(other, kind),
     );
   }
+  const prepared = all.filter(
+    ({ host, server }) => server.data === 'own' && host === (named ?? host),
+  );
+  const best = prepared.find(({ host }) => host === usual) ?? prepared[0];
+  const rivals = prepared.filter(({ host }) => host === best?.host);
+  if (rivals.length > 1) refuseSeveral(rivals);
+  // A server with accounts alone is not the primary of a standby with databases.
+  const hasFilledStandby = all.some(
+    ({ server }) => server.data === 'standby' && !server.hasOnlyAccounts,
+  );
+  if (best !== undefined && (named !== undefined || !hasFilledStandby))
+    return { first: best.host, model: best.server };
   const standbys = all.filter(({ server }) => server.data === 'standby');
   if (standbys.some(({ host }) => named === undefined || host === named)) {
     throw refused(

@@ -1,5 +1,6 @@
 // Answers the two questions of `add-service` about this host. It changes nothing.
-import { existsSync } from 'node:fs';
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fromJsonString } from '@bufbuild/protobuf';
@@ -15,6 +16,7 @@ import {
   textIn,
   type Written,
 } from '@koi/lib/services/host-inventory';
+import { digestOfPassword } from '@koi/lib/services/inventory-request';
 import { parseName } from '@koi/lib/services/service-entry';
 import { readAgent } from '@koi/lib/settings/agent-file';
 import { type AgentPlace, agentFoldersOf, findAgents } from '@koi/lib/settings/agent-folders';
@@ -26,15 +28,11 @@ import { parseDocument } from 'yaml';
 import { call, findProgram } from '../own-host/local-programs.ts';
 import { accountOf } from '../own-host/pack-passwords.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
+import { DATABASE_KINDS } from './database-kinds.ts';
 import { guardedText } from './guarded-file.ts';
-import { mysqlFindings } from './mysql-inventory.ts';
-import { digestOfPassword } from './new-password.ts';
 import { installerHere, unfinishedPackages } from './package-installer.ts';
-import { poolerIn } from './pooler-setup.ts';
-import { pooledServers, postgresqlFindings } from './postgresql-inventory.ts';
 import { providerObstacle } from './provider-inventory.ts';
-import { redisFindings } from './redis-inventory.ts';
-import { listeningPorts, namesIn, textOf } from './server-facts.ts';
+import { databaseInventory, listeningPorts, poolerInventory } from './server-inventory.ts';
 
 /** A mistake in another service's file is no reason to refuse this one. */
 export function writtenIn(text: string): Written {
@@ -65,7 +63,8 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
     ));
   const services = (existsSync(directory) ? serviceEntries(directory) : []).map(
     ({ name, path }) => {
-      const text = textOf(join(directory, path, SERVICE_FILE));
+      const file = join(directory, path, SERVICE_FILE);
+      const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
       const { priority } = parseName(basename(path));
       const group = groupOfFolder(dirname(path)) ?? '';
       return { name, group, priority, text, written: writtenIn(text) };
@@ -74,23 +73,11 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
   return { agents: places.map(({ name }) => name), agent, services };
 }
 
-function poolerFindings({ settings, database = {} }: InventoryQuestion): AgentInventory {
-  const file = textIn(settings, 'configuration') || '/etc/pgbouncer/pgbouncer.ini';
-  const ini = guardedText(file);
-  const isInstalled = findProgram(textIn(settings, 'program') || 'pgbouncer') !== undefined;
-  const isMissing = ini === undefined && (isInstalled || 'configuration' in settings);
-  return {
-    packages: isInstalled ? [] : ['pgbouncer'],
-    obstacle: isMissing ? `${file} does not exist: write it first` : undefined,
-    pooler: ini === undefined ? undefined : poolerIn(ini),
-    servers: pooledServers(database),
-  };
-}
-
 function addressFindings({ settings }: InventoryQuestion): AgentInventory {
   const addresses = networkInterfaces();
   // That list lacks the interfaces without an address.
-  const names = new Set([...Object.keys(addresses), ...namesIn('/sys/class/net')]);
+  const all = existsSync('/sys/class/net') ? readdirSync('/sys/class/net') : [];
+  const names = new Set([...Object.keys(addresses), ...all]);
   const networksOf = (name: string) => addresses[name]?.flatMap(({ cidr }) => cidr ?? []) ?? [];
   const isApt = installerHere() === 'apt-get';
   return {
@@ -153,11 +140,6 @@ function ocfFindings({ settings }: InventoryQuestion): AgentInventory {
 }
 
 const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInventory>> = {
-  postgresql: ({ settings }) => postgresqlFindings(settings),
-  mariadb: ({ agent, settings }) => mysqlFindings(agent, settings),
-  mysql: ({ agent, settings }) => mysqlFindings(agent, settings),
-  redis: ({ settings }) => redisFindings(settings),
-  pgbouncer: poolerFindings,
   'virtual-ip': addressFindings,
   dns: dnsFindings,
   'systemd-unit': unitFindings,
@@ -174,7 +156,18 @@ function rememberedServices(): readonly string[] {
     .flatMap((standing) => standing?.bulletin?.values.map(({ service }) => service) ?? []);
 }
 
-export function inventoryOf(question: InventoryQuestion): Inventory {
+async function agentInventoryOf(directory: string, question: InventoryQuestion) {
+  const kind = DATABASE_KINDS[question.agent];
+  if (kind !== undefined) return await databaseInventory(directory, question, kind);
+  if (question.agent === 'pgbouncer') return await poolerInventory(directory, question);
+  return FINDERS[question.agent]?.(question);
+}
+
+/** `directory`: that of the services. */
+export async function inventoryOf(
+  directory: string,
+  question: InventoryQuestion,
+): Promise<Inventory> {
   const passwords = question.passwords.flatMap((file) => {
     const digest = digestOfPassword(guardedText(file));
     return digest === undefined ? [] : [[file, digest]];
@@ -185,7 +178,6 @@ export function inventoryOf(question: InventoryQuestion): Inventory {
     remembered: rememberedServices(),
     ports: listeningPorts(),
     passwords: Object.fromEntries(passwords),
-    // They come last, because they give up root.
-    ...FINDERS[question.agent]?.(question),
+    ...(await agentInventoryOf(directory, question)),
   };
 }

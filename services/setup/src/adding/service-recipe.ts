@@ -4,6 +4,7 @@ import type { Inventory, Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Member } from '../hosts/cluster-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
+import type { Listener } from './address-listeners.ts';
 import type { Draft } from './service-draft.ts';
 
 /** A host that is to have the service. */
@@ -22,6 +23,9 @@ export interface Situation {
   readonly usual: Target;
   /** The host on which the service is promoted already. */
   readonly promoted: Target | undefined;
+  /** Only for a virtual address: the database servers of its group, and why others could not be asked. */
+  readonly listeners: readonly Listener[];
+  readonly unasked: readonly string[];
   readonly maintenance: boolean;
   readonly isDryRun: boolean;
 }
@@ -33,6 +37,8 @@ export interface Recipe {
   readonly found?: Written;
   /** What people have to know before anything is changed. */
   readonly remarks?: readonly string[];
+  /** The logins that stop working. People have to agree. */
+  readonly losses?: readonly string[];
   /** After these steps the hosts are asked again. */
   readonly preparation?: readonly AddingStep[];
   /** These come before the checks. */
@@ -48,6 +54,8 @@ export interface Recipe {
     readonly port: number;
     /** The hosts that have data of their own, or of a standby. */
     readonly keepers: readonly Target[];
+    /** The hosts whose server is not installed yet, so that nobody can try its files. */
+    readonly serverless: readonly Target[];
     /** The standbys that can compare their data with those of the first host only when koi runs its server. */
     readonly latecomers: readonly Target[];
   };

@@ -1,4 +1,5 @@
 // Reads the words SETTING=VALUE of the command line, and compares them with a service that exists.
+
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import { nearest } from '@koi/lib/config/config-value';
@@ -6,11 +7,9 @@ import type { AgentFacts, Written } from '@koi/lib/services/host-inventory';
 import { valueSchema } from '@koi/lib/settings/setting';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { parseDocument } from 'yaml';
+import { DATABASE_KINDS } from './database-kinds.ts';
 
 type Rule = AgentFacts['settings'][number];
-
-/** The agent has no such setting, but the command needs to know where the data are. */
-const REDIS_FIRST_HOST = 'first-host';
 
 /** The text that scripts get for a value, or what is wrong with it. */
 function read(rule: Rule, value: unknown): { text: string } | { fault: string } {
@@ -59,7 +58,8 @@ export function readTypedSettings(words: readonly string[], agent: AgentFacts): 
       if (part === undefined)
         throw misused(`${key}: name one of its keys, as in ${key}.timeout=20s`);
       typed[action] = { ...Object(typed[action]), [part]: value };
-    } else if (agent.name === 'redis' && key === REDIS_FIRST_HOST) {
+    } else if (key === 'first-host' && DATABASE_KINDS[agent.name]?.startsOnMaster) {
+      // The agent has no such setting, but the command needs to know where the data are.
       typed[key] = value;
     } else {
       const { name, many } = ruleFor(key, agent);
@@ -72,7 +72,11 @@ export function readTypedSettings(words: readonly string[], agent: AgentFacts): 
 }
 
 /** The text that scripts get for a setting, or for its default. */
-export function textInForce(agent: AgentFacts, written: Written, name: string): string {
+export function textInForce(
+  agent: Pick<AgentFacts, 'settings'>,
+  written: Written,
+  name: string,
+): string {
   const rule = agent.settings.find((one) => one.name === name);
   if (rule === undefined || written[name] === undefined) return rule?.unset ?? '';
   const reading = read(rule, written[name]);

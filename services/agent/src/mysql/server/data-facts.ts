@@ -12,19 +12,22 @@ const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
 const OWN_RELAY_INDEX = 'koi-relay.index';
 
 /** The databases that users have made. Some installations create an empty one named `test`. */
-export function ownDatabases(instance: MysqlInstance): readonly string[] {
+export function ownDatabases(instance: Pick<MysqlInstance, 'data'>): readonly string[] {
   if (instance.data === '') return [];
   return namesIn(instance.data).filter((name) => {
-    const path = instance.inData(name);
+    const path = resolve('/', instance.data, name);
     if (SYSTEM.test(name) || !statSync(path, { throwIfNoEntry: false })?.isDirectory())
       return false;
     return name !== 'test' || namesIn(path).some((file) => file !== 'db.opt');
   });
 }
 
-export function filesInIndex(instance: MysqlInstance, index: string): readonly string[] {
-  const lines = (textOf(resolve(instance.inData(), index)) ?? '').split('\n');
-  return lines.filter((line) => line !== '').map((line) => resolve(instance.inData(), line));
+export function filesInIndex(
+  { data }: Pick<MysqlInstance, 'data'>,
+  index: string,
+): readonly string[] {
+  const lines = (textOf(resolve('/', data, index)) ?? '').split('\n');
+  return lines.filter((line) => line !== '').map((line) => resolve('/', data, line));
 }
 
 /** The bytes of these logs that come after a place. There may be thousands of earlier ones. */
@@ -66,7 +69,7 @@ export function relayLogGapOf(instance: MysqlInstance, look: Look): string | und
 
 function configuredRelayIndexes({
   places: { relayLog, relayIndex },
-}: MysqlInstance): readonly string[] {
+}: Pick<MysqlInstance, 'places'>): readonly string[] {
   return [
     ...(relayIndex === '' ? [] : [relayIndex]),
     `${relayLog}.index`,
@@ -84,7 +87,7 @@ export function earlierRelayLogsOf(instance: MysqlInstance): readonly string[] {
 }
 
 /** Whether the server has followed another one when it last ran. */
-export function wasReplica(instance: MysqlInstance): boolean {
+export function wasReplica(instance: Pick<MysqlInstance, 'data' | 'places' | 'dialect'>): boolean {
   if (instance.data === '') return false;
   if (instance.dialect.name === 'MariaDB')
     return Boolean(textOf(resolve(instance.data, instance.places.sourceFile)));

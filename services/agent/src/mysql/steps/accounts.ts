@@ -11,7 +11,12 @@ import { literal, type Statement, Text } from '../server/session.ts';
 import type { MysqlServer } from './flavor.ts';
 
 /** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
-const LOCKS_OUT = "user = '' and host not in ('', 'localhost', '%')";
+const HARMLESS_HOSTS = ['', 'localhost', '%'];
+const LOCKS_OUT = `user = '' and host not in (${HARMLESS_HOSTS.map(literal).join(', ')})`;
+
+export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boolean {
+  return user === '' && !HARMLESS_HOSTS.includes(host);
+}
 
 export const CONFIRMER_ACCOUNTS = "user like 'koi-%' and host = '%'";
 

@@ -24,8 +24,12 @@ import { endAllServers, waitPatiently } from './stop-server.ts';
 import { wantedVariables } from './variables.ts';
 
 /** By default, Debian's server listens on loopback alone. Clients may use an address that moves with the primary. */
+export function isOpenedByKoi(bind: string): boolean {
+  return bind === '' || bind === '127.0.0.1';
+}
+
 function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlInstance): string {
-  if (bind === '' || bind === '127.0.0.1') return '*';
+  if (isOpenedByKoi(bind)) return '*';
   const own = members.find(({ name }) => name === host)?.address ?? '';
   const isReached =
     own === '' || bind.split(',').some((one) => ['*', '0.0.0.0', '::', own].includes(one));

@@ -22,7 +22,7 @@ function isRemark(text: string): boolean {
 }
 
 /** The auth_file: a name and a password in each line. */
-const USERS: Syntax = {
+export const USERS: Syntax = {
   linesIn: (all) =>
     splitLines(all).map((text) => {
       if (isRemark(text)) return remark(text);

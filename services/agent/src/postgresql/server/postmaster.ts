@@ -29,6 +29,12 @@ export function postmasterOf(data: string): Postmaster | undefined {
   return { id, status: STATUSES.find((status) => status === lines[7]?.trim()) ?? '' };
 }
 
+/** The port and the first socket directory of a running server, whatever its files say by now. */
+export function listenerOf(data: string): { port: number; sockets: string } | undefined {
+  const [, , , port, sockets = ''] = (textOf(pidFileOf(data)) ?? '').split('\n');
+  return postmasterOf(data) && { port: Number(port), sockets };
+}
+
 /** False if no server runs. */
 export function signalServer(data: string, signal: NodeJS.Signals): boolean {
   const postmaster = postmasterOf(data);

@@ -62,6 +62,13 @@ export function infoIn(text: string): Info | undefined {
   };
 }
 
+/** The number of a server's clients, and the size of its keys. */
+export function usageIn(text: string): { readonly clients: number; readonly bytes: number } {
+  const fields = fieldsIn(text.split('\r\n'), ':');
+  const numberOf = (name: string) => Number(wholeIn(fields, name) ?? 0);
+  return { clients: numberOf('connected_clients'), bytes: numberOf('used_memory_dataset') };
+}
+
 function fieldsIn(parts: readonly string[], separator: string): Fields {
   return new Map(
     parts.flatMap((part) => {

@@ -22,7 +22,7 @@ const NO_RULE = /^(on|off|resetchannels|(skip-)?sanitize-payload)$/;
 
 const RULES_MAX = 120;
 
-function usersIn(lines: readonly string[]): ReadonlyMap<string, User> {
+export function usersIn(lines: readonly string[]): ReadonlyMap<string, User> {
   return new Map(
     lines.map((line) => {
       const [, name = '', ...words] = line.split(' ');

@@ -1,0 +1,130 @@
+// The part of MariaDB and MySQL in `add-service`: it finds this host's server, running or not.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AgentInventory, FoundServer } from '@koi/lib/services/host-inventory';
+import type { InventoryAnswer, InventoryRequest } from '@koi/lib/services/inventory-request';
+import { readTree } from '../configuration/core/configuration-tree.ts';
+import { DISK } from '../configuration/disk-files.ts';
+import { dataWith, sizesOf } from '../io/found-data.ts';
+import { outputOf } from '../io/programs.ts';
+import { processesNamed } from '../io/server-processes.ts';
+import { isForServer, OPTIONS } from './core/syntax.ts';
+import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
+import { findAccounts } from './server/found-accounts.ts';
+import {
+  askPlaces,
+  askValues,
+  configurationWords,
+  findProgram,
+  type MysqlPlaces,
+  optionFiles,
+  placesIn,
+} from './server/places.ts';
+import { type Settings, settingsIn } from './server/settings.ts';
+import { accountName, locksKoiOut } from './steps/accounts.ts';
+import { isOpenedByKoi } from './steps/start-server.ts';
+
+const PROGRAMS = [MARIADB.program, MYSQL.program];
+
+const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
+
+/** The accounts that an installation or koi has made, as USER@HOST. */
+const INSTALLED =
+  /^((root|mysql|mysql\.\w+|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@|(koi|koi-.*|)@.*)$/;
+
+export async function dataIn(
+  places: MysqlPlaces,
+  dialect: Dialect,
+  program: string,
+): Promise<Pick<FoundServer, 'data' | 'contents' | 'databases' | 'isMarked' | 'losses'>> {
+  const { data } = places;
+  const isMarked = existsSync(join(data, 'koi.role'));
+  const isInstalled = existsSync(join(data, 'mysql'));
+  const names = ownDatabases(places).toSorted();
+  const all = isInstalled ? await findAccounts(places, dialect, program) : undefined;
+  const accounts = all
+    ?.filter(({ user, host }) => !INSTALLED.test(`${user}@${host}`))
+    .map((account) => `the account ${accountName(account)}`);
+  const found = dataWith(
+    names.map((name) => `the database ${name}`),
+    accounts && [...new Set(accounts)].toSorted(),
+  );
+  // Without a database, no application uses an anonymous account.
+  const anonymous = names.length === 0 ? [] : (all ?? []).filter(locksKoiOut);
+  return {
+    ...found,
+    ...(!isInstalled && names.length === 0 && { data: 'none' }),
+    ...(wasReplica({ data, places, dialect }) && { data: 'standby' }),
+    databases: names.map((name) => ({ name, owner: '' })),
+    isMarked,
+    losses: anonymous.map(
+      (account) =>
+        `koi removes the anonymous account ${accountName(account)}, which would lock it out`,
+    ),
+  };
+}
+
+async function bindOf({ bind }: MysqlPlaces, settings: Settings, dialect: Dialect) {
+  if (isOpenedByKoi(bind) || bind === '*') return {};
+  const files = await optionFiles(settings, dialect.program);
+  const { lines } = readTree(
+    files.map((path) => ({ role: path, path, syntax: OPTIONS })),
+    DISK,
+  );
+  const line = lines.findLast((one) => one.name === 'bind_address' && isForServer(one));
+  // MySQL's socket for `::` takes IPv4, too.
+  return {
+    bind: dialect === MYSQL && bind === '::' ? ['*'] : bind.split(','),
+    bindPlace: line?.place,
+  };
+}
+
+async function findServer({ service, password, ports }: InventoryRequest): Promise<AgentInventory> {
+  const { agent } = service;
+  const dialect = agent === 'mysql' ? MYSQL : MARIADB;
+  const settings = settingsIn({ values: service.settings, password });
+  const program = [dialect.program, ...PROGRAMS]
+    .map((name) => findProgram(settings, name))
+    .find((path) => path?.startsWith(settings.programs));
+  if (program === undefined) return {};
+  const banner = await outputOf(program, ['--no-defaults', '--version']);
+  const installed = banner.includes('MariaDB') ? 'mariadb' : 'mysql';
+  if (installed !== agent)
+    return { obstacle: `${program} is for the agent ${installed}, not ${agent}` };
+  const version = /Ver (\d+\.\d+)/.exec(banner)?.[1] ?? '';
+  if (!program.endsWith(dialect.program))
+    return { obstacle: `${dialect.name} ${version} is too old for koi: upgrade it first` };
+  const places = placesIn(await askPlaces(settings, dialect));
+  if (places.data === '') {
+    const command = [program, ...configurationWords(settings), '--verbose', '--help'].join(' ');
+    return { obstacle: `the server refuses its configuration: \`${command}\` shows why` };
+  }
+  const [filedPort, lacksPort, isGalera] = await askValues(settings, dialect, [
+    'port',
+    'skip-networking',
+    'wsrep-on',
+  ]);
+  const port = Number(filedPort) || 3306;
+  const server: FoundServer = {
+    key: agent,
+    version,
+    directory: places.data,
+    port,
+    isRunning:
+      processesNamed(PROGRAMS).length > 0 && (ports.includes(port) || lacksPort === 'TRUE'),
+    ...(await dataIn(places, dialect, program)),
+    ...(await sizesOf(places.data, UNCOPIED)),
+    settings: {},
+    ...(await bindOf(places, settings, dialect)),
+    obstacle:
+      isGalera === 'TRUE'
+        ? 'the server is part of a Galera cluster: turn wsrep_on off first'
+        : undefined,
+  };
+  return { servers: [server], versions: [version] };
+}
+
+export async function answerInventory(request: InventoryRequest): Promise<InventoryAnswer> {
+  return { found: await findServer(request) };
+}

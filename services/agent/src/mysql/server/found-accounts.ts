@@ -1,0 +1,84 @@
+// Finds the accounts of a server on which koi has no account yet, and which may be stopped.
+import { copyFileSync, mkdirSync, statSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { removeTree } from '../../io/data-directory.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { runProgram } from '../../io/programs.ts';
+import { type Dialect, MYSQL } from './dialect.ts';
+import type { MysqlPlaces } from './places.ts';
+import { type Account, accountsOf } from './questions.ts';
+import { literal, MysqlSession } from './session.ts';
+
+type Accounts = readonly Pick<Account, 'user' | 'host'>[];
+
+/**
+ * A row of mysql.user in InnoDB: a header without the mark of a deletion, the host and the user with their padding,
+ * the transaction, and the first 29 privileges.
+ */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the file is binary
+const USER_ROW = /[\0-\x08].{4}([ -~]{255})([ -\xff]{32})\0.{12}[\x01\x02]{29}/gs;
+
+/** The file is that large only with very many tables. */
+const DICTIONARY_MAX = 256 * 2 ** 20;
+
+/** MySQL admits nobody without root's password, and has no program that reads a table without a server. */
+function storedByMysql(data: string): Accounts | undefined {
+  const file = join(data, 'mysql.ibd');
+  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > DICTIONARY_MAX) return undefined;
+  const accounts = [...(textOf(file, 'latin1') ?? '').matchAll(USER_ROW)].map(
+    ([, host = '', user = '']) => ({
+      user: Buffer.from(user, 'latin1').toString().trimEnd(),
+      host: host.trimEnd(),
+    }),
+  );
+  // Every server has this account. Without it, the file is encrypted, or has another form.
+  return accounts.some(({ user }) => user === 'mysql.session') ? accounts : undefined;
+}
+
+/** The server's program reads a private copy of the table. */
+async function storedByMariadb(data: string, program: string): Promise<Accounts | undefined> {
+  const stage = await mkdtemp('/tmp/koi-accounts-');
+  try {
+    mkdirSync(join(stage, 'copy'));
+    for (const name of namesIn(join(data, 'mysql')).filter((one) => one.startsWith('global_priv.')))
+      copyFileSync(join(data, 'mysql', name), join(stage, 'copy', name));
+    const list = join(stage, 'accounts');
+    const engine = ['--skip-innodb', '--default-storage-engine=Aria'];
+    const { succeeded } = await runProgram(
+      program,
+      ['--no-defaults', '--bootstrap', `--datadir=${stage}`, ...engine],
+      {
+        input: `select user, host from copy.global_priv into outfile ${literal(list)};\n`,
+        limit: 20_000,
+      },
+    );
+    if (!succeeded) return undefined;
+    return [...(textOf(list) ?? '').matchAll(/^(.*)\t(.*)$/gm)].map(([, user = '', host = '']) => ({
+      user,
+      host,
+    }));
+  } finally {
+    await removeTree(stage);
+  }
+}
+
+/** Undefined: koi cannot read them. The files of a running server may lack its latest changes. */
+export async function findAccounts(
+  { data, socket }: MysqlPlaces,
+  dialect: Dialect,
+  program: string,
+): Promise<Accounts | undefined> {
+  if (dialect === MYSQL) return storedByMysql(data);
+  try {
+    // MariaDB admits the owner of its files by the socket, unless somebody has dropped that account.
+    const session = await MysqlSession.open({
+      socketPath: socket,
+      user: 'mysql',
+      connectTimeout: 5_000,
+    });
+    return await session.use((one) => accountsOf(one, 'true'));
+  } catch {
+    return await storedByMariadb(data, program);
+  }
+}

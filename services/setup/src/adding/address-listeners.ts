@@ -1,0 +1,84 @@
+// Judges whether a database's servers would answer at a virtual address, whichever of the two is added first.
+import { isIP, isIPv6 } from 'node:net';
+import { groupOption } from '@koi/lib/base/group-name';
+import { truthOf } from '@koi/lib/config/config-value';
+import { type FoundServer, listIn, type Written } from '@koi/lib/services/host-inventory';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { DATABASE_KINDS, type DatabaseKind } from './database-kinds.ts';
+import { ADDRESS_AGENTS, type Draft } from './service-draft.ts';
+
+export interface Listener {
+  readonly host: string;
+  readonly kind: DatabaseKind;
+  readonly server: FoundServer;
+}
+
+export function withoutPrefix(network: string): string {
+  return network.replace(/\/.*/, '');
+}
+
+function listensOn({ server: { bind = ['*'] } }: Listener, address: string): boolean {
+  const fitting = ['*', address, ...(isIPv6(address) ? ['::', '::*'] : ['0.0.0.0'])];
+  return bind.some((one) => fitting.includes(one.replace(/^-/, '')));
+}
+
+/** Such a name may be that of the virtual address. */
+function hasHostName({ server: { bind = [] } }: Listener): boolean {
+  return bind.some((one) => isIP(one) === 0 && one !== 'localhost' && /[a-z]/i.test(one));
+}
+
+/** A sentence with the edit for each server that misses one of the addresses. */
+export function editsFor(
+  listeners: readonly Listener[],
+  addresses: readonly string[],
+): readonly string[] {
+  return listeners
+    .filter((listener) => !addresses.every((address) => listensOn(listener, address)))
+    .map(({ host, kind, server: { bind = [], bindPlace = 'its configuration' } }) => {
+      const cause = `On ${host}, ${kind.title} listens only on ${bind.join(', ') || 'its socket'}`;
+      return `${cause}: for a virtual address, write \`${kind.allAddresses}\` in ${bindPlace} there`;
+    });
+}
+
+export function restartAdvice(edits: readonly string[], { group }: Draft): readonly string[] {
+  if (edits.length === 0) return [];
+  return [
+    ...edits.map((edit) => `${edit}.`),
+    `Then type \`koi-admin restart${groupOption(group)}\`.`,
+  ];
+}
+
+/**
+ * Throws if the address's check `has-listener` would fail on a host, since koi would never be READY then. `address`: the
+ * settings of that service. `isManaged`: koi runs the servers already.
+ */
+export function requireListeners(
+  listeners: readonly Listener[],
+  address: Written,
+  { others, group, agent }: Draft,
+  isManaged: boolean,
+): void {
+  const neighbours = others
+    .filter((one) => one.group === group)
+    .map(({ written }) => `${written['agent']}`);
+  const agents = [agent.name, ...neighbours].filter((name) => !ADDRESS_AGENTS.includes(name));
+  if (truthOf(`${address['foreign-listener']}`) || !agents.every((name) => name in DATABASE_KINDS))
+    return;
+  const addresses = listIn(address, 'addresses').map(withoutPrefix);
+  const mayAnswer = (one: Listener) =>
+    hasHostName(one) || addresses.some((wanted) => listensOn(one, wanted));
+  const deaf = [...Map.groupBy(listeners, ({ host }) => host).values()].filter(
+    (ofHost) => ofHost.length === agents.length && !ofHost.some(mayAnswer),
+  );
+  if (deaf.length === 0) return;
+  throw refused(
+    [
+      `clients would be refused at ${addresses.join(', ')}`,
+      ...editsFor(deaf.flat(), addresses),
+    ].join('\n'),
+    isManaged
+      ? `then type \`koi-admin restart${groupOption(group)}\` on one host, and this command again`
+      : 'then type this command again: it restarts the servers',
+    'if the address is for another program, give it the setting foreign-listener=yes',
+  );
+}

@@ -1,0 +1,145 @@
+// Asks the agent's program about this host's database servers and its pooler, and adds what only root can see.
+import { readdirSync, readFileSync } from 'node:fs';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { LISTENS, socketIn } from '@koi/lib/base/tcp-socket';
+import type { InventoryQuestion } from '@koi/lib/services/adding-request';
+import { COPYING_AGENTS, type CopiedService } from '@koi/lib/services/configuration-copy';
+import { type AgentInventory, textIn, type Written } from '@koi/lib/services/host-inventory';
+import { InventoryAnswer, type InventoryRequest } from '@koi/lib/services/inventory-request';
+import { readAgent } from '@koi/lib/settings/agent-file';
+import { agentFoldersOf, findAgents } from '@koi/lib/settings/agent-folders';
+import { propertyOf, valueOfSetting, variableOf } from '@koi/lib/settings/setting';
+import { leavesClusterOpen, usualCluster } from '@koi/lib/settings/usual-cluster';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { replaceAsRoot } from '../configuration/agent-step.ts';
+import { askProgram, ownerOf } from '../own-host/agent-program.ts';
+import { findProgram } from '../own-host/local-programs.ts';
+import type { DatabaseKind } from './database-kinds.ts';
+import { readGuarded } from './guarded-file.ts';
+import { textInForce } from './typed-settings.ts';
+
+/** A process may end while it is read, and a kernel without IPv6 has no table for it. */
+function kernelText(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8');
+  } catch (error) {
+    if (hasCode(error, 'ENOENT') || hasCode(error, 'ESRCH')) return '';
+    throw error;
+  }
+}
+
+function runningAmong(programs: readonly string[]): string | undefined {
+  const ids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
+  const running = ids.map((id) => kernelText(`${id}/comm`).trim());
+  return programs.find((program) => running.includes(program));
+}
+
+export function listeningPorts(): readonly number[] {
+  const sockets = ['net/tcp', 'net/tcp6']
+    .flatMap((table) => kernelText(table).split('\n'))
+    .map(socketIn);
+  return [...new Set(sockets.filter(({ state }) => state === LISTENS).map(({ port }) => port))];
+}
+
+/** A service that may still lack settings, such as its first host and its cluster: the inventories decide them. */
+export async function draftedService(
+  directory: string,
+  name: string,
+  written: Written,
+): Promise<CopiedService> {
+  const agent = COPYING_AGENTS.find((one) => one === name);
+  const place = (await findAgents(agentFoldersOf(directory))).find((one) => one.name === name);
+  if (agent === undefined || place === undefined)
+    throw refused(`this host lacks the agent ${name}`, 'install koi again');
+  const described = await readAgent(place.folder);
+  const values = described.settings.map((setting) => {
+    const text = textInForce(described, written, setting.name);
+    return [propertyOf(setting), valueOfSetting(setting, { [variableOf(setting)]: text })];
+  });
+  return { name, agent, settings: Object.fromEntries(values) };
+}
+
+/** The PostgreSQL service that a pooler is for. */
+export async function pooledDatabase(directory: string, written: Written): Promise<CopiedService> {
+  const cluster = leavesClusterOpen(written) ? { cluster: await usualCluster() } : {};
+  return await draftedService(directory, 'postgresql', { ...written, ...cluster });
+}
+
+export function askInventory(
+  request: Pick<InventoryRequest, 'step' | 'service'> & Partial<InventoryRequest>,
+) {
+  return askProgram('inventory', request, InventoryAnswer);
+}
+
+export async function configureServer(
+  service: CopiedService,
+  logins: InventoryRequest['logins'] = [],
+): Promise<undefined> {
+  const { forRoot } = await askInventory({ step: 'configure', service, logins });
+  for (const change of forRoot) await replaceAsRoot(change, service);
+}
+
+/** A server's package creates its user. */
+function hasOwner(service: CopiedService): boolean {
+  try {
+    return ownerOf(service) !== undefined;
+  } catch (error) {
+    if (error instanceof Failure) return false;
+    throw error;
+  }
+}
+
+async function foundFor(
+  step: 'find' | 'find-own',
+  service: CopiedService,
+): Promise<AgentInventory> {
+  if (!hasOwner(service)) return {};
+  const file = textIn(service.settings, 'passwordFile');
+  const [password = ''] = (file && readGuarded(file)?.bytes.toString().split(/\r?\n/)) || [];
+  return (await askInventory({ step, service, password, ports: listeningPorts() })).found;
+}
+
+export async function databaseInventory(
+  directory: string,
+  { agent, settings }: InventoryQuestion,
+  { programs, tools = [], managers = [] }: DatabaseKind,
+): Promise<AgentInventory> {
+  const drafted = await draftedService(directory, agent, settings);
+  const withSetting = (name: string, value: string) => ({
+    ...drafted,
+    settings: { ...drafted.settings, [name]: value },
+  });
+  const named = textIn(settings, 'program');
+  // Valkey's packages may have Redis' programs as links, but not its user.
+  const installed = (named === '' ? programs : [named])
+    ?.filter((program) => findProgram(program) !== undefined)
+    .map((program) => withSetting('program', program))
+    .filter(hasOwner);
+  // Without its default for `cluster`, the agent looks at all clusters.
+  const [service, second] = installed ?? [withSetting('cluster', textIn(settings, 'cluster'))];
+  if (second !== undefined)
+    return { obstacle: `both ${programs?.join(' and ')} are installed: name one with program=` };
+  return {
+    servers: [],
+    versions: [],
+    ...(service && (await foundFor('find', service))),
+    packages: tools.filter((tool) => findProgram(tool) === undefined),
+    manager: runningAmong(managers),
+  };
+}
+
+export async function poolerInventory(
+  directory: string,
+  { agent, settings, database = {} }: InventoryQuestion,
+): Promise<AgentInventory> {
+  const service = await draftedService(directory, agent, settings);
+  const file = textIn(service.settings, 'configuration');
+  const isInstalled = findProgram(textIn(service.settings, 'program')) !== undefined;
+  const isMissing = readGuarded(file) === undefined && (isInstalled || 'configuration' in settings);
+  return {
+    ...(await foundFor('find', service)),
+    ...(await foundFor('find-own', await pooledDatabase(directory, database))),
+    packages: isInstalled ? [] : ['pgbouncer'],
+    obstacle: isMissing ? `${file} does not exist: write it first` : undefined,
+  };
+}
