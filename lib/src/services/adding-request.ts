@@ -24,8 +24,6 @@ export type DataCheck = v.InferOutput<typeof DataCheck>;
 
 const Peer = v.object({ name: v.string(), address: v.string() });
 
-export type Peer = v.InferOutput<typeof Peer>;
-
 /** Root makes a path of this name, and the database's user may have chosen it (A1). */
 const DebianCluster = v.pipe(v.string(), v.regex(/^\d+\/\w[\w.-]*$/));
 

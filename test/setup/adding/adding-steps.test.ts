@@ -1,9 +1,7 @@
 // The questions and steps of `add-service` on real files and sockets.
 import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { AddingRequest } from '@koi/lib/services/adding-request';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
@@ -19,7 +17,6 @@ import { whyOtherPassword } from '../../../services/agent/src/redis/filed-users.
 import { answerInventory as askRedis } from '../../../services/agent/src/redis/inventory.ts';
 import { makePassword } from '../../../services/setup/src/adding/new-password.ts';
 import { whyNotOffered } from '../../../services/setup/src/adding/package-installer.ts';
-import { tryPort } from '../../../services/setup/src/adding/port-trial.ts';
 import { draftedService } from '../../../services/setup/src/adding/server-inventory.ts';
 import { builtPrograms } from '../../cluster/built-programs.ts';
 import { type Files, HostDirectory } from '../host-directory.ts';
@@ -166,22 +163,6 @@ test('apt must offer the version of the other hosts', (t) => {
   t.is(whyNotOffered('mariadb-server', '10.11', policy), undefined);
   t.regex(whyNotOffered('mariadb-server', '10.1', policy) ?? '', /offers mariadb-server 10.11.6/);
   t.is(whyNotOffered('mysql-server', '', '  Candidate: (none)'), 'apt has no package mysql-server');
-});
-
-test('a port counts as reachable if a server or the trial itself answers there', async (t) => {
-  const server = createServer((socket) => socket.destroy());
-  await once(server.listen(0, '127.0.62.1'), 'listening');
-  t.teardown(() => void server.close());
-  const { port } = Object(server.address());
-  const trial = (own: number, peer: number) => ({
-    port,
-    address: `127.0.62.${own}`,
-    peers: [{ name: 'b', address: `127.0.62.${peer}` }],
-  });
-  t.deepEqual(await tryPort(trial(1, 1)), []);
-  // On loopback, connections come from another address, so the listener stays until the limit.
-  t.deepEqual(await tryPort(trial(2, 2), 100), []);
-  t.regex((await tryPort(trial(1, 3), 100)).join(), /^port \d+ of b at 127.0.62.3: .*ECONNREFUSED/);
 });
 
 test('a service arrives with its group, and leaves the others and no stage behind', (t) => {

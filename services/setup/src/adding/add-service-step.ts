@@ -9,12 +9,12 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { pipedLine } from '../own-host/earlier-release.ts';
 import { call, demand } from '../own-host/local-programs.ts';
+import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { readGuarded, writeGuarded } from './guarded-file.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
 import { installPackages } from './package-installer.ts';
-import { tryPort } from './port-trial.ts';
 import {
   askInventory,
   configureServer,
@@ -85,9 +85,9 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
         request.unit,
       ]);
     case 'try-port': {
-      const faults = (await tryPort(request)).map((fault) => `${name} does not reach ${fault}`);
-      if (faults.length === 0) return undefined;
-      throw refused(faults.join('\n'), 'open that port between the hosts in their firewalls');
+      const { address, port, peers } = request;
+      const listener = { address, port, callers: peers.map((peer) => peer.address) };
+      return await tryPort({ name, listener, peers: peers.map((peer) => ({ ...peer, port })) });
     }
     case 'check':
       return void (await checkService(session, services, request));
