@@ -1,5 +1,6 @@
 // The executor of `add-service` for hosts in memory, and a way to type the command there.
 import { join } from 'node:path';
+import type { AddingRequest } from '@koi/lib/services/adding-request';
 import type { Catalog } from '@koi/lib/services/host-inventory';
 import { describeFailure, Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
@@ -9,15 +10,15 @@ import {
   addServiceOn,
 } from '../../../services/setup/src/adding/add-service.ts';
 import type {
-  AddingAction,
   AddingExecutor,
   HostRequest,
 } from '../../../services/setup/src/adding/adding-work.ts';
 import { catalogOf } from '../../../services/setup/src/adding/own-inventory.ts';
-import { factsIn } from '../../../services/setup/src/hosts/host-facts.ts';
-import { type Host, overSsh } from '../../../services/setup/src/hosts/shell-host.ts';
+import type { Request } from '../../../services/setup/src/hosts/host-request.ts';
+import type { Action } from '../../../services/setup/src/hosts/host-work.ts';
+import type { Host, Said } from '../../../services/setup/src/hosts/shell-host.ts';
+import { basicsOn, failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import { Moments, quietSession } from '../memory/interruptions.ts';
-import { remembering } from '../memory/remembering.ts';
 import {
   type AddingHost,
   AddingWorld,
@@ -39,38 +40,11 @@ async function catalogFor(agent: string): Promise<Catalog> {
   return { ...catalog, agent: catalog.agent && { ...catalog.agent, name: agent } };
 }
 
-const factsWith = remembering((name: string, config: string) => {
-  const units = name === 'w' ? 'elector' : 'elector\nrunner';
-  const files = {
-    trusted: '',
-    certificate: '',
-    authority: '',
-    unfinished: '',
-    rebootDue: '',
-    noteFiles: '',
-  };
-  return factsIn(name, {
-    hostname: name,
-    setup: 'koi-setup',
-    config,
-    units,
-    enabled: units,
-    ...files,
-  });
-});
-
 function factsOf(world: AddingWorld, name: string) {
   const { isOff, runner = {} }: HostSketch = name === 'w' ? {} : world.host(name).has;
   if (isOff) return `cannot log in to ${name}`;
   const names = [...world.hosts.map((host) => host.name), 'w'];
-  const electors = names.map((one, index) => ({
-    name: one,
-    address: `192.0.2.${index + 1}:42012`,
-  }));
-  return factsWith(
-    name,
-    JSON.stringify({ cluster: 'shop', name, tls: 'insecure', electors, runner }),
-  );
+  return memberFacts(name, names, name === 'w' ? '' : JSON.stringify(runner));
 }
 
 /** Debian's packages of PostgreSQL create a cluster, on the first free port. */
@@ -119,35 +93,39 @@ function serve(world: AddingWorld, { host, request }: HostRequest, effect: Effec
   });
 }
 
-function perform(world: AddingWorld, action: AddingAction, effect: Effect): void {
-  switch (action.kind) {
-    case 'request':
-      serve(world, action, effect);
-      break;
-    case 'pipe':
-      serve(world, action.to, effect);
-      break;
-    case 'together':
-      for (const request of action.requests) serve(world, request, effect);
-      break;
-    case 'configure-standby':
-      effect(action.standby.standby, action.kind);
-      break;
-    default:
-      // An order has its effect on the host that it names.
-      effect(
-        { ...action.host, ...('name' in action && { name: action.name }) },
-        action.kind,
-        (machine) => {
-          if (action.kind === 'promote') world.masters.set(action.group, action.name);
-          if (action.kind === 'take-agents') machine.change({ lacksAgent: false });
-          if (action.kind === 'copy-passwords') {
-            const sent = world.host(action.from.name).has.passwords;
-            machine.change({ passwords: { ...sent, ...machine.has.passwords } });
-          }
-        },
-      );
-  }
+function perform(world: AddingWorld, action: Action & { host: Host }, effect: Effect): void {
+  // An order has its effect on the host that it names.
+  const host = { ...action.host, ...('name' in action && { name: action.name }) };
+  effect(host, action.kind, (machine) => {
+    if (action.kind === 'promote') world.masters.set(action.group, action.name);
+    if (action.kind === 'take-agents') machine.change({ lacksAgent: false });
+    if (action.kind === 'copy-passwords') {
+      const sent = world.host(action.from.name).has.passwords;
+      machine.change({ passwords: { ...sent, ...machine.has.passwords } });
+    }
+  });
+}
+
+/** Undefined: the request is no question. */
+async function answerOf(
+  world: AddingWorld,
+  { services, has, unfinished }: AddingHost,
+  request: AddingRequest,
+) {
+  if (request.kind === 'catalog')
+    return {
+      ...(await catalogFor(request.agent)),
+      services,
+      ...(has.lacksAgent && { agent: undefined }),
+    };
+  if (request.kind !== 'inventory') return undefined;
+  const { remembered = [] } = world.sketch;
+  return { installer: 'apt-get', ports: [], passwords: {}, remembered, ...has, unfinished };
+}
+
+function findingsOf({ name, has: { mistakes, extensions = [] } }: AddingHost) {
+  const lacking = extensions.map((one) => `${name} lacks ${one}`);
+  return { obstacles: mistakes, packages: extensions, lacking };
 }
 
 function executorOn(world: AddingWorld): AddingExecutor {
@@ -165,50 +143,29 @@ function executorOn(world: AddingWorld): AddingExecutor {
     // The work may be done, and its answer lost.
     reach(host);
   };
+  async function run(work: () => unknown): Promise<Said> {
+    await moments.sleep(100);
+    try {
+      return printed(await work());
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return failed(error.message);
+    }
+  }
+  async function twin({ host, command: [name], body }: Request) {
+    if (name === 'compare-config') return findingsOf(reach(host));
+    if (name === 'take-config') return effect(host, 'configure-standby');
+    const request = body as AddingRequest;
+    return (await answerOf(world, reach(host), request)) ?? serve(world, { host, request }, effect);
+  }
   return {
-    clock: moments,
-    sshUser: async () => 'root',
-    hostAt: async (name, _address, user) => overSsh(name, name, user),
+    ...basicsOn(moments),
     facts: async ({ name }) => factsOf(world, name),
     cluster: async () => world.view(),
-    async catalog(host, agent) {
-      const { services, has } = reach(host);
-      return {
-        ...(await catalogFor(agent)),
-        services: [...services],
-        ...(has.lacksAgent && { agent: undefined }),
-      };
-    },
-    async inventory(host) {
-      const { has, unfinished } = reach(host);
-      return {
-        installer: 'apt-get',
-        ports: [],
-        passwords: {},
-        remembered: world.sketch.remembered ?? [],
-        ...has,
-        unfinished,
-      };
-    },
-    tryPrimary: async ({ primary }) => reach(primary).has.mistakes ?? [],
-    async checkStandby({ standby }) {
-      const { extensions: packages = [] } = reach(standby).has;
-      return {
-        packages,
-        lacking: packages.map((name) => `${standby.name} lacks ${name}`),
-        notes: [],
-      };
-    },
-    async act(action) {
-      await moments.sleep(100);
-      try {
-        perform(world, action, effect);
-        return { succeeded: true, code: 0, out: '', errors: '' };
-      } catch (error) {
-        if (!(error instanceof Failure)) throw error;
-        return { succeeded: false, code: 255, out: '', errors: error.message };
-      }
-    },
+    request: (request) => run(() => twin(request)),
+    pipe: (_from, to) => run(() => twin(to)),
+    order: (host, order) => run(() => perform(world, { ...order, host }, effect)),
+    act: (action) => run(() => 'host' in action && perform(world, action, effect)),
   };
 }
 

@@ -4,16 +4,17 @@ import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { checkNewStandby } from '../configuration/new-standby.ts';
 import type { SurveyOptions } from '../hosts/cluster-survey.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
+import { sshWith } from '../hosts/ssh-executor.ts';
 import { addingInterpreter } from './adding-interpreter.ts';
 import { type AddingPlan, planService, whyNoFailover } from './adding-plan.ts';
 import { type AddingSurvey, canBeMaster, groupOf, surveyForService } from './adding-survey.ts';
-import type { AddingExecutor, AddingStep } from './adding-work.ts';
+import { type AddingExecutor, type AddingStep, tryPrimary } from './adding-work.ts';
 import { Obstacles } from './obstacles.ts';
 import type { Wish } from './service-draft.ts';
 import { installSteps, namesOf, type Target } from './service-recipe.ts';
-import { SSH_ADDING } from './ssh-adding.ts';
 
 export interface AddingOptions extends SurveyOptions, Pick<Wish, 'name' | 'group' | 'priority'> {
   readonly keepConfig?: boolean;
@@ -37,7 +38,7 @@ async function withOwnTrial(
   const { restarted } = plan;
   if (restarted === undefined || !hasServer(plan, restarted.primary)) return plan;
   const note = (error: unknown) => obstacles.add(error, restarted.primary);
-  const mistakes = (await executor.tryPrimary(restarted).catch(note)) ?? [];
+  const mistakes = (await tryPrimary(executor, restarted).catch(note)) ?? [];
   if (maintenance || mistakes.length === 0)
     return { ...plan, remarks: [...plan.remarks, ...mistakes] };
   const cause = [...mistakes, 'so its server would not work after the restart'].join('\n');
@@ -57,9 +58,9 @@ async function withComparison(
   for (const one of plan.standbys) {
     const { primary, standby, keepsFiles } = one;
     if (!hasServer(plan, primary) || !hasServer(plan, standby)) continue;
-    const verdict = await executor
-      .checkStandby(one)
-      .catch((error) => obstacles.add(error, standby));
+    const verdict = await checkNewStandby(executor, one).catch((error) =>
+      obstacles.add(error, standby),
+    );
     if (verdict === undefined) continue;
     preparation.push(
       ...(obstacles.try(() => installSteps(standby, verdict.packages), standby) ?? []),
@@ -201,4 +202,5 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   };
 }
 
-export const run = addServiceOn(SSH_ADDING);
+export const run: Run<AddingOptions> = (session, args, options) =>
+  addServiceOn(sshWith(options))(session, args, options);

@@ -2,18 +2,60 @@
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { type Interpreter, lacking, type Outcome, patiently } from '../hosts/setup-steps.ts';
+import { newStandbyEnds } from '../configuration/new-standby.ts';
+import { act } from '../hosts/host-interpreter.ts';
+import { pipeLine, requestLine } from '../hosts/host-request.ts';
+import {
+  type Interpreter,
+  lacking,
+  type Outcome,
+  outcomeOf,
+  outcomeOfAll,
+} from '../hosts/setup-steps.ts';
+import { lineOf } from '../hosts/shell-lines.ts';
 import { delayOf } from './adding-waits.ts';
-import type { AddingAction, AddingExecutor, AddingWait } from './adding-work.ts';
-import { addingLineOf } from './ssh-adding.ts';
+import {
+  type AddingAction,
+  type AddingExecutor,
+  type AddingWait,
+  requestOf,
+} from './adding-work.ts';
 
 /** How long a wait continues while no host works at it. */
 const IDLE_MAX: Duration = 300_000;
 
-/** Whether its output is for people. */
-function isShown(action: AddingAction): boolean {
-  if (action.kind === 'configure-standby') return !action.standby.keepsFiles;
-  return action.kind === 'request' || action.kind === 'pipe';
+function commandOf(action: AddingAction): string {
+  switch (action.kind) {
+    case 'request':
+      return requestLine(requestOf(action));
+    case 'pipe':
+      return pipeLine(requestOf(action.from), requestOf(action.to));
+    case 'together':
+      return `${action.requests.map(requestOf).map(requestLine).join(' & ')} & wait`;
+    case 'configure-standby':
+      return pipeLine(...newStandbyEnds(action.standby));
+    default:
+      return lineOf(action);
+  }
+}
+
+async function take(executor: AddingExecutor, action: AddingAction): Promise<Outcome> {
+  switch (action.kind) {
+    case 'request':
+      return outcomeOf(await executor.request(requestOf(action)), true);
+    case 'pipe':
+      return outcomeOf(await executor.pipe(requestOf(action.from), requestOf(action.to)), true);
+    case 'together': {
+      const all = await Promise.all(action.requests.map((one) => executor.request(requestOf(one))));
+      return outcomeOfAll(all);
+    }
+    case 'configure-standby': {
+      const { standby } = action;
+      return outcomeOf(await executor.pipe(...newStandbyEnds(standby)), !standby.keepsFiles);
+    }
+    default:
+      return await act(executor, action);
+  }
 }
 
 function isWait(work: AddingAction | AddingWait): work is AddingWait {
@@ -28,12 +70,6 @@ export function addingInterpreter(
   const { clock } = executor;
   let busyAt: Duration = 0;
 
-  async function act(action: AddingAction): Promise<Outcome> {
-    const said = await patiently(clock, () => executor.act(action));
-    if (!said.succeeded) return { kind: 'failed', said };
-    return { kind: 'done', output: isShown(action) ? said.out : '' };
-  }
-
   async function look(wait: AddingWait, waited: Duration): Promise<Outcome> {
     const delay = delayOf(wait, await executor.cluster(wait.host), waited);
     if (waited === 0 || delay?.isBusy) busyAt = waited;
@@ -47,7 +83,7 @@ export function addingInterpreter(
 
   return {
     clock,
-    commandOf: (work) => (isWait(work) ? undefined : addingLineOf(work)),
-    attempt: (work, waited) => (isWait(work) ? look(work, waited) : act(work)),
+    commandOf: (work) => (isWait(work) ? undefined : commandOf(work)),
+    attempt: (work, waited) => (isWait(work) ? look(work, waited) : take(executor, work)),
   };
 }

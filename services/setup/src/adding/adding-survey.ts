@@ -19,7 +19,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
-import type { AddingExecutor } from './adding-work.ts';
+import { type AddingExecutor, askCatalog, askInventory } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { Obstacles } from './obstacles.ts';
@@ -133,7 +133,7 @@ async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], 
     for (const host of hosts.filter((one) => canBeMaster(one, { settings }))) {
       try {
         const question = { kind: 'inventory', agent, settings, passwords: [] } as const;
-        const { servers = [] } = await executor.inventory(host, question);
+        const { servers = [] } = await askInventory(executor, host, question);
         const server =
           servers.find(({ key }) => key === settings['cluster']) ??
           servers.find(({ isMarked }) => isMarked) ??
@@ -162,7 +162,7 @@ export async function surveyForService(
   const runners = runnersOf(seen, cluster);
   if (runners.length === 0) throw refused('no host runs koi-runner');
   const asked = await Promise.all(
-    runners.map(async (host) => ({ host, catalog: await executor.catalog(host, wish.agent) })),
+    runners.map(async (host) => ({ host, catalog: await askCatalog(executor, host, wish.agent) })),
   );
   const names = runners.map(({ name }) => name);
   const draft = draftService(
@@ -176,7 +176,7 @@ export async function surveyForService(
       .filter(({ host }) => hosts.includes(host))
       .map(async ({ host, catalog }) => ({
         ...host,
-        inventory: await executor.inventory(host, questionFor(draft)),
+        inventory: await askInventory(executor, host, questionFor(draft)),
         hasAgent: catalog.agent !== undefined,
         hasService: catalog.services.some(({ name }) => name === draft.name),
         address: cluster.runners.find(({ name }) => name === host.name)?.address ?? '',

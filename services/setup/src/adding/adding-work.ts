@@ -1,12 +1,12 @@
-// The kinds of steps of `add-service`, and what an executor must be able to do for them.
-
+// The kinds of steps of `add-service`, and its questions to a host.
 import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
-import type { Catalog, Inventory } from '@koi/lib/services/host-inventory';
+import { Catalog, Inventory } from '@koi/lib/services/host-inventory';
+import { about, compareOn } from '../configuration/configuration-work.ts';
 import type { NewStandby } from '../configuration/new-standby.ts';
-import type { Surveyor } from '../hosts/cluster-survey.ts';
-import type { Action } from '../hosts/host-work.ts';
-import type { Clock, StepOf } from '../hosts/setup-steps.ts';
-import type { Host, Said } from '../hosts/shell-host.ts';
+import { answerTo, type Request, type Requester } from '../hosts/host-request.ts';
+import type { Action, Executor } from '../hosts/host-work.ts';
+import type { StepOf } from '../hosts/setup-steps.ts';
+import type { Host } from '../hosts/shell-host.ts';
 
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind } & Fields>;
 
@@ -20,7 +20,8 @@ type SharedKind =
   | 'take-agents'
   | 'write-without'
   | 'promote'
-  | 'reconfigure';
+  | 'reconfigure'
+  | 'recover';
 
 export type AddingAction =
   | Extract<Action, { kind: SharedKind }>
@@ -29,9 +30,7 @@ export type AddingAction =
   | Of<'pipe', { from: HostRequest; to: HostRequest }>
   /** The requests run at the same time. */
   | Of<'together', { requests: readonly HostRequest[] }>
-  | Of<'configure-standby', { standby: NewStandby }>
-  /** Lets a service that has failed on that host try again at once. */
-  | Of<'recover', { host: Host; name: string; group: string }>;
+  | Of<'configure-standby', { standby: NewStandby }>;
 
 /** They are judged by the leader's view, for which `host` is asked. `names`: the hosts that have the service. */
 export type AddingWait = Of<
@@ -43,23 +42,40 @@ export type AddingStep = StepOf<AddingAction | AddingWait>;
 
 export type FirstPrimary = Pick<NewStandby, 'primary' | 'service' | 'serviceText'>;
 
-export interface StandbyVerdict {
-  /** Sentences with the host and the remedy. */
-  readonly lacking: Names;
-  readonly notes: Names;
-  /** Their installation would remove entries of `lacking`. */
-  readonly packages: Names;
+export type AddingExecutor = Requester & Pick<Executor, 'act'>;
+
+/** A package manager that is interrupted leaves more work than one that ends. */
+export function requestOf({ host, request: body }: HostRequest): Request {
+  return {
+    host,
+    command: ['add-service-step'],
+    body,
+    locks: true,
+    ...(body.kind === 'install' && { limit: 'uncut' }),
+  };
 }
 
-/** The only way from `add-service` to the hosts. */
-export interface AddingExecutor extends Surveyor {
-  readonly clock: Clock;
-  catalog(host: Host, agent: string): Promise<Catalog>;
-  inventory(host: Host, question: InventoryQuestion): Promise<Inventory>;
-  /** Why its server would not start with its present files. */
-  tryPrimary(first: FirstPrimary): Promise<Names>;
-  checkStandby(standby: NewStandby): Promise<StandbyVerdict>;
-  act(action: AddingAction): Promise<Said>;
+export function askCatalog(executor: Requester, host: Host, agent: string): Promise<Catalog> {
+  return answerTo(executor, requestOf({ host, request: { kind: 'catalog', agent } }), Catalog);
+}
+
+export function askInventory(
+  executor: Requester,
+  host: Host,
+  request: InventoryQuestion,
+): Promise<Inventory> {
+  return answerTo(executor, requestOf({ host, request }), Inventory);
+}
+
+/** Why its server would not start with its present files. */
+export async function tryPrimary(executor: Requester, first: FirstPrimary): Promise<Names> {
+  // As a new standby, the host does not have the service yet.
+  const { obstacles } = await compareOn(executor, {
+    ...first,
+    host: first.primary,
+    options: ['--new'],
+  });
+  return about(first.primary, obstacles);
 }
 
 export function requestStep(host: Host, request: AddingRequest, title: string): AddingStep {

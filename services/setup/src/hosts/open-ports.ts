@@ -9,7 +9,7 @@ import type { List } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { PortsWork, Step } from './host-work.ts';
-import type { Outcome } from './setup-steps.ts';
+import { type Outcome, outcomeOfAll } from './setup-steps.ts';
 import type { Said } from './shell-host.ts';
 
 const TRIAL_MAX: Duration = 6_000;
@@ -77,11 +77,7 @@ export async function tryPorts(executor: Requester, work: PortsWork): Promise<Ou
     );
     if (answers.some((said, at) => lacksCommand(said) && trials[at]?.trial.listener))
       return { kind: 'done', notes: ['left out, since a host has an earlier release of koi'] };
-    const failed = answers.filter((said) => !said.succeeded && !lacksCommand(said));
-    if (failed[0] === undefined) return { kind: 'done' };
-    const errors = failed.map((said) => said.errors).join('\n');
-    const hints = [...new Set(failed.flatMap((said) => said.hints ?? []))];
-    return { kind: 'failed', said: { ...failed[0], errors, hints } };
+    return outcomeOfAll(answers.filter((said) => !lacksCommand(said)));
   };
   const start = executor.clock.now();
   const outcome = await attempt(TRIAL_MAX);

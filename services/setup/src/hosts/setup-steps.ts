@@ -56,6 +56,15 @@ export function outcomeOf(said: Said, isShown = false): Outcome {
     : { kind: 'failed', said };
 }
 
+/** The outcome of commands that have run at the same time, with the errors of all. */
+export function outcomeOfAll(all: readonly Said[]): Outcome {
+  const failed = all.filter(({ succeeded }) => !succeeded);
+  if (failed[0] === undefined) return { kind: 'done' };
+  const errors = failed.map((said) => said.errors).join('\n');
+  const hints = [...new Set(failed.flatMap((said) => said.hints ?? []))];
+  return { kind: 'failed', said: { ...failed[0], errors, hints } };
+}
+
 export interface Clock {
   /** Monotonic. */
   now(): Duration;
