@@ -1,4 +1,4 @@
-// What `koi-setup add-service-step` does on its own host. Each request can be repeated, and may come from another release.
+// What `koi-setup add-service-step` does on its own host. Each request can be repeated, and be of another release.
 import * as v from 'valibot';
 import { listOf, Names, Written } from './host-inventory.ts';
 

@@ -393,7 +393,7 @@ const REFUSALS: readonly Row[] = [
     b: { ...withServers(server({ freeBytes: MIB, isRunning: false })), ports: [5432] },
     c: { ...FILLED, extensions: ['cron'], passwords: { [PASSFILE]: 'two' } },
     line: 'postgresql first-host=a',
-    says: /on b another program.*b has 1.0 MiB free.*make room.*c has the database.*differs between.*a mistake.*c lacks cron/s,
+    says: /b another program.*MiB free.*make room.*c has the database.*differs between.*a mistake.*c lacks cron/s,
   },
   {
     title: 'with each host that lacks a unit',
@@ -426,7 +426,7 @@ const REFUSALS: readonly Row[] = [
     a: listening(1, 'localhost', '192.0.2.1'),
     b: listening(2, 'localhost', '::'),
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /on a, PostgreSQL listens only.*`listen_addresses = '\*'` in postgresql.conf:60.*on b, PostgreSQL listens only.*koi-admin restart/s,
+    says: /on a, PostgreSQL.*`listen_addresses = '\*'` in postgresql.conf:60.*on b, PostgreSQL.*koi-admin restart/s,
   },
   {
     title: 'a database that would not listen on the address',

@@ -1,4 +1,4 @@
-// The users with which a server starts. Redis reads them last: an aclfile cancels `requirepass` even if it lacks the user
+// The users in a server's files. Redis reads them last: an aclfile cancels `requirepass` even if it lacks the user
 // default, and so does a line from CONFIG REWRITE.
 import { hash } from 'node:crypto';
 import { resolve } from 'node:path';

@@ -49,7 +49,7 @@ export function restartAdvice(edits: readonly string[], { group }: Draft): reado
 }
 
 /**
- * Throws if the address's check `has-listener` would fail on a host, since koi would never be READY then. `address`: the
+ * Throws if the address's check `has-listener` would fail on a host, since koi would never be READY. `address`: the
  * settings of that service. `isManaged`: koi runs the servers already.
  */
 export function requireListeners(

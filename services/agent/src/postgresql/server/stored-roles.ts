@@ -1,4 +1,4 @@
-// Reads the names of a stopped server's roles. PostgreSQL's own programs would have to start it, which changes its data.
+// Reads the names of a stopped server's roles. PostgreSQL's programs would have to start it, which changes its data.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FIRST_USER_OBJECT } from './places.ts';
