@@ -11,7 +11,7 @@ import { answerTo, type Requester } from '../hosts/host-request.ts';
 import { ANSWER_MAX } from '../hosts/shell-host.ts';
 import type { HostNotes } from './unfinished-commands.ts';
 
-/** The notes of each host that the cluster hears, or why there are none. A host that is off would cost ssh's timeout. */
+/** The notes of each host that the cluster hears, or why there are none. A host that is off costs ssh's timeout. */
 export async function collectNotes(
   executor: Requester,
   session: CommandRun,

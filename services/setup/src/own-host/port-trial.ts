@@ -1,5 +1,5 @@
-// `koi-setup try-port TRIAL`: tries whether this host reaches a port of the others, while they do the same. A server may
-// listen on loopback alone, or not run yet, and a firewall's refusal looks like a closed port. So each host listens
+// `koi-setup try-port TRIAL`: tries whether this host reaches a port of the others, while they do the same. A server
+// may listen on loopback alone, or not run yet, and a firewall's refusal looks like a closed port. So each host listens
 // itself, if the port is free.
 import { once } from 'node:events';
 import { connect, createServer, isIP } from 'node:net';
