@@ -74,13 +74,3 @@ export const CopyAnswer = v.object({
 });
 
 export type CopyAnswer = v.InferOutput<typeof CopyAnswer>;
-
-/** Reads the last line, since a login may print other text first. An error quotes nothing: there may be passwords. */
-export function parseMessage<Schema extends v.GenericSchema>(
-  schema: Schema,
-  text: string,
-): v.InferOutput<Schema> | undefined {
-  const last = text.trimEnd().split('\n').at(-1);
-  const { success, output } = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), last);
-  return success ? output : undefined;
-}

@@ -156,7 +156,10 @@ export function pulseFileOf({ cluster }: Watch, host: string): string {
   return `/run/koi-upgrade.${cluster}.${host}`;
 }
 
-/** A step goes on when its command is killed. With these words before it, the next one waits for it. */
+/**
+ * A step goes on when its command is killed. With these words before it, the next one waits for it. All commands of
+ * koi-setup use this lock, since the watchers of earlier releases know no other.
+ */
 export const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
 
 const Removal = v.object({

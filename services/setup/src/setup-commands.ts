@@ -195,25 +195,31 @@ keeps the old data until you type the command with --finish or --go-back.`)
 /** The steps that the other commands let a host take on its own files. */
 function addOwnHost(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
-  hidden('write-electors <elector...>').runs(() => import('./own-host/write-electors.ts'));
-  hidden('write-without <service...>').runs(() => import('./own-host/write-without.ts'));
-  hidden('write-listen <address>').runs(() => import('./own-host/write-listen.ts'));
+  const config = () => import('./own-host/config-rewrite.ts');
+  const trees = () => import('./own-host/tree-transfer.ts');
+  const staging = () => import('./own-host/staging.ts');
+  const passwords = () => import('./own-host/password-copy.ts');
+  hidden('write-electors <elector...>').runs(async () => ({ run: (await config()).writeElectors }));
+  hidden('write-without <service...>').runs(async () => ({ run: (await config()).writeWithout }));
+  hidden('write-listen <address>').runs(async () => ({ run: (await config()).writeListen }));
   hidden('write-times <preset> [setting...]')
     .option('--check')
-    .runs(() => import('./own-host/write-times.ts'));
+    .runs(async () => ({ run: (await config()).writeTimes }));
   hidden('try-port <trial>').runs(() => import('./own-host/port-trial.ts'));
-  hidden('pack-services').runs(() => import('./own-host/pack-services.ts'));
-  hidden('receive-services <digest>').runs(() => import('./own-host/receive-services.ts'));
+  hidden('pack-services').runs(async () => ({ run: (await trees()).pack }));
+  hidden('receive-services <digest>').runs(async () => ({ run: (await trees()).receive }));
   hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));
   hidden('list-passwords [directory] [skipped...]').runs(
     () => import('./own-host/password-files.ts'),
   );
-  hidden('pack-passwords <file...>').runs(() => import('./own-host/pack-passwords.ts'));
-  hidden('take-passwords <file...>').runs(() => import('./own-host/take-passwords.ts'));
+  hidden('pack-passwords <file...>').runs(async () => ({ run: (await passwords()).pack }));
+  hidden('take-passwords <file...>').runs(async () => ({ run: (await passwords()).take }));
   hidden('list-agents <directory> [skipped...]').runs(() => import('./own-host/list-agents.ts'));
-  hidden('stage-agents').runs(() => import('./own-host/stage-agents.ts'));
+  hidden('stage-agents').runs(async () => ({ run: (await staging()).stageAgents }));
   hidden('take-agents').runs(() => import('./own-host/take-agents.ts'));
-  hidden('stage-services [skipped...]').runs(() => import('./own-host/stage-services.ts'));
+  hidden('stage-services [skipped...]').runs(async () => ({
+    run: (await staging()).stageServices,
+  }));
   hidden('take-services [skipped...]')
     .option('--delete')
     .runs(() => import('./own-host/take-services.ts'));

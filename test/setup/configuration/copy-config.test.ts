@@ -1,3 +1,4 @@
+// The plan of copy-config on hosts in memory, whose configuration is one word.
 import test from 'ava';
 import { copyConfigOn } from '../../../services/setup/src/configuration/copy-config.ts';
 import type { Request } from '../../../services/setup/src/hosts/host-request.ts';

@@ -7,8 +7,8 @@ import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../services/setup/src/hosts/change-note.ts';
 import { PKI, UNFINISHED, UNWATCHED } from '../../../services/setup/src/hosts/host-facts.ts';
 import type { Action } from '../../../services/setup/src/hosts/host-work.ts';
+import { withElectors } from '../../../services/setup/src/own-host/config-rewrite.ts';
 import { withTimes } from '../../../services/setup/src/own-host/timing-section.ts';
-import { withElectors } from '../../../services/setup/src/own-host/write-electors.ts';
 import { textForNode, writeClusterText } from '../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
 import {

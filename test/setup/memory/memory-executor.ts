@@ -20,7 +20,7 @@ import {
   type Said,
   thisHost,
 } from '../../../services/setup/src/hosts/shell-host.ts';
-import { uploadOf } from '../../../services/setup/src/own-host/receive-services.ts';
+import { uploadOf } from '../../../services/setup/src/own-host/tree-transfer.ts';
 import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
 import { basicsOn, failed, printed } from './executor-basics.ts';
 import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';

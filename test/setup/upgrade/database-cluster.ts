@@ -1,3 +1,6 @@
+// What koi's daemons and the agent do with hosts in memory, as far as an upgrade depends on it. The rules are those
+// of docs/development/PROTOCOL.md with `synchronous: available`. The simulator tests them, and here they are taken for
+// granted. Each tick takes everything one step further, so the command also meets the states in between.
 import type { Duration } from '@koi/lib/base/time';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import type { Order } from '../../../services/setup/src/own-host/admin-orders.ts';

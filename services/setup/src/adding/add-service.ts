@@ -4,7 +4,7 @@ import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { checkNewStandby } from '../configuration/new-standby.ts';
+import { checkNewStandby } from '../configuration/configuration-work.ts';
 import type { SurveyOptions } from '../hosts/cluster-survey.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';

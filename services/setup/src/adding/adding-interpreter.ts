@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { newStandbyEnds } from '../configuration/new-standby.ts';
+import { newStandbyEnds } from '../configuration/configuration-work.ts';
 import { act } from '../hosts/host-interpreter.ts';
 import { pipeLine, requestLine } from '../hosts/host-request.ts';
 import {

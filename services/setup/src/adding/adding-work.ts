@@ -1,8 +1,8 @@
 // The kinds of steps of `add-service`, and its questions to a host.
 import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
 import { Catalog, Inventory } from '@koi/lib/services/host-inventory';
+import type { NewStandby } from '../configuration/configuration-work.ts';
 import { about, compareOn } from '../configuration/configuration-work.ts';
-import type { NewStandby } from '../configuration/new-standby.ts';
 import { answerTo, type Request, type Requester } from '../hosts/host-request.ts';
 import type { Action, Executor } from '../hosts/host-work.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { digestOfPassword } from '@koi/lib/services/inventory-request';
-import { accountOf } from '../own-host/pack-passwords.ts';
+import { accountOf } from '../own-host/local-programs.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { guardedText, writeGuarded } from './guarded-file.ts';
 

@@ -36,8 +36,8 @@ import type { Host } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { describeCopy, newExecutables, strayLink } from '../hosts/tree-changes.ts';
 import { servicesToCopy } from '../own-host/list-services.ts';
-import { uploadOf } from '../own-host/receive-services.ts';
 import { placeOf, readTree, type ServiceTree } from '../own-host/service-tree.ts';
+import { uploadOf } from '../own-host/tree-transfer.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;

@@ -19,6 +19,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { endMaintenance, turnMaintenance, writeTimes } from '../hosts/elector-list.ts';
+import { failoverTime } from '../hosts/first-times.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { outputFrom } from '../hosts/host-request.ts';
@@ -26,7 +27,6 @@ import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { failoverTime } from '../hosts/times-text.ts';
 import {
   differingKeys,
   readTimes,

@@ -1,3 +1,5 @@
+// The hidden commands with which a host packs, compares, takes and reloads a database's configuration. A parcel goes
+// from one host's standard output to another's input, since it has passwords.
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { type CopiedService, Parcel } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';

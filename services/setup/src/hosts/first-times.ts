@@ -1,12 +1,13 @@
 // Chooses the protocol times of a new cluster: those of --times, or the preset that `init` offers on virtual machines.
-import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+
+import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
+import { failover, PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { differingKeys } from '../own-host/wanted-times.ts';
 import type { Facts } from './host-facts.ts';
 import type { Executor } from './host-work.ts';
 import type { Host } from './shell-host.ts';
-import { failoverTime } from './times-text.ts';
 
 type Founder = Host & { readonly facts: Facts };
 
@@ -62,4 +63,10 @@ function requireTimes(hosts: readonly Founder[], preset: PresetName): void {
     `the cluster has started, and ${other.name} has other times than ${preset}`,
     `leave out --times, and type \`koi-setup set-times ${preset}\` afterwards`,
   );
+}
+
+/** From the death of the master's host to the next promotion, as in "2.7 s". */
+export function failoverTime(times: ProtocolTimes): string {
+  // The number of electors matters only if the leader dies too.
+  return `${(failover(times, 1).masterDies / 1_000).toFixed(1)} s`;
 }

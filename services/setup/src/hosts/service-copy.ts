@@ -4,8 +4,7 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { agentStageOf } from '../own-host/stage-agents.ts';
-import { stageOf } from '../own-host/stage-services.ts';
+import { agentStageOf, stageOf } from '../own-host/staging.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
 import type { Executor, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';

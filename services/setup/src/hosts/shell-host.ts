@@ -1,3 +1,4 @@
+// Runs shell commands as root on a host: over ssh, or directly on this one.
 import { networkInterfaces } from 'node:os';
 import type { Duration } from '@koi/lib/base/time';
 import { quotePath } from '@koi/lib/config/path-safety';
@@ -24,8 +25,8 @@ export interface Host {
 }
 
 /**
- * How long a command may run. `none`: it may rightly take hours. `uncut`: the same, and Ctrl-C does not reach it on this
- * machine either.
+ * How long a command may run. `none`: it may rightly take hours. `uncut`: the same, and Ctrl-C does not reach it on
+ * this machine either.
  */
 export type Limit = Duration | 'none' | 'uncut';
 
@@ -72,8 +73,8 @@ export function asUser({ destination, user, sshOptions }: Host, line: string): s
 }
 
 /**
- * The end of ssh ends nothing on a host, so the host keeps the limit itself. `timeout` starts a process group, and kills
- * all of it: a process that outlived SIGTERM would work on without the lock.
+ * The end of ssh ends nothing on a host, so the host keeps the limit itself. `timeout` starts a process group, and
+ * kills all of it: a process that outlived SIGTERM would work on without the lock.
  */
 export function limited(host: Host, limit: Limit, ...more: readonly string[]): Host {
   const keeper =

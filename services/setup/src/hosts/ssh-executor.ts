@@ -1,4 +1,8 @@
-// The executor for real hosts: each action and each question is a shell command.
+// The executor for real hosts: each request, action and question is a shell command.
+
+import { fromJsonString } from '@bufbuild/protobuf';
+import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { EXIT } from '@koi/lib/terminal/command-failure';
@@ -10,7 +14,7 @@ import * as v from 'valibot';
 import { printedRefusal } from '../own-host/earlier-release.ts';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
-import { PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
+import { factsOf, PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
 import { orderLine, outputFrom, pipeLine, type Request, requestLine } from './host-request.ts';
 import type { Executor, ShellAction } from './host-work.ts';
 import { runLine } from './local-shell.ts';
@@ -20,14 +24,15 @@ import {
   ask,
   asUser,
   type Host,
+  hostAt,
   type Limit,
   limited,
   on,
   type Said,
+  sshSetting,
   words,
 } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
-import { SSH_SURVEYOR } from './ssh-survey.ts';
 
 /** The default limit of a step. koi-admin gives up its own waits before, and says why. */
 const STEP_MAX: Duration = 900_000;
@@ -37,7 +42,7 @@ const STEP_MIN: Duration = 60_000;
 
 const PULSE_EVERY: Duration = 3_000;
 
-/** Runs a command within a limit, and reads the failures of koi's programs. `lineWith` passes each host through `at`. */
+/** Runs a command within a limit, and reads koi's failures. `lineWith` passes each host through `at`. */
 async function run(
   limit: Limit,
   lineWith: (at: (host: Host) => Host) => string,
@@ -92,7 +97,10 @@ export function sshWith({ timeout }: StepOptions): Executor {
 }
 
 export const SSH: Executor = {
-  ...SSH_SURVEYOR,
+  hostAt,
+  sshUser: (destination) => sshSetting(destination, 'user'),
+  facts: factsOf,
+  cluster: askCluster,
   clock: REAL_CLOCK,
   ...stepsWithin(),
   pulse(host, file) {
@@ -183,4 +191,10 @@ async function digestFrom(host: Host, line: string): Promise<string> {
 
 async function linesFrom(host: Host, line: string): Promise<readonly string[]> {
   return (await answerOf(host, line)).split('\n').filter(Boolean);
+}
+
+async function askCluster(host: Host): Promise<Cluster | undefined> {
+  const { out } = await ask(host, 'koi-admin get-cluster -o json');
+  if (!out.startsWith('{')) return undefined;
+  return fromJsonString(GetClusterResponseSchema, out, { ignoreUnknownFields: true }).cluster;
 }

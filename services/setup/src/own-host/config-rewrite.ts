@@ -1,20 +1,29 @@
 // Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
 import { readFileSync, realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig } from '@koi/lib/config/config-file';
-import { configFailure, configFile } from '@koi/lib/terminal/config-choice';
-import type { CommandRun } from '@koi/lib/terminal/terminal';
+import type { Stage } from '@koi/lib/services/major-upgrade';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { isMap, isSeq, parseDocument } from 'yaml';
+import { ownAddressLike, readNode } from '../pki/node-address.ts';
 import { rewriteFile } from '../pki/pki-directory.ts';
+import { storedUpgrade } from './postgresql-service.ts';
+import { withTimes } from './timing-section.ts';
+import { readTimes } from './wanted-times.ts';
 
 type Change = (text: string, file: string) => string;
 
-export function rewriteConfig(session: CommandRun, change: Change): void {
+function rewriteConfig(session: CommandRun, change: Change): void {
   const { file, text } = changedConfig(session, change);
   rewriteFile(file, text);
 }
 
 /** What a change would write. Throws if that is not valid. */
-export function changedConfig(session: CommandRun, change: Change) {
+function changedConfig(session: CommandRun, change: Change) {
   const file = realpathSync(configFile(session));
   const text = change(readFileSync(file, 'utf8'), file);
   try {
@@ -24,3 +33,94 @@ export function changedConfig(session: CommandRun, change: Change) {
   }
   return { file, text };
 }
+
+/**
+ * `write-electors NAME=ADDRESS,PRIORITY...`: replaces the elector list in this host's koi.yaml. The rest of the
+ * file stays as it is, byte for byte.
+ */
+export const writeElectors: Run = async (session, entries) => {
+  rewriteConfig(session, (text, file) => withElectors(text, entries, file));
+};
+
+function entryText(entry: string): string {
+  const [, node = '', priority] = /^(.+=.+),(-?\d+)$/.exec(entry) ?? [];
+  if (priority === undefined) throw misused(`${entry}: must be NAME=ADDRESS,PRIORITY`);
+  const { name, address } = readNode(node);
+  return `{ name: ${/^[a-z][\w.-]*$/i.test(name) ? name : `"${name}"`}, address: "${address}", priority: ${priority} }`;
+}
+
+export function withElectors(text: string, nodes: readonly string[], file: string): string {
+  const entries = nodes.map(entryText);
+  const list = parseDocument(text).get('electors', true);
+  if (!isSeq(list) || !list.range) throw refused(`${file} has no list of electors`);
+  const [start, end] = list.range;
+  const indent = ' '.repeat(start - text.lastIndexOf('\n', start) - 1);
+  const written = list.flow
+    ? `[${entries.join(', ')}]`
+    : `${entries.map((entry) => `- ${entry}`).join(`\n${indent}`)}\n`;
+  return `${text.slice(0, start)}${written}${text.slice(end)}`;
+}
+
+/**
+ * `write-listen ADDRESS:PORT`: lets this host answer HTTP on that port, at its own address in the network of
+ * ADDRESS. That is another host's address, or one that this host has had.
+ */
+export const writeListen: Run = async (session, [model = '']) => {
+  const own = await ownAddressLike(model).catch((error) => {
+    throw refused(
+      `this host has no address in the network of ${hostOf(model)}: ${messageOf(error)}`,
+      'connect it to that network, or write its http.listen into its koi.yaml',
+    );
+  });
+  rewriteConfig(session, (text) => {
+    // This schema keeps every value as it is written.
+    const document = parseDocument(text, { schema: 'failsafe' });
+    if (document.getIn(['http', 'listen']) === own) return text;
+    if (!isMap(document.get('http'))) document.delete('http');
+    document.setIn(['http', 'listen'], own);
+    return document.toString({ lineWidth: 0 });
+  });
+  session.terminal.out(`it answers HTTP at ${own}\n`);
+};
+
+/**
+ * `write-without SERVICE...`: says in this host's koi.yaml that it lacks these services on purpose, and therefore
+ * never becomes master.
+ */
+export const writeWithout: Run = async (session, services) => {
+  const { differs } = (await readConfig(session)).runner;
+  rewriteConfig(session, (text) => {
+    // This schema keeps every value as it is written.
+    const document = parseDocument(text, { schema: 'failsafe' });
+    if (!isMap(document.get('runner'))) document.delete('runner');
+    document.setIn(['runner', 'mode'], 'passive');
+    document.setIn(['runner', 'differs'], [...new Set([...differs, ...services])]);
+    return document.toString({ lineWidth: 0 });
+  });
+};
+
+/** In all other stages an upgrade relies on koi to start and stop servers, which it does not in maintenance. */
+const AT_REST: readonly Stage[] = ['upgraded', 'finished', 'gone-back'];
+
+/**
+ * `write-times PRESET [KEY=VALUE...]`: writes the protocol times into this host's koi.yaml. With --check it only
+ * tells whether this host can take them now, and which keys it would remove.
+ */
+export const writeTimes: Run<{ readonly check?: boolean }> = async (session, words, { check }) => {
+  const wanted = readTimes(words);
+  await readConfig(session);
+  if (!check)
+    return void rewriteConfig(session, (text, file) => withTimes(text, wanted, file).text);
+  const upgrade = storedUpgrade();
+  if (upgrade !== undefined && !AT_REST.includes(upgrade.stage))
+    throw refused(
+      `the upgrade to PostgreSQL ${upgrade.version} is under way`,
+      `wait for its end, or continue it with \`koi-setup upgrade-postgresql ${upgrade.version}\``,
+    );
+  changedConfig(session, (before, file) => {
+    const { text, removed } = withTimes(before, wanted, file);
+    for (const setting of removed) session.terminal.out(`removes timing.${setting}\n`);
+    return text;
+  });
+  return undefined;
+};

@@ -20,7 +20,7 @@ export function printedRefusal(line: string): { error: string; hints: string[] }
   return kind === 'hint' ? { error: '', hints: [rest] } : { error: rest, hints: [] };
 }
 
-/** The line that another host has sent. An earlier workstation passes on the greeting of that host's login before it. */
+/** The line that another host has sent. An earlier workstation passes on that host's greeting before it. */
 export async function pipedLine(): Promise<string> {
   return (await text(process.stdin)).trimEnd().split('\n').at(-1) ?? '';
 }

@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { accountOf } from './pack-passwords.ts';
 
 /** Red Hat's family has the servers of MariaDB and MySQL in the last one. */
 const SYSTEM_PATH = [
@@ -77,17 +76,10 @@ export function demand(command: readonly string[], launch: Launch = {}): string 
   throw refused(`${errors || out}\n\`${command.slice(0, 3).join(' ')}\` has failed`.trim());
 }
 
-/**
- * A1: a database's user controls its files, so root does not read them. This process cannot become root again.
- * Returns false if the host has no such user.
- */
-export function becomeUser(name: string): boolean {
-  const user = accountOf('passwd', name);
-  if (user === undefined) return false;
-  if (process.geteuid?.() !== 0) return true;
-  const groups = demand(['id', '-G', name]).split(' ').map(Number);
-  process.setgroups?.(groups);
-  process.setgid?.(groups[0] ?? name);
-  process.setuid?.(user.number);
-  return true;
+/** A user or a group of this host, by its name or its number. */
+export function accountOf(kind: 'passwd' | 'group', key: string) {
+  const { status, stdout } = spawnSync('getent', [kind, '--', key], { encoding: 'utf8' });
+  if (status !== 0) return undefined;
+  const [name = '', , number] = stdout.split(':');
+  return { name, number: Number(number) };
 }

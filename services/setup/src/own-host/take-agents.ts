@@ -9,7 +9,7 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { differs, keepCopy, merge } from './merge-files.ts';
-import { agentStageOf } from './stage-agents.ts';
+import { agentStageOf } from './staging.ts';
 
 /** Unlike a service, an agent has the same files on all hosts. */
 const isManaged = (name: string) => name !== PYTHON_CACHE;

@@ -9,7 +9,7 @@ import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { differs, keepCopy, merge } from './merge-files.ts';
 import { serviceEntries } from './service-entries.ts';
 import { OF_KOI } from './service-tree.ts';
-import { stageOf } from './stage-services.ts';
+import { stageOf } from './staging.ts';
 
 /** These files go if the new service lacks them. */
 const isOfKoi = (name: string) => OF_KOI.includes(name);

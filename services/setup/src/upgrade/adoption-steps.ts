@@ -1,8 +1,8 @@
-// The plan that hands data to koi which an administrator has converted on one host. It is an accepted loss: only these
-// data count.
+// Plans and takes the steps that hand data to koi which an administrator has converted.
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
-import type { Database } from './upgrade-plan.ts';
-import { type Step, untilReady } from './upgrade-steps.ts';
+import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
+import { type Database, moveOf } from './upgrade-plan.ts';
+import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
 
 export function adoptionSteps(
   { service, names, group: { group } }: Database,
@@ -45,4 +45,29 @@ export function afterAdoption(names: readonly string[]): readonly Step[] {
     },
     untilReady(names),
   ];
+}
+
+/** Resolves with sentences for people. */
+export async function adoptData(
+  hosts: UpgradeHosts,
+  work: AdoptionWork,
+): Promise<readonly string[]> {
+  const { names, group } = work;
+  if (work.kind === 'stop-services') {
+    // In this order no standby with the old data is promoted.
+    for (const name of names)
+      await hosts.order({ kind: 'stop-services', name, group, returnsAtOnce: true });
+    await hosts.order({ kind: 'maintenance', isOn: false, returnsAtOnce: true });
+    await hosts.order({ kind: 'demote', returnsAtOnce: true, group });
+    return [];
+  }
+  const { primary, moves, identity } = work;
+  const answers = await onAll(names, (name) => {
+    const move = moveOf(moves, name);
+    return hosts.request(name, { step: 'adopt', move, ...(name === primary && { identity }) });
+  });
+  await hosts.order({ kind: 'reconfigure-all' });
+  await hosts.order({ kind: 'recover-all', group });
+  for (const name of names) await hosts.order({ kind: 'start-services', name, group });
+  return notesOf(answers);
 }

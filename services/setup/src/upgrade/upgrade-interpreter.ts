@@ -5,7 +5,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type Clock, type Interpreter, lacking, type Outcome } from '../hosts/setup-steps.ts';
 import type { Order } from '../own-host/admin-orders.ts';
-import { adoptData } from './adoption-work.ts';
+import { adoptData } from './adoption-steps.ts';
 import { Conversion } from './conversion-work.ts';
 import { groupWith, whyNotStopped } from './database-group.ts';
 import { switchData } from './switch-work.ts';

@@ -1,5 +1,4 @@
-// `koi-setup receive-services DIGEST`: writes the services of a user's directory from standard input next to this
-// host's own. From there they are copied like any others.
+// Sends this host's services to a workstation, and receives those of a user's directory.
 import {
   chmodSync,
   chownSync,
@@ -16,14 +15,26 @@ import type { Config } from '@koi/lib/config/config';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { modeOf, parentsOf, parseTree, placeOf } from './service-tree.ts';
+import { modeOf, parentsOf, parseTree, placeOf, readTree } from './service-tree.ts';
+
+/** `pack-services`: prints this host's services and their local agents as one line of JSON, without secrets. */
+export const pack: Run = async (session) => {
+  const directory = (await readConfig(session)).runner.servicesDirectory;
+  const tree = existsSync(directory) ? await readTree(directory, true) : {};
+  // The process ends after this command, and would lose what a pipe has not taken yet.
+  await new Promise((resolve) => process.stdout.write(`${JSON.stringify(tree)}\n`, resolve));
+};
 
 /** Other files get another directory, so a colleague's dry run cannot replace those of a running copy. */
 export function uploadOf({ runner }: Config, digest: string): string {
   return `${runner.servicesDirectory}.upload-${digest.slice(0, 12)}`;
 }
 
-export const run: Run = async (session, [digest = '']) => {
+/**
+ * `receive-services DIGEST`: writes the services of a user's directory from standard input next to this host's
+ * own. From there they are copied like any others.
+ */
+export const receive: Run = async (session, [digest = '']) => {
   if (!/^[\da-f]{64}$/.test(digest)) throw misused(`${digest} is no digest`);
   const config = await readConfig(session);
   const tree = parseTree(await text(process.stdin));

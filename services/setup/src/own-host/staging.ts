@@ -1,8 +1,8 @@
-// `koi-setup stage-services [SKIPPED...]`: unpacks a tar archive of services from standard input next to this host's
-// services directory, where koi-runner does not see them.
-import { lstatSync, rmSync, statSync } from 'node:fs';
+// Receives services and local agents from another host, to be checked before they go live.
+import { existsSync, lstatSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Config } from '@koi/lib/config/config';
+import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
@@ -13,7 +13,11 @@ export function stageOf({ runner }: Config): string {
   return `${runner.servicesDirectory}.new`;
 }
 
-export const run: Run = async (session, skipped) => {
+/**
+ * `stage-services [SKIPPED...]`: unpacks a tar archive of services from standard input next to this host's
+ * services directory, where koi-runner does not see them.
+ */
+export const stageServices: Run = async (session, skipped) => {
   const stage = stageOf(await readConfig(session));
   unpackClaimed(session, stage);
   for (const { name, path } of serviceEntries(stage)) {
@@ -26,4 +30,20 @@ export const run: Run = async (session, skipped) => {
     else if (found.isDirectory() && !lstatSync(place).isSymbolicLink())
       rmSync(join(place, 'disabled'), { force: true });
   }
+};
+
+export function agentStageOf({ runner }: Config): string {
+  return `${localAgentsOf(runner.servicesDirectory)}.new`;
+}
+
+/**
+ * `stage-agents`: unpacks a tar archive of local agents from standard input next to this host's agents directory,
+ * where koi-runner does not see them.
+ */
+export const stageAgents: Run = async (session) => {
+  const stage = agentStageOf(await readConfig(session));
+  unpackClaimed(session, stage);
+  const dangling = readdirSync(stage).find((name) => !existsSync(join(stage, name)));
+  if (dangling !== undefined)
+    throw refused(`the agent ${dangling} is a link to something that this host does not have`);
 };
