@@ -140,6 +140,7 @@ test('a dry run, and a run without a confirmation, change nothing', async (t) =>
   const lines: string[] = [];
   await handBack(quietSession(lines), executorOn(world), [], { via: 'c', dryRun: true });
   t.regex(lines.join('\n'), /standbys on b, c are stopped.*# starts db on a under systemd/s);
+  t.notRegex(lines.join('\n'), /has finished/);
   await t.throwsAsync(handBack(quietSession(), executorOn(world), [], { via: 'c' }), {
     message: /needs --yes/,
   });
@@ -152,6 +153,7 @@ test('a service that koi has taken again is handed back anew, to its new primary
   const type = () =>
     handBack(quietSession(lines), executorOn(world), [], { ...OPTIONS, keepStandbys: true });
   await type();
+  t.is(lines.at(-1), 'the hand-back has finished: koi no longer manages db');
   await type();
   t.is(lines.at(-1), 'db has been handed back already');
   for (const host of world.hosts)

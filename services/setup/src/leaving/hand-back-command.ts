@@ -63,7 +63,9 @@ export async function handBack(
   ]);
   if (!options.yes && !options.dryRun)
     await confirmByTyping(session, { word: 'hand-back', needs: 'hand-back', risks: [] });
-  return await takeSteps(session, interpreter, stepsOf(choice), options);
+  await takeSteps(session, interpreter, stepsOf(choice), options);
+  const services = departures.map(({ handover }) => handover.service).join(', ');
+  if (!options.dryRun) await say(`the hand-back has finished: koi no longer manages ${services}`);
 }
 
 async function choose(
