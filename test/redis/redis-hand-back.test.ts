@@ -1,17 +1,32 @@
-// Tests with a real server how `koi-setup hand-back` makes Redis save its data before koi stops it.
+// Tests with a real server how `koi-setup hand-back` gives Redis to systemd, with its data.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
+import { ReleaseRequest } from '@koi/lib/services/server-release';
 import anyTest, { type ExecutionContext } from 'ava';
-import { REDIS } from '../../services/setup/src/leaving/redis-release.ts';
-import type { Leaver } from '../../services/setup/src/leaving/service-release.ts';
+import * as v from 'valibot';
+import { RedisRelease } from '../../services/agent/src/redis/release.ts';
+import {
+  type Driver,
+  type DriverFor,
+  socketDriverFor,
+} from '../../services/agent/src/redis/session.ts';
+import { ReleasedFiles } from '../../services/agent/src/release/released-files.ts';
 import { freePorts } from '../cluster/free-port.ts';
-import { missing, RedisFiles } from './redis-files.ts';
+import { LeavingHost, releasedSetup } from '../setup/leaving/leaving-host.ts';
+import { LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { hosts, test } from './networked-test.ts';
+import { ask as askHost, missing, RedisFiles } from './redis-files.ts';
+import { RedisTrial } from './redis-trial.ts';
 
-const test = skipIfMissing(anyTest.serial, missing);
+const afterRelease = skipIfMissing(anyTest.serial, missing, missingRelease(LAST_RELEASE));
+
+function unitOf(files: RedisFiles, host: string) {
+  return `setpriv --reuid=redis --regid=redis --clear-groups redis-server ${files.folder}/${host}.conf`;
+}
 
 /** Starts a server with one key that saves nothing. */
 async function startServer(t: ExecutionContext, line = '') {
@@ -31,16 +46,68 @@ async function startServer(t: ExecutionContext, line = '') {
   const ask = (...command: readonly string[]) =>
     spawnSync('redis-cli', ['-p', port, ...command], { encoding: 'utf8' }).stdout.trim();
   await until(() => ask('set', 'deed', '1') === 'OK');
-  /** `before`: a line of shell that runs before each of koi's calls of redis-cli, with the same arguments. */
-  const prepare = async (before = '') => {
-    const client = `#!/bin/sh\n${before}\nexec redis-cli "$@"\n`;
-    writeFileSync(join(files.folder, 'redis-cli'), client, { mode: 0o755 });
-    const program = join(files.folder, 'redis-server');
-    const setting = (name: string) => (name === 'program' ? program : (settings[name] ?? ''));
-    await REDIS.prepare?.({ role: 'primary', setting } as Leaver);
+  /** `before` runs before each of koi's commands, on the same connection. */
+  const prepare = async (before = async (_command: string, _driver: Driver) => {}) => {
+    const driverFor: DriverFor = (endpoint, onEnd) => {
+      const driver = socketDriverFor(endpoint, onEnd);
+      const send = (words: readonly string[]) =>
+        before(words[0] ?? '', driver).then(() => driver.send(words));
+      return { ...driver, send };
+    };
+    const service = {
+      name: 'db',
+      agent: 'redis',
+      settings: { port: Number(port), minReplicasToWrite: 0 },
+    };
+    const handover = { primary: 'a', address: '', epoch: 1, hosts: [], keepsStandbys: false };
+    const own = { step: 'prepare', host: 'a', role: 'primary', record: '', password: 'secret' };
+    const request = v.parse(ReleaseRequest, { ...handover, ...own, service });
+    await new RedisRelease(request, new ReleasedFiles(), driverFor).prepare();
   };
-  return { files, ask, prepare };
+  const host = new LeavingHost(t, {
+    settings: { agent: 'redis', ...settings },
+    start: unitOf(files, 'a'),
+  });
+  return { files, ask, prepare, host, server, port };
 }
+
+afterRelease('a hand-back of the last release continues, and the password stays', async (t) => {
+  t.timeout(300_000);
+  const released = await releasedSetup(t);
+  const trial = new RedisTrial(t);
+  const { files, network } = trial;
+  for (const host of hosts) files.configure(host, 'appendonly no\nsave ""');
+  await trial.beginBoth();
+  askHost(network, 'a', 'set', 'deed', '1');
+  const leaving = hosts.map((host) => {
+    const settings = files.settingsOf(host, { agent: 'redis' });
+    return new LeavingHost(t, { of: [trial, host], settings, start: unitOf(files, host) });
+  });
+  for (const host of leaving) host.withdrawBy(t, released);
+  trial.run('a', 'demote');
+  for (const host of hosts) trial.run(host, 'stop');
+  for (const host of leaving) t.regex(host.take('release').notes.join(), /the password stays/);
+  await leaving[1]?.untilFollows();
+  t.is(askHost(network, 'a', 'incr', 'deed'), '2');
+  await until(() => askHost(network, 'b', 'get', 'deed') === '2');
+  t.regex(askHost(network, 'b', 'incr', 'deed'), /READONLY/);
+  t.regex(askHost(network, 'a', '-a', 'wrong', 'get', 'deed'), /NOAUTH/);
+  t.is(statSync(join(files.folder, 'after-koi.conf')).mode & 0o777, 0o600);
+});
+
+test('a server that is busy does not count as one without CONFIG', async (t) => {
+  const { ask, host, port } = await startServer(t, 'lua-time-limit 10');
+  spawn('redis-cli', ['-p', port, 'eval', 'while true do end', '0'], { stdio: 'ignore' });
+  await until(() => ask('ping').startsWith('BUSY'));
+  t.throws(() => host.take('check'), { message: /BUSY/ });
+});
+
+test('a frozen server is not waited for', async (t) => {
+  t.timeout(120_000);
+  const { host, server } = await startServer(t);
+  server.kill('SIGSTOP');
+  t.throws(() => host.take('check'), { message: /no answer within/ });
+});
 
 test('a server that cannot save is refused, and still takes writes', async (t) => {
   const { files, ask, prepare } = await startServer(t);
@@ -50,20 +117,25 @@ test('a server that cannot save is refused, and still takes writes', async (t) =
 });
 
 test('a dump that the server has just begun by itself does not end the hand-back', async (t) => {
-  const { files, ask, prepare } = await startServer(t);
+  const { ask, prepare } = await startServer(t);
   ask('config', 'set', 'rdb-key-save-delay', '500000');
   // A dump begins just before the first one that koi orders.
-  const mark = join(files.folder, 'a', 'begun');
-  await prepare(`case $* in *bgsave) [ -e ${mark} ] || redis-cli "$@" >${mark} ;; esac`);
+  let begun: string | undefined;
+  await prepare(async (command) => {
+    if (command === 'BGSAVE') begun ??= ask('bgsave');
+  });
+  t.is(begun, 'Background saving started');
   t.regex(ask('info', 'persistence'), /^rdb_saves:2\r$/m);
   t.is(ask('config', 'get', 'save'), 'save\n3600 1');
 });
 
-for (const question of ['config get save', 'info']) {
+for (const question of ['CONFIG', 'INFO']) {
   test(`a server that does not answer "${question}" is refused`, async (t) => {
     const { ask, prepare } = await startServer(t);
-    const fails = `case $* in *'${question}') unset REDISCLI_AUTH ;; esac`;
-    await t.throwsAsync(prepare(fails), { message: /NOAUTH/ });
+    const logOut = async (command: string, driver: Driver) => {
+      if (command === question) await driver.send(['RESET']);
+    };
+    await t.throwsAsync(prepare(logOut), { message: /NOAUTH/ });
     t.is(ask('config', 'get', 'save'), 'save');
   });
 }

@@ -8,7 +8,7 @@ const Name = v.pipe(v.string(), v.regex(/^[^/.][^/]*$/));
 const Texts = v.record(v.string(), v.string());
 
 /** The same on all hosts of one service. */
-const Handover = v.object({
+export const Handover = v.object({
   service: Name,
   /** The host on which the service stays active, its address, and the epoch in which it was last seen promoted. */
   primary: Name,
@@ -21,7 +21,7 @@ const Handover = v.object({
 export type Handover = v.InferOutput<typeof Handover>;
 
 /** What a host has found out while koi still ran the service. It has no secret. */
-const Findings = v.object({
+export const Findings = v.object({
   /** The units that systemd will start. */
   units: v.array(v.string()),
   places: Texts,

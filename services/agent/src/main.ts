@@ -33,6 +33,20 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
     giveUpRoot();
     await answerRequest(directory);
   },
+  // One step of a hand-back, likewise.
+  release: async () => {
+    const { answerReleaseRequest } = await import('./release/released-server.ts');
+    const mysql = async () => (await import('./mysql/release.ts')).MysqlRelease;
+    const giveUpRoot = prepareUser(user);
+    giveUpRoot();
+    await answerReleaseRequest({
+      postgresql: async () => (await import('./postgresql/release.ts')).PostgresRelease,
+      mariadb: mysql,
+      mysql,
+      redis: async () => (await import('./redis/release.ts')).RedisRelease,
+      pgbouncer: async () => (await import('./pgbouncer/release.ts')).PoolerRelease,
+    });
+  },
   // One step of the copy of a configuration, likewise.
   configuration: async () => {
     const { answerCopyRequest } = await import('./configuration/copy-request.ts');

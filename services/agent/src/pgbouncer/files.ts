@@ -49,8 +49,12 @@ export interface UserFiles {
   readonly failure: string | undefined;
 }
 
-/** Relative paths start at the directory of the main file, in which PgBouncer runs. */
-function linesOf(file: string, directory: string, depth = 0): readonly IniLine[] {
+/** `pathOf` finds a file that the line at a place includes. */
+export function linesOf(
+  file: string,
+  pathOf: (included: string, place: string) => string,
+  depth = 0,
+): readonly IniLine[] {
   return linesInBytes(readFileSync(file))
     .flatMap((written, index) =>
       statementsIn(written).map((text) => ({ place: `${file}:${index + 1}`, text })),
@@ -60,9 +64,9 @@ function linesOf(file: string, directory: string, depth = 0): readonly IniLine[]
       if (included === undefined) return line;
       if (depth >= INCLUDES_MAX)
         throw new Error(`${line.place}: the files include each other: remove this line`);
-      const path = resolve(directory, included);
+      const path = pathOf(included, line.place);
       requireReadable(path, `${line.place}: `);
-      return linesOf(path, directory, depth + 1);
+      return linesOf(path, pathOf, depth + 1);
     });
 }
 
@@ -76,7 +80,8 @@ function requireReadable(file: string, prefix: string): void {
 export function readUserFiles(file: string): UserFiles {
   try {
     requireReadable(file, '');
-    const ini = new PoolerIni(linesOf(file, dirname(file)));
+    // Relative paths start at the directory of the main file, in which PgBouncer runs.
+    const ini = new PoolerIni(linesOf(file, (included) => resolve(dirname(file), included)));
     const named = [...ini.settings].filter(([key, value]) => key.endsWith('_file') && value !== '');
     const times = named.map(([key, value]) => {
       const path = resolve(dirname(file), value);

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Config } from '@koi/lib/config/config';
 import {
   HANDED_BACK,
@@ -11,36 +12,30 @@ import {
   type Handover,
   type HostService,
 } from '@koi/lib/services/hand-back';
-import { parseUpgradeJson } from '@koi/lib/services/major-upgrade';
 import { agentFoldersOf, agentNameOf } from '@koi/lib/settings/agent-folders';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
-import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
-import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { askAgent } from '../configuration/agent-step.ts';
-import { installedServices } from '../configuration/copied-services.ts';
+import { parseMessage } from '@koi/lib/terminal/json-message';
+import type { Run } from '@koi/lib/terminal/terminal';
 import { call, demand } from '../own-host/local-programs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
+import { DatabaseRelease } from './database-release.ts';
 import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
 import { DNS } from './dns-release.ts';
-import { MARIADB, MYSQL } from './mysql-release.ts';
-import { PGBOUNCER } from './pgbouncer-release.ts';
-import { POSTGRESQL } from './postgresql-release.ts';
-import { REDIS } from './redis-release.ts';
 import type { Leaver, Release } from './service-release.ts';
 import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
   'virtual-ip': VIRTUAL_IP,
   dns: DNS,
-  postgresql: POSTGRESQL,
-  mariadb: MARIADB,
-  mysql: MYSQL,
-  redis: REDIS,
+  postgresql: new DatabaseRelease('postgresql'),
+  mariadb: new DatabaseRelease('mariadb'),
+  mysql: new DatabaseRelease('mysql'),
+  redis: new DatabaseRelease('redis'),
   'systemd-unit': SYSTEMD_UNIT,
-  pgbouncer: PGBOUNCER,
+  pgbouncer: new DatabaseRelease('pgbouncer'),
 };
 
 type Settings = Pick<HandBackNote, 'agent' | 'variables'>;
@@ -51,11 +46,7 @@ export const run: Run = async (session, [text = '']) => {
   // Other users have to read the files and directories that this writes, whatever the mask of sudo is.
   process.umask(0o022);
   try {
-    const answer = await take(
-      session,
-      parseUpgradeJson(HandBackRequest, text, 'the request'),
-      config,
-    );
+    const answer = await take(parseMessage(HandBackRequest, text, 'the request', misused), config);
     session.terminal.out(`${JSON.stringify(answer)}\n`);
   } catch (error) {
     // An error of the file system is not a bug of koi.
@@ -63,33 +54,26 @@ export const run: Run = async (session, [text = '']) => {
   }
 };
 
-async function take(
-  session: CommandRun,
-  request: HandBackRequest,
-  config: Config,
-): Promise<Answer> {
+async function take(request: HandBackRequest, config: Config): Promise<Answer> {
   if (request.step === 'list') return { services: await listServices(config) };
   if ('handovers' in request)
-    return await forEach(request.handovers, (one) =>
-      inspect(session, one, config, request.step === 'note'),
-    );
+    return await forEach(request.handovers, (one) => inspect(one, config, request.step === 'note'));
   const notes = request.services.map(requireNote);
   switch (request.step) {
     case 'withdraw':
-      return withdraw(notes, config);
+      return await withdraw(notes, config);
     case 'release':
-      return await forEach(notes, (note) => release(note, config));
+      return await releaseAll(notes, config);
     case 'close':
-      for (const note of notes) writeNote({ ...note, stage: 'closed' });
+      for (const note of notes) await writeNote({ ...note, stage: 'closed' });
       return {};
-    case 'follows': {
-      const behind = notes.find(
-        (note) => releaseOf(note).follows?.(leaverOf(note, config), note.findings) === false,
-      );
-      return behind
-        ? { missing: `${behind.handover.service} does not follow ${behind.handover.primary}` }
-        : {};
-    }
+    case 'follows':
+      for (const note of notes) {
+        const { service, primary } = note.handover;
+        const why = await releaseOf(note).whyNotFollowing?.(leaverOf(note, config), note.findings);
+        if (why !== undefined) return { missing: `${service} does not follow ${primary}: ${why}` };
+      }
+      return {};
   }
 }
 
@@ -123,7 +107,7 @@ function noteFileOf(service: string): string {
 function readNote(service: string): HandBackNote | undefined {
   const file = noteFileOf(service);
   return existsSync(file)
-    ? parseUpgradeJson(HandBackNote, readFileSync(file, 'utf8'), file)
+    ? parseMessage(HandBackNote, readFileSync(file, 'utf8'), file)
     : undefined;
 }
 
@@ -133,10 +117,10 @@ function allNotes(): readonly HandBackNote[] {
   );
 }
 
-function writeNote(note: HandBackNote): void {
+async function writeNote(note: HandBackNote): Promise<void> {
   const { service } = note.handover;
   mkdirSync(join(HANDED_BACK, service), { recursive: true, mode: 0o700 });
-  replaceFile(noteFileOf(service), `${JSON.stringify(note, null, 2)}\n`, 0o600);
+  await replaceFile(noteFileOf(service), `${JSON.stringify(note, null, 2)}\n`, { mode: 0o600 });
   demand(['sync', '-f', HANDED_BACK]);
 }
 
@@ -200,25 +184,15 @@ function leaverOf(
     role: handover.primary === config.name ? 'primary' : standby,
     record: `/run/koi-${config.cluster}-${config.name}-${handover.service}`,
     otherUnits: allNotes()
-      .filter((note) => note.handover.service !== handover.service)
+      .filter((note) => note.handover.service !== handover.service && note.agent !== 'virtual-ip')
       .flatMap(({ findings }) => findings.units),
+    variables,
     setting: (name) => variables[variableOf({ name })] ?? '',
   };
 }
 
-/** The running server has not read what people have changed since its start. copy-config has the same check. */
-async function tryFiles(session: CommandRun, { service: name }: Leaver): Promise<void> {
-  for (const service of await installedServices(session, name)) {
-    const { source } = await askAgent({ step: 'pack', service });
-    const { obstacles } = (await askAgent({ step: 'compare', service, source })).findings;
-    if (obstacles.length > 0)
-      throw refused(obstacles.map((text) => `${name} may not start again: ${text}`).join('\n'));
-  }
-}
-
 /** After a boot in maintenance no server could be asked. So the findings for the same plan stay. */
 async function inspect(
-  session: CommandRun,
   handover: Handover,
   config: Config,
   writes: boolean,
@@ -228,18 +202,18 @@ async function inspect(
   if (entry !== undefined && (note === undefined || !isSameHandover(note.handover, handover))) {
     const settings = await settingsIn(entry, config);
     const leaver = leaverOf({ ...settings, handover }, config);
-    if (releaseOf(settings).needsTrial && leaver.role !== 'parked') await tryFiles(session, leaver);
-    note = { ...settings, handover, stage: 'noted', findings: releaseOf(settings).inspect(leaver) };
-    if (writes) await releaseOf(settings).prepare?.(leaver);
+    const findings = await releaseOf(settings).inspect(leaver);
+    note = { ...settings, handover, stage: 'noted', findings };
+    if (writes && leaver.role === 'primary') await releaseOf(settings).prepare?.(leaver);
   }
   if (note === undefined) throw refused(`this host has no service ${handover.service}`);
-  if (writes) writeNote({ ...note, handover });
+  if (writes) await writeNote({ ...note, handover });
   const { units } = note.findings;
   if (writes || units.length === 0 || handover.primary !== config.name) return [];
   return [`${handover.service}: its unit is ${units.join(', then ')}`];
 }
 
-function withdraw(notes: readonly HandBackNote[], config: Config): Answer {
+async function withdraw(notes: readonly HandBackNote[], config: Config): Promise<Answer> {
   const services = notes.map(({ handover }) => handover.service);
   for (const [service, entry] of entriesOf(config)) {
     const kept = join(HANDED_BACK, service, basename(entry));
@@ -248,14 +222,29 @@ function withdraw(notes: readonly HandBackNote[], config: Config): Answer {
   }
   demand(['sync', '-f', HANDED_BACK, config.runner.servicesDirectory]);
   // The rest only saves time. A busy runner may not answer, and after a boot in maintenance no server runs.
-  const results = notes.flatMap((note) => {
-    const leaver = leaverOf(note, config);
-    return (leaver.role === 'primary' && releaseOf(note).endWaiting?.(leaver, note.findings)) || [];
+  const causes: string[] = [];
+  for (const note of notes.filter(({ handover }) => handover.primary === config.name)) {
+    const ending = releaseOf(note).endWaiting?.(leaverOf(note, config), note.findings);
+    await ending?.catch((error) => causes.push(messageOf(error)));
+  }
+  const { succeeded, errors } = call(['koi-admin', 'reconfigure', '--daemon', 'runner']);
+  if (!succeeded) causes.push(errors);
+  return { notes: causes.map((cause) => `this may take longer: ${cause.split('\n')[0]}`) };
+}
+
+/** Clients wait for each start, so all other work comes after the last one. */
+async function releaseAll(notes: readonly HandBackNote[], config: Config): Promise<Answer> {
+  const starts = new Map<HandBackNote, Promise<readonly string[]>>();
+  for (const note of notes) {
+    starts.set(note, release(note, config));
+    await Promise.allSettled(starts.values());
+  }
+  return await forEach([...starts], async ([note, start]) => {
+    const said = await start;
+    const more = await releaseOf(note).finish?.(leaverOf(note, config), note.findings);
+    await writeNote({ ...note, stage: 'released' });
+    return [...said, ...(more ?? [])];
   });
-  const failed = [...results, call(['koi-admin', 'reconfigure', '--daemon', 'runner'])].filter(
-    ({ succeeded }) => !succeeded,
-  );
-  return { notes: failed.map(({ errors }) => `this may take longer: ${errors.split('\n')[0]}`) };
 }
 
 async function release(note: HandBackNote, config: Config): Promise<readonly string[]> {
@@ -268,7 +257,5 @@ async function release(note: HandBackNote, config: Config): Promise<readonly str
     (name) => name === record || name.startsWith(`${record}.`),
   );
   demand(['rm', '-rf', '--one-file-system', ...records.map((name) => join('/run', name))]);
-  const notes = await releaseOf(note).release(leaver, note.findings);
-  writeNote({ ...note, stage: 'released' });
-  return notes;
+  return await releaseOf(note).release(leaver, note.findings);
 }

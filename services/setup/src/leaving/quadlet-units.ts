@@ -2,9 +2,9 @@
 // section [Install] in its source does that.
 import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { demand } from '../own-host/local-programs.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
 import { propertyOf } from './systemd-units.ts';
 
 const QUADLETS = '/etc/containers/systemd';
@@ -30,12 +30,12 @@ export function requireNoBootStart(unit: string): void {
 }
 
 /** Returns sentences for people. */
-export function enableQuadlet(unit: string, file: string): readonly string[] {
+export async function enableQuadlet(unit: string, file: string): Promise<readonly string[]> {
   if (startsAtBoot(unit)) return [];
   const directory = join(QUADLETS, `${basename(file)}.d`);
   const lines = ['# Written by koi-setup hand-back.', '[Install]', 'WantedBy=multi-user.target'];
   mkdirSync(directory, { recursive: true });
-  replaceFile(join(directory, 'after-koi.conf'), `${lines.join('\n')}\n`, 0o644);
+  await replaceFile(join(directory, 'after-koi.conf'), `${lines.join('\n')}\n`, { mode: 0o644 });
   demand(['sync', '-f', directory]);
   demand(['systemctl', 'daemon-reload']);
   // Early versions of Quadlet read no drop-ins.

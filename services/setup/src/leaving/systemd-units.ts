@@ -1,11 +1,10 @@
 // Asks systemd about a unit, and gives a unit back to it.
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { call, demand } from '../own-host/local-programs.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
-import { waitUntil } from './release-wait.ts';
 
 export const UNITS = '/etc/systemd/system';
 
@@ -32,10 +31,12 @@ export function namesFile(unit: string, file: string): boolean {
 }
 
 /** `name`: below the directory of the administrator's units. */
-export function writeUnitFile(name: string, lines: readonly string[]): void {
+export async function writeUnitFile(name: string, lines: readonly string[]): Promise<void> {
   const file = join(UNITS, name);
   mkdirSync(dirname(file), { recursive: true });
-  replaceFile(file, `${['# Written by koi-setup hand-back.', ...lines].join('\n')}\n`, 0o644);
+  await replaceFile(file, `${['# Written by koi-setup hand-back.', ...lines].join('\n')}\n`, {
+    mode: 0o644,
+  });
 }
 
 export function enableUnit(unit: string): void {
@@ -48,17 +49,16 @@ export function enableUnit(unit: string): void {
   demand(['sync', '-f', UNITS]);
 }
 
-/** Resolves when its server answers. */
-export async function startUnit(unit: string, answers = () => true): Promise<void> {
+export function requireActive(unit: string, cause: string): void {
+  if (propertyOf(unit, 'ActiveState') === 'active') return;
+  throw refused(
+    `${unit} does not start. ${cause}`,
+    `\`journalctl --unit=${unit}\` and the server's log say why`,
+  );
+}
+
+export function startUnit(unit: string): void {
   if (propertyOf(unit, 'ActiveState') === 'failed')
     demand(['systemctl', 'reset-failed', '--', unit]);
-  const { errors } = call(['systemctl', 'start', '--', unit]);
-  const isUp = () => {
-    if (propertyOf(unit, 'ActiveState') === 'active') return answers();
-    throw refused(
-      `${unit} does not start. ${errors}`,
-      `\`journalctl --unit=${unit}\` and the server's log say why`,
-    );
-  };
-  await waitUntil(isUp, `the server of ${unit} does not answer`);
+  requireActive(unit, call(['systemctl', 'start', '--', unit]).errors);
 }

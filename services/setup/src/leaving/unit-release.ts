@@ -27,7 +27,7 @@ export const SYSTEMD_UNIT: Release = {
     for (const one of [unit, base].filter(Boolean))
       rmSync(`/run/systemd/system/${one}.d/zz-koi.conf`, { force: true });
     if (role === 'primary' && base !== '')
-      writeUnitFile(`${unit}.d/after-koi.conf`, ['[Unit]', `After=${base}`]);
+      await writeUnitFile(`${unit}.d/after-koi.conf`, ['[Unit]', `After=${base}`]);
     demand(['systemctl', 'daemon-reload']);
     // koi has only warned of an enabled unit, and has stopped it after each boot.
     if (role !== 'primary' && propertyOf(unit, 'UnitFileState') === 'enabled')
@@ -36,8 +36,8 @@ export const SYSTEMD_UNIT: Release = {
     for (const one of units) {
       const file = quadletFileOf(one);
       if (file === undefined) enableUnit(one);
-      else notes.push(...enableQuadlet(one, file));
-      await startUnit(one);
+      else notes.push(...(await enableQuadlet(one, file)));
+      startUnit(one);
     }
     return notes;
   },
@@ -65,7 +65,7 @@ export function addressUnit({
     `Description=The addresses of the service ${service}`,
     'Wants=network-online.target',
     'After=network-online.target',
-    ...otherUnits.filter((unit) => !unit.startsWith('address-')).map((unit) => `Before=${unit}`),
+    ...otherUnits.map((unit) => `Before=${unit}`),
     '[Service]',
     'Type=oneshot',
     'RemainAfterExit=yes',
@@ -75,21 +75,32 @@ export function addressUnit({
   ];
 }
 
+function isOfKoi(unit: string): boolean {
+  const file = join(UNITS, unit);
+  return existsSync(file) && readFileSync(file, 'utf8').includes('koi-setup hand-back');
+}
+
+/** Up to a00140ec each name has had the first form. Such a unit is used again, so that no address has two. */
+function addressUnitOf(service: string): string {
+  const usual = `address-${service}.service`;
+  return service.startsWith('address') && !isOfKoi(usual) ? `virtual-${service}.service` : usual;
+}
+
 export const VIRTUAL_IP: Release = {
   inspect({ role, service, setting }) {
-    const unit = `address-${service}.service`;
+    const unit = addressUnitOf(service);
     const file = join(UNITS, unit);
     const odd = [service, setting('interface')].find((name) => !/^[\w.:-]+$/.test(name));
     if (odd !== undefined) throw refused(`a systemd unit cannot have the name ${odd} in it`);
-    if (existsSync(file) && !readFileSync(file, 'utf8').includes('koi-setup hand-back'))
+    if (existsSync(file) && !isOfKoi(unit))
       throw refused(`${file} exists, and is not koi's`, 'give it another name');
     return { units: role === 'primary' ? [unit] : [], places: {}, settings: {} };
   },
   async release(leaver, { units }) {
     for (const unit of units) {
-      writeUnitFile(unit, addressUnit(leaver));
+      await writeUnitFile(unit, addressUnit(leaver));
       enableUnit(unit);
-      await startUnit(unit);
+      startUnit(unit);
     }
     return [];
   },

@@ -1,0 +1,53 @@
+// The hand-back of one server, as koi-setup and the agent tell it to each other. koi-setup runs as root, and the agent
+// as the database's user (A1).
+import * as v from 'valibot';
+import { CopiedService } from './configuration-copy.ts';
+import { Findings, Handover } from './hand-back.ts';
+
+/** `follower`: a standby that continues. `parked`: one that stays stopped. */
+const LeavingRole = v.picklist(['primary', 'follower', 'parked']);
+
+export type LeavingRole = v.InferOutput<typeof LeavingRole>;
+
+export const ReleaseRequest = v.object({
+  ...Handover.entries,
+  step: v.picklist(['inspect', 'prepare', 'endWaiting', 'configure', 'finish', 'follows']),
+  service: CopiedService,
+  host: v.string(),
+  role: LeavingRole,
+  /** Where the agent remembers things until the boot, as in agents/command/basics. */
+  record: v.string(),
+  /** That of `password-file`. Absent: root has not read it. */
+  password: v.optional(v.string()),
+  findings: v.optional(Findings, { units: [], places: {}, settings: {} }),
+});
+
+export type ReleaseRequest = v.InferOutput<typeof ReleaseRequest>;
+
+/** A file that the database's user cannot replace. */
+const FileForRoot = v.object({
+  path: v.pipe(v.string(), v.startsWith('/')),
+  /** With one character for each byte. Absent: the file is removed. */
+  text: v.optional(v.string()),
+  /** If the file is new, only the database's user may read it. */
+  isSecret: v.optional(v.boolean()),
+});
+
+export type FileForRoot = v.InferOutput<typeof FileForRoot>;
+
+export const ReleaseAnswer = v.object({
+  /** Of `inspect`, as in `Findings`. Root chooses one of the units. */
+  units: v.optional(Findings.entries.units, []),
+  places: v.optional(Findings.entries.places, {}),
+  settings: v.optional(Findings.entries.settings, {}),
+  /** A file that the command line of that unit has to name. */
+  namedFile: v.optional(v.string()),
+  /** After `inspect`, root only checks that it would write them. */
+  forRoot: v.optional(v.array(FileForRoot), []),
+  /** Sentences for people. */
+  notes: v.optional(v.array(v.string()), []),
+  /** Why the step has to be repeated. */
+  missing: v.optional(v.string()),
+});
+
+export type ReleaseAnswer = v.InferOutput<typeof ReleaseAnswer>;

@@ -1,0 +1,211 @@
+// The part of MariaDB and MySQL in a hand-back. It logs in with koi's own account, which goes last.
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { ReleaseRequest } from '@koi/lib/services/server-release';
+import { refused } from '@koi/lib/terminal/command-failure';
+import * as v from 'valibot';
+import { BootFiles } from '../io/boot-files.ts';
+import { within } from '../io/waiting.ts';
+import { bytesOf, type ReleasedFiles, withLastLine } from '../release/released-files.ts';
+import {
+  answerMax,
+  linkResult,
+  notFound,
+  notYet,
+  passwordOf,
+  type ReleasedServer,
+  type StepResult,
+} from '../release/released-server.ts';
+import { logOptions, optionFileOf, optionText } from './released-options.ts';
+import { type Dialect, MARIADB, MYSQL, sourceStatement } from './server/dialect.ts';
+import { optionFiles, placesIn } from './server/places.ts';
+import { accountsOf, lookAt } from './server/questions.ts';
+import {
+  ERRORS,
+  keptSession,
+  MysqlSession,
+  numberOf,
+  type Statement,
+  Text,
+} from './server/session.ts';
+import { type Settings, settingsIn } from './server/settings.ts';
+import { accountName, CONFIRMER_ACCOUNTS, dropStatement } from './steps/accounts.ts';
+import { whileUnlocked } from './steps/unlocked-standby.ts';
+
+const DENIALS: readonly unknown[] = [
+  ERRORS.denied,
+  ERRORS.deniedWithoutPassword,
+  ERRORS.noSuchPlugin,
+];
+
+/** These could give themselves any right, so they have lost none that they were not meant to have. */
+const ADMINISTRATORS = "super_priv = 'Y' and update_priv = 'Y' and user <> 'koi' and host <> ''";
+
+/** Root may write these values into its own files. */
+const Identity = v.object({
+  id: v.pipe(v.string(), v.digits()),
+  bind: v.pipe(v.string(), v.regex(/^[\w.:,*%/-]+$/)),
+});
+
+function unlessDenied(error: unknown): undefined {
+  if (!DENIALS.includes(numberOf(error))) throw error;
+}
+
+function isStarting(error: unknown): boolean {
+  return (
+    error instanceof Error && ['ENOENT', 'ECONNREFUSED'].some((code) => hasCode(error.cause, code))
+  );
+}
+
+export class MysqlRelease implements ReleasedServer {
+  readonly #request: ReleaseRequest;
+  readonly #files: ReleasedFiles;
+  readonly #dialect: Dialect;
+  /** Each host has its own accounts, so the standbys do not get the statements of this session. */
+  readonly #kept = keptSession(() => this.#open('koi', this.#dialect.unlogged));
+  #places: Readonly<Record<'data' | 'socket' | 'main', string>>;
+
+  constructor(request: ReleaseRequest, files: ReleasedFiles) {
+    this.#request = request;
+    this.#files = files;
+    this.#dialect = request.service.agent === 'mysql' ? MYSQL : MARIADB;
+    this.#places = { data: '', socket: '', main: '', ...request.findings.places };
+  }
+
+  async inspect(): Promise<StepResult> {
+    const { record, role } = this.#request;
+    const run = new BootFiles(`${record}.agent`);
+    if (!run.has('places')) throw notFound(this.#request);
+    const { data, socket, binaryLog } = placesIn(run.read('places'));
+    const { configuration, port } = this.#settings;
+    const usual = await optionFiles({ ...this.#settings, configuration: '' }, 'my_print_defaults');
+    const main = configuration || usual.findLast((file) => existsSync(file));
+    if (main === undefined) throw refused('the server has no configuration: create /etc/my.cnf');
+    this.#places = { data, socket, main };
+    this.#files.announce(optionFileOf(main));
+    const log = logOptions(binaryLog);
+    if (role === 'parked') return { places: this.#places, settings: log };
+    const { id, bind } = await (await this.#open('koi')).use((session) =>
+      session.row('select @@server_id id, @@bind_address bind', Identity),
+    );
+    return {
+      units: this.#dialect === MYSQL ? ['mysql.service', 'mysqld.service'] : ['mariadb.service'],
+      namedFile: usual.includes(main) ? undefined : main,
+      places: this.#places,
+      settings: { ...log, port: `${port}`, 'bind-address': bind, 'server-id': id },
+    };
+  }
+
+  async endWaiting(): Promise<undefined> {
+    await this.#execute(`set global ${this.#dialect.semiSync}_enabled = 0`);
+    this.#kept.close();
+  }
+
+  async configure(): Promise<StepResult> {
+    const { role, findings } = this.#request;
+    const { main } = this.#places;
+    // Data without a mark have never been koi's.
+    if (role === 'parked' && !existsSync(this.#mark)) return undefined;
+    const file = optionFileOf(main);
+    await this.#files.write(file, optionText(this.#dialect, role, findings.settings));
+    if (dirname(file) === dirname(main))
+      await this.#files.edit(main, (text) => withLastLine(text, `!include ${bytesOf(file)}`));
+    return { notes: [`${file} has the options that only koi's start gave`] };
+  }
+
+  async finish(): Promise<StepResult> {
+    const { role } = this.#request;
+    try {
+      if (role === 'parked') return void (await this.#files.remove(this.#mark));
+      // The mark goes just before the account, and so shows that nothing else was left to do.
+      if (!existsSync(this.#mark) && (await this.#isAccountGone())) return undefined;
+      if (role === 'follower') await this.#follow();
+      const isLocked = role === 'follower' && this.#dialect.opensForAccounts;
+      await (isLocked ? whileUnlocked(this.#kept, () => this.#tidy()) : this.#tidy());
+      return undefined;
+    } catch (error) {
+      if (isStarting(error)) return notYet(error);
+      throw error;
+    } finally {
+      this.#kept.close();
+    }
+  }
+
+  /**
+   * The account that stays may ask for this, unless an anonymous account for localhost hides it. `mariadb-install-db`
+   * creates such a one, and also an account for the server's own user.
+   */
+  async follows(): Promise<StepResult> {
+    for (const user of ['koi', 'mysql']) {
+      try {
+        const { channel } = await (await this.#open(user)).use((one) => lookAt(one, this.#dialect));
+        return linkResult(channel?.receives === 'yes' && channel.executes);
+      } catch (error) {
+        if (!DENIALS.includes(numberOf(error))) return notYet(error);
+      }
+    }
+    throw refused(
+      `koi can no longer log in on ${this.#request.host}, so it cannot see whether the server follows`,
+      `\`${this.#dialect.showChannels}\` shows that. Drop the anonymous account ''@localhost, if there is one`,
+    );
+  }
+
+  /** A parked server can leave koi without its password file. */
+  get #settings(): Settings {
+    const { service, role } = this.#request;
+    const password = role === 'parked' ? '' : passwordOf(this.#request);
+    return settingsIn({ values: service.settings, password });
+  }
+
+  get #mark(): string {
+    return join('/', this.#places.data, 'koi.role');
+  }
+
+  /** The account koi confirms no commits. A delay stays as it is. */
+  async #follow(): Promise<void> {
+    const dialect = this.#dialect;
+    const source = { ...this.#settings, address: this.#request.address, user: 'koi' };
+    const change = sourceStatement(dialect, source, dialect === MYSQL ? { ssl: 1 } : {});
+    await this.#execute(`stop ${dialect.replica}`, change, `start ${dialect.replica}`);
+  }
+
+  async #tidy(): Promise<void> {
+    const { role, keepsStandbys } = this.#request;
+    const session = await this.#kept.get();
+    // On a standby that right would let root and its events write.
+    const returnsRight = role === 'primary' && this.#dialect === MARIADB;
+    for (const account of returnsRight ? await accountsOf(session, ADMINISTRATORS) : [])
+      await this.#execute(`grant read_only admin on *.* to ${accountName(account)}`);
+    await this.#execute(...(await accountsOf(session, CONFIRMER_ACCOUNTS)).map(dropStatement));
+    if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
+    if (role === 'primary')
+      await this.#execute(
+        'set sql_log_bin = 1',
+        'drop table if exists mysql.koi_events',
+        'set sql_log_bin = 0',
+      );
+    await this.#files.remove(this.#mark);
+    await this.#execute('drop user koi@localhost');
+  }
+
+  /** Without koi@localhost, a login gets the account of the standbys, if that has stayed. */
+  async #isAccountGone(): Promise<boolean> {
+    const session = await this.#open('koi').catch(unlessDenied);
+    const row = await session?.use((one) =>
+      one.row('select current_user() name', v.object({ name: Text })),
+    );
+    return row?.name !== 'koi@localhost';
+  }
+
+  async #execute(...statements: readonly Statement[]): Promise<void> {
+    const session = await this.#kept.get();
+    for (const statement of statements) await session.run(statement, answerMax);
+  }
+
+  #open(user: string, pinned: readonly string[] = []): Promise<MysqlSession> {
+    const { password } = this.#settings;
+    const login = { socketPath: this.#places.socket, user, password, connectTimeout: 0 };
+    return within(answerMax, MysqlSession.open(login, [this.#dialect.unlimited, ...pinned]));
+  }
+}

@@ -1,0 +1,156 @@
+// The part of Redis or Valkey in a hand-back.
+import { userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import type { ReleaseRequest } from '@koi/lib/services/server-release';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { becomesTrue, now } from '../io/waiting.ts';
+import { type ReleasedFiles, withLastLine } from '../release/released-files.ts';
+import {
+  answerMax,
+  linkResult,
+  notYet,
+  passwordOf,
+  type ReleasedServer,
+  type StepResult,
+  WRITTEN_BY,
+} from '../release/released-server.ts';
+import { quoted } from './configuration.ts';
+import { loginSettings, typedPasswordOf } from './core/decided-settings.ts';
+import type { Info, ServerSettings } from './core/snapshot.ts';
+import { whyOtherPassword } from './filed-users.ts';
+import { serverSettingsIn } from './instance.ts';
+import { LocalConnection } from './local-session.ts';
+import { RedisConnection, socketDriverFor } from './session.ts';
+
+/** By default the agent gives the last dump three minutes, and then kills the server. */
+const dumpMax: Duration = 90_000;
+
+/** For a dump or a new log of any size. */
+const savingMax: Duration = 3_600_000;
+
+async function untilSaved(isSo: () => Promise<boolean>): Promise<void> {
+  const waiting = { limit: savingMax, signal: new AbortController().signal, every: 100 };
+  if (!(await becomesTrue(isSo, waiting)))
+    throw refused('the server still saves', 'type the command again when it has finished');
+}
+
+export class RedisRelease implements ReleasedServer {
+  readonly #request: ReleaseRequest;
+  readonly #files: ReleasedFiles;
+  readonly #settings: ServerSettings;
+  readonly #connection: LocalConnection;
+
+  constructor(request: ReleaseRequest, files: ReleasedFiles, driverFor = socketDriverFor) {
+    this.#request = request;
+    this.#files = files;
+    this.#settings = serverSettingsIn(request.service.settings, passwordOf(request));
+    const endpoint = { address: '127.0.0.1', port: this.#settings.port };
+    const connection = (onEnd: () => void) => new RedisConnection(driverFor(endpoint, onEnd));
+    const logins = () => [this.#settings, this.#settings] as const;
+    this.#connection = new LocalConnection({ connection, logins }, () => {});
+  }
+
+  async inspect(): Promise<StepResult> {
+    const { role } = this.#request;
+    const { configuration: main, password, passwordFile } = this.#settings;
+    this.#files.announce(main);
+    // Distributions use one name for the user and the unit.
+    const { username } = userInfo();
+    const units = [`${username}-server.service`, `${username}.service`];
+    const found = { units, namedFile: main, places: { main } };
+    if (role === 'parked') return found;
+    if (typedPasswordOf(this.#settings) !== password)
+      throw refused(
+        `${passwordFile} has a byte-order mark or a line end of Windows, which clients may omit`,
+        'remove those, and wait until koi is READY',
+      );
+    const config = await this.#config();
+    if (role === 'primary' && config === undefined && !(await this.#info()).writesAof)
+      throw refused(
+        'without the command CONFIG, koi cannot make sure that the server saves its data when it stops',
+        `write "appendonly yes" into ${main}, and type \`koi-admin restart\``,
+      );
+    const lockOut = whyOtherPassword(main, this.#settings);
+    if (lockOut !== undefined) throw refused(lockOut);
+    // koi adds this address to a list that lacks loopback. Root may write the list into its own files.
+    const bind = /^[\w.:* -]+ 127\.0\.0\.1$/.exec(config?.get('bind') ?? '')?.[0];
+    return { ...found, settings: bind ? { bind } : {} };
+  }
+
+  /** The data have to outlast a restart, even if the server usually saves nothing. This dump proves that they can. */
+  async prepare(): Promise<undefined> {
+    const isIdle = () => this.#info().then((info) => !info.isSaving && !info.isRewritingAof);
+    await untilSaved(isIdle);
+    const config = await this.#config();
+    // Without CONFIG the server has the log that its file names. Otherwise that log may be unused after the restart.
+    if (config === undefined) return;
+    await untilSaved(() => this.#beginDump());
+    const began = now();
+    await untilSaved(isIdle);
+    const { hasSaveFailed, writesAof } = await this.#info();
+    if (hasSaveFailed) throw refused('the server cannot save its data: its log says why');
+    if (now() - began > dumpMax && !writesAof)
+      throw refused(
+        'a dump takes so long that the stop could end the last one, and lose writes',
+        'write "appendonly yes" into redis.conf: koi turns the log on within seconds',
+      );
+    // Only now: with this setting, a server whose dump has failed would refuse all writes.
+    if (config.get('save') === '') await this.#connection.send('CONFIG', 'SET', 'save', '3600 1');
+  }
+
+  async configure(): Promise<StepResult> {
+    const { role, address, findings } = this.#request;
+    const { port, password } = this.#settings;
+    const { main = '' } = findings.places;
+    const file = join(dirname(main), 'after-koi.conf');
+    const lines = [
+      `${WRITTEN_BY} These settings override those above the line that includes this file.`,
+      `port ${port}`,
+      ...Object.entries(findings.settings).map(([name, value]) => `${name} ${value}`),
+      `requirepass ${quoted(password)}`,
+      ...[...loginSettings(this.#settings)].map(([name, value]) => `${name} ${quoted(value)}`),
+      // A parked server has a master too, so that it takes no writes if somebody starts it.
+      role === 'primary' ? 'replicaof no one' : `replicaof ${address} ${port}`,
+      'replica-read-only yes',
+      'min-replicas-to-write 0',
+    ];
+    await this.#files.write(file, `${lines.join('\n')}\n`, { isSecret: true });
+    await this.#files.edit(main, (text) => withLastLine(text, `include ${quoted(file)}`));
+    return {
+      notes: [`the password stays, and clients still need it: ${file} has it, and the role`],
+    };
+  }
+
+  async finish(): Promise<StepResult> {
+    if (this.#request.role === 'parked') return undefined;
+    return await this.#info().then(
+      ({ loading }) => loading && { missing: 'the server loads its data' },
+      (error) => (hasCode(error, 'ECONNREFUSED') ? notYet(error) : Promise.reject(error)),
+    );
+  }
+
+  follows(): Promise<StepResult> {
+    return this.#info().then(({ isLinked }) => linkResult(isLinked), notYet);
+  }
+
+  /** False if the server has just begun a dump, a copy or a new log by itself. */
+  async #beginDump(): Promise<boolean> {
+    try {
+      await this.#connection.use(answerMax, (one) => one.send('BGSAVE'));
+      return true;
+    } catch (error) {
+      if (/already in progress|Another child process/.test(messageOf(error))) return false;
+      throw error;
+    }
+  }
+
+  #info(): Promise<Info> {
+    return this.#connection.use(answerMax, (one) => one.ask());
+  }
+
+  #config(): Promise<ReadonlyMap<string, string> | undefined> {
+    return this.#connection.use(answerMax, (one) => one.config());
+  }
+}

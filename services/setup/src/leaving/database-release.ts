@@ -1,0 +1,155 @@
+// Gives a database or a pooler to systemd. The agent's program deals with the server, and this with its unit.
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
+import { ForeignLinkError } from '@koi/lib/config/guarded-path';
+import type { CopiedService } from '@koi/lib/services/configuration-copy';
+import type { Findings } from '@koi/lib/services/hand-back';
+import { ReleaseAnswer, type ReleaseRequest } from '@koi/lib/services/server-release';
+import { shippedAgents } from '@koi/lib/settings/agent-folders';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { askAgent } from '../configuration/agent-step.ts';
+import { passwordOf, typedSettings } from '../configuration/copied-services.ts';
+import { askProgram, ownerOf } from '../own-host/agent-program.ts';
+import { storedUpgrade } from '../own-host/postgresql-service.ts';
+import { changeAsRoot } from './root-files.ts';
+import type { Leaver, Release } from './service-release.ts';
+import {
+  enableUnit,
+  namesFile,
+  propertyOf,
+  requireActive,
+  startUnit,
+  usableUnit,
+} from './systemd-units.ts';
+
+type Agent = CopiedService['agent'];
+
+/** A recovery after a crash takes as long as the data need. */
+const START_MAX: Duration = 3_600_000;
+
+/** Each look starts the agent's program. */
+const LOOK_EVERY: Duration = 500;
+
+/** These agents have a check of whether the server would start with its present files. */
+const WATCH_THEIR_FILES: readonly Agent[] = ['postgresql', 'pgbouncer'];
+
+function requireNoUpgrade({ name }: CopiedService): void {
+  const upgrade = storedUpgrade();
+  if (upgrade?.service !== name || ['finished', 'gone-back'].includes(upgrade.stage)) return;
+  throw refused(
+    `the upgrade to PostgreSQL ${upgrade.version} is not finished`,
+    `first type \`koi-setup upgrade-postgresql ${upgrade.version}\` with --finish or --go-back`,
+  );
+}
+
+/** The running server has not read what people have changed since its start. copy-config has the same check. */
+async function tryFiles(service: CopiedService): Promise<void> {
+  const { source } = await askAgent({ step: 'pack', service });
+  const { obstacles } = (await askAgent({ step: 'compare', service, source })).findings;
+  if (obstacles.length > 0)
+    throw refused(
+      obstacles.map((text) => `${service.name} may not start again: ${text}`).join('\n'),
+    );
+}
+
+/** A1: the database's user must not make root start any other unit. */
+function isUnitOf(service: CopiedService, unit: string): boolean {
+  const [, name] = /^(.*?)(d|-server|-\d+|@[\w.-]+)?(\.service)?$/.exec(unit) ?? [];
+  return name === service.agent || name === ownerOf(service).name;
+}
+
+/** Undefined: the agent's program tries with its own rights if it needs the password, and reports the error. */
+function guardedPassword(service: CopiedService): string | undefined {
+  try {
+    return passwordOf(service);
+  } catch (error) {
+    if (error instanceof ForeignLinkError || hasCode(error, 'ENOENT')) return undefined;
+    throw error;
+  }
+}
+
+export class DatabaseRelease implements Release {
+  readonly #agent: Agent;
+
+  constructor(agent: Agent) {
+    this.#agent = agent;
+  }
+
+  async inspect(leaver: Leaver): Promise<Findings> {
+    const service = await this.#serviceOf(leaver);
+    const runs = leaver.role !== 'parked' || this.#agent === 'pgbouncer';
+    requireNoUpgrade(service);
+    if (runs && !WATCH_THEIR_FILES.includes(this.#agent)) await tryFiles(service);
+    const { places, settings, namedFile, ...answer } = await this.#ask('inspect', leaver);
+    const units = answer.units.filter((unit) => isUnitOf(service, unit));
+    const fitting = units.filter((unit) => namedFile === undefined || namesFile(unit, namedFile));
+    // Redis has no mark that would show this.
+    if (
+      this.#agent === 'redis' &&
+      fitting.some((one) => propertyOf(one, 'ActiveState') === 'active')
+    )
+      throw refused('koi has not taken this server over', 'remove the service there');
+    if (!runs) return { units: [], places, settings };
+    const unit = usableUnit([...fitting, ...units], service.name);
+    if (fitting.length > 0) return { units: [unit], places, settings };
+    throw refused(
+      `${unit} does not read ${namedFile}`,
+      `name that file in its command line with \`systemctl edit ${unit}\``,
+    );
+  }
+
+  async prepare(leaver: Leaver): Promise<void> {
+    await this.#ask('prepare', leaver);
+  }
+
+  async endWaiting(leaver: Leaver, findings: Findings): Promise<void> {
+    await this.#ask('endWaiting', leaver, findings);
+  }
+
+  async release(leaver: Leaver, findings: Findings): Promise<readonly string[]> {
+    const { notes } = await this.#ask('configure', leaver, findings);
+    const [unit] = findings.units;
+    if (unit === undefined) return [];
+    // At a boot, Debian's postgresql.service starts the units postgresql@.
+    enableUnit(unit.replace(/@.*/, '.service'));
+    startUnit(unit);
+    return notes;
+  }
+
+  async finish(leaver: Leaver, findings: Findings): Promise<readonly string[]> {
+    const deadline = performance.now() + START_MAX;
+    for (;;) {
+      const { missing, notes } = await this.#ask('finish', leaver, findings);
+      if (missing === undefined) return notes;
+      for (const unit of findings.units) requireActive(unit, missing);
+      if (performance.now() > deadline)
+        throw refused(`${leaver.service}, after an hour: ${missing}`, 'its log may say why');
+      await sleep(LOOK_EVERY);
+    }
+  }
+
+  async whyNotFollowing(leaver: Leaver, findings: Findings): Promise<string | undefined> {
+    return (await this.#ask('follows', leaver, findings)).missing;
+  }
+
+  /** From the note, since the service may have left the services directory. */
+  async #serviceOf({ service: name, variables }: Leaver): Promise<CopiedService> {
+    const agent = this.#agent;
+    return { name, agent, settings: await typedSettings(join(shippedAgents(), agent), variables) };
+  }
+
+  async #ask(
+    step: ReleaseRequest['step'],
+    leaver: Leaver,
+    findings?: Findings,
+  ): Promise<ReleaseAnswer> {
+    const service = await this.#serviceOf(leaver);
+    const request = { ...leaver, step, service, findings, password: guardedPassword(service) };
+    const answer = await askProgram('release', request, ReleaseAnswer);
+    for (const file of answer.forRoot)
+      await changeAsRoot(file, service, { isTrial: step === 'inspect' });
+    return answer;
+  }
+}
