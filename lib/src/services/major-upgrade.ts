@@ -204,16 +204,3 @@ export const UPGRADE_FILE = '/etc/koi/postgresql-upgrade.json';
 export function standingOf(upgrade: Upgrade | undefined): string {
   return upgrade === undefined ? '' : `${upgrade.number} ${upgrade.stage}`;
 }
-
-/** Throws with the first field that is wrong. `what` begins the message. */
-export function parseUpgradeJson<Schema extends v.GenericSchema>(
-  schema: Schema,
-  text: string,
-  what: string,
-): v.InferOutput<Schema> {
-  const { success, output, issues } = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), text);
-  if (success) return output;
-  throw new Error(
-    `${what} is not valid: ${v.getDotPath(issues[0]) ?? 'JSON'}: ${issues[0].message}`,
-  );
-}
