@@ -181,6 +181,7 @@ here(
       'a',
       'koi-setup remove-host e && rm -r /etc/koi/services/pgbouncer && koi-setup copy-services --delete --yes',
     );
+    t.notRegex(await type('e', 'systemctl cat pgbouncer'), /zz-koi/);
     t.like(await cluster.membership(), { master: 'b', epoch: before.epoch + 1n });
     t.is(await type('a', 'koi-admin failures'), 'no failures are on record\n');
     await cluster.untilReadyWithoutWarning('a');

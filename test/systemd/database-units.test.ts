@@ -19,7 +19,7 @@ const [MAIN, OTHER] = [`postgresql@${VERSION}-main`, `postgresql@${VERSION}-othe
 const SERVERS = [`postgresql-${VERSION}`, 'mariadb-server', 'redis-server', 'pgbouncer'];
 const UNITS = [
   ...['postgresql', MAIN, 'pgbouncer', 'pgbouncer.socket', 'redis-server'],
-  ...['mariadb', 'mysql', 'mariadb.socket', 'mariadb-extra.socket'],
+  ...['mariadb', 'mysql', 'mariadb.socket'],
 ];
 
 const APT = 'DEBIAN_FRONTEND=noninteractive apt-get -y';

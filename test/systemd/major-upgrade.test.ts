@@ -135,6 +135,9 @@ here('clients of a pooler only wait, and an identical standby copies no table', 
     t.is(await cluster.versionOn(host), cluster.version);
     t.is(await contentOn(host), content);
     t.is(await cluster.sql(host, 'show work_mem'), '7MB');
+    await cluster.guests
+      .guest(host)
+      .untilSucceeds(`systemctl reload postgresql@${cluster.version}-main`, 500);
     t.regex(await on(host, `readlink ${newData()}/pg_wal`), /^\/srv\/wal\//);
   }
   t.is(
