@@ -114,7 +114,9 @@ export class LeavingHost extends HostDirectory {
     const address = trial?.network.addressOf('a') ?? '127.0.0.1';
     const handover = { service, primary: 'a', address, epoch: 1, hosts: ['a', 'b'], keepsStandbys };
     const request = JSON.stringify({ step, handovers: [handover], services: [service] });
-    const script = `mount -t overlay -o lowerdir=/etc,upperdir=etc,workdir=work,index=off overlay /etc\n${mounts}\nexec "$@"`;
+    const script = `mount -t overlay -o lowerdir=/etc,upperdir=etc,workdir=work,index=off overlay /etc
+      ${mounts}
+      exec "$@"`;
     const [command = '', ...words] = [
       ...(trial?.network.enter(host) ?? []),
       ...['unshare', '--mount', `--wd=${this.folder}`, 'sh', '-ec', script, 'sh'],

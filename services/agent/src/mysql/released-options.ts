@@ -55,7 +55,7 @@ export function lastDirectoryIn(text: string): string | undefined {
   return last?.name === '!includedir' && last.value.startsWith('/') ? last.value : undefined;
 }
 
-/** A file that the server reads after all others: in the last directory that `main` includes, or else next to `main`. */
+/** A file that the server reads after all others: in the last directory that `main` includes, or next to `main`. */
 export function optionFileOf(main: string): string {
   const directory = lastDirectoryIn(textOf(main) ?? '') ?? '';
   const isLast = namesIn(directory).every((name) => !name.endsWith('.cnf') || name <= OPTION_FILE);
