@@ -1,5 +1,4 @@
-// Runs the programs of this host, as root or as the user of a server. They stay in the process group of the request,
-// so its time limit ends them too.
+// Runs the programs of this host. They stay in the process group of the request, so its time limit ends them too.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,12 +17,8 @@ const SYSTEM_PATH = [
 
 const OUTPUT_MAX = 64 * 1_024 ** 2;
 
-export interface Launch {
-  /** Absent: the user of this process. */
-  readonly user?: string;
-  /** Secrets go here, or into the input: every user can read a command line. */
+interface Launch {
   readonly env?: Readonly<Record<string, string>>;
-  readonly input?: string;
 }
 
 interface Called {
@@ -47,16 +42,11 @@ export function findProgram(name: string): string | undefined {
 }
 
 /** The program gets none of the administrator's variables, such as PGHOST. Its output loses one line break. */
-export function call(command: readonly string[], { user, env, input = '' }: Launch = {}): Called {
-  const asUser =
-    user === undefined
-      ? []
-      : ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups', '--'];
-  const [program = '', ...args] = [...asUser, ...command];
+export function call(command: readonly string[], { env }: Launch = {}): Called {
+  const [program = '', ...args] = command;
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     env: { PATH: searchPath().join(':'), LC_ALL: 'C', ...env },
     cwd: '/',
-    input,
     encoding: 'utf8',
     maxBuffer: OUTPUT_MAX,
   });
