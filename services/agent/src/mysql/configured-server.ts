@@ -14,8 +14,6 @@ import {
 import { lastValue, type Tree } from '../configuration/core/configuration-tree.ts';
 import { restartNotes } from '../configuration/core/restart-notes.ts';
 import { changedSince } from '../configuration/disk-files.ts';
-import { MYSQL_SETTINGS } from '../io/agent-settings.ts';
-import { settingsOf } from '../io/call-settings.ts';
 import { realPathOf } from '../io/data-directory.ts';
 import { runProgram } from '../io/programs.ts';
 import { filterIn, outsideOption } from './core/server-options.ts';
@@ -30,7 +28,7 @@ import {
   placesIn,
 } from './server/places.ts';
 import { MysqlSession, Text } from './server/session.ts';
-import type { Settings } from './server/settings.ts';
+import { type Settings, settingsIn } from './server/settings.ts';
 
 const trialMax: Duration = 60_000;
 
@@ -161,7 +159,7 @@ async function restartsOf({ settings, places }: Server, tree: Tree): Promise<rea
 
 export async function findMysql({ service, password }: CopyRequest): Promise<ConfiguredServer> {
   const dialect = service.agent === 'mysql' ? MYSQL : MARIADB;
-  const settings = { ...settingsOf(MYSQL_SETTINGS, service.settings), password };
+  const settings = settingsIn({ values: service.settings, password });
   const program = findProgram(settings, dialect.program);
   if (program === undefined)
     throw new Error(`this host lacks ${dialect.program}: install ${dialect.name}`);
