@@ -171,6 +171,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     'backups, read replicas and changing hosts on booted hosts with Debian 13',
     lane('bootingDebian13', 'test/systemd/{backup-pages,changing-hosts,replicas-page}'),
   ),
+  part(
+    'first-weeks',
+    "an administrator's mistakes and old habits on booted hosts with Debian 13",
+    lane('bootingDebian13', 'test/systemd/first-weeks'),
+  ),
 ];
 
 export const PARTS: readonly Part[] = [...GATE, ...OUTSIDE_THE_GATE];

@@ -39,6 +39,7 @@ jobs:
           - packages
           - guides
           - operation
+          - first-weeks
     uses: ./.github/workflows/tests.yml
     with:
       argument: ${{ matrix.part }}
