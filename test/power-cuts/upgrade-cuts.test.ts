@@ -27,6 +27,7 @@ import {
   testMutants,
   testProductionCode,
 } from './cut-story.ts';
+import { NO_FILE_SYNC, NO_RENAME_SYNC } from './edited-koi.ts';
 import {
   type DiskName,
   installSetup,
@@ -43,7 +44,6 @@ const needs = [
 ];
 
 const upgradeFile = (file: string) => editorOf(`services/agent/src/postgresql/upgrade/${file}`);
-const setupFiles = editorOf('services/setup/src/pki/pki-directory.ts');
 
 const ROWS = "select string_agg(text, ' ' order by text) from deed";
 
@@ -238,11 +238,11 @@ stepStory(
   },
   {
     'without the sync of the file': {
-      edits: [setupFiles('fsyncSync(file);', '')],
+      edits: [NO_FILE_SYNC],
       leaves: ['etc'],
     },
     'without the sync of its directory': {
-      edits: [setupFiles('fsyncSync(directory);', '')],
+      edits: [NO_RENAME_SYNC],
       leaves: ['etc'],
     },
   },

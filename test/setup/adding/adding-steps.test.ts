@@ -110,18 +110,18 @@ test("the users in Redis' files count instead of requirepass", (t) => {
 test("a password is made once, for its owner alone, and Redis keeps its clients' one", async (t) => {
   const host = new HostDirectory(t);
   const [file, configuration] = [join(host.folder, 'password'), join(host.folder, 'redis.conf')];
-  makePassword(file, 'mysql');
+  await makePassword(file, 'mysql');
   const made = readFileSync(file, 'utf8');
   t.regex(made, /^Ko1-\w{28}\n$/);
   t.is(statSync(file).mode & 0o777, 0o600);
-  makePassword(file, 'mysql');
+  await makePassword(file, 'mysql');
   t.is(readFileSync(file, 'utf8'), made);
   host.write('.', { password: '', 'redis.conf': 'requirepass a" \\"b\\x21"\n' });
   const { password } = await askRedis({
     ...(await requestFor('redis', configuration)),
     step: 'secrets',
   });
-  makePassword(file, 'redis', password);
+  await makePassword(file, 'redis', password);
   t.is(readFileSync(file, 'utf8'), 'a "b!\n');
 });
 

@@ -26,10 +26,10 @@ import { checkService, placeService } from './service-placing.ts';
 /** The exit code of pg_ctlcluster for a server that does not run. */
 const NOT_RUNNING = 2;
 
-function stopCluster(cluster: string): void {
+async function stopCluster(cluster: string): Promise<void> {
   const file = `/etc/postgresql/${cluster}/start.conf`;
   const found = readGuarded(file);
-  if (found !== undefined) writeGuarded(file, 'manual\n', found.stats);
+  if (found !== undefined) await writeGuarded(file, 'manual\n', found.stats);
   const { succeeded, code, errors } = call(['pg_ctlcluster', ...cluster.split('/'), 'stop']);
   if (!succeeded && code !== NOT_RUNNING) throw refused(errors);
 }
@@ -44,7 +44,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
     case 'inventory':
       return JSON.stringify(await inventoryOf(services, request));
     case 'install':
-      return void installPackages(request.packages, request.version);
+      return void (await installPackages(request.packages, request.version));
     case 'create-cluster': {
       const { cluster, port } = request;
       if (existsSync(`/etc/postgresql/${cluster}/postgresql.conf`)) return undefined;
@@ -52,18 +52,18 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       return void demand(['pg_createcluster', ...options, ...cluster.split('/')]);
     }
     case 'stop-cluster':
-      return void stopCluster(request.cluster);
+      return void (await stopCluster(request.cluster));
     case 'create-data': {
       const command = DATABASE_KINDS[request.agent]?.createsData;
       return command && void demand(command);
     }
     case 'make-password': {
       const { file, agent, settings } = request;
-      if (!DATABASE_KINDS[agent]?.sharesPassword) return void makePassword(file, agent);
+      if (!DATABASE_KINDS[agent]?.sharesPassword) return void (await makePassword(file, agent));
       // The clients keep the password that they have.
       const service = await draftedService(services, agent, settings);
       const { password } = await askInventory({ step: 'secrets', service });
-      return void makePassword(file, agent, password);
+      return void (await makePassword(file, agent, password));
     }
     case 'open-redis':
       return await configureServer(await draftedService(services, 'redis', request.settings));

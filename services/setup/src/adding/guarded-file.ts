@@ -1,8 +1,8 @@
 // Lets root read and replace a file in a directory that a database's user may write to (A1).
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { replaceFile } from '../pki/pki-directory.ts';
 
 type Guarded = ReturnType<GuardedPath['read']>;
 
@@ -22,14 +22,17 @@ export function guardedText(file: string): string | undefined {
   return readGuarded(file)?.bytes.toString('latin1');
 }
 
-export function writeGuarded(
+export async function writeGuarded(
   file: string,
   text: string,
   { mode, uid, gid }: Pick<Guarded['stats'], 'mode' | 'uid' | 'gid'>,
-): void {
+): Promise<void> {
   try {
     using place = new GuardedPath(file, { makesDirectories: true });
-    replaceFile(place.pinned, Buffer.from(text, 'latin1'), mode & 0o666, { uid, gid });
+    await replaceFile(place.pinned, Buffer.from(text, 'latin1'), {
+      mode: mode & 0o666,
+      owner: { uid, gid },
+    });
   } catch (error) {
     throw refused(`cannot write ${file}: ${messageOf(error)}`);
   }

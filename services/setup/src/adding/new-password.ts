@@ -18,10 +18,10 @@ export function hasPassword(file: string): boolean {
 }
 
 /** A file with a password stays. `present`: the password that the server has; empty if it has none. */
-export function makePassword(file: string, agent: string, present = ''): void {
+export async function makePassword(file: string, agent: string, present = ''): Promise<void> {
   if (hasPassword(file)) return;
   const user = DATABASE_KINDS[agent]?.passwordOwner;
   const owner = user === undefined ? undefined : accountOf('passwd', user)?.number;
   const [uid = 0, gid = 0] = [owner ?? process.geteuid?.(), process.getegid?.()];
-  writeGuarded(file, `${present || newPassword(agent)}\n`, { mode: 0o600, uid, gid });
+  await writeGuarded(file, `${present || newPassword(agent)}\n`, { mode: 0o600, uid, gid });
 }

@@ -1,9 +1,9 @@
 // Installs packages of this host's distribution.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Inventory } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { call, demand, findProgram } from '../own-host/local-programs.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
 
 /** It names the packages, and exists until they are installed. Half of an installation looks like a whole one. */
 const UNFINISHED = '/etc/koi/unfinished-installation';
@@ -46,14 +46,14 @@ function requireOffers(packages: readonly string[], version: string): void {
   }
 }
 
-export function installPackages(packages: readonly string[], version: string): void {
+export async function installPackages(packages: readonly string[], version: string): Promise<void> {
   const odd = packages.find((name) => !/^[A-Za-z0-9][\w.+-]*[\w+]$/.test(name));
   if (odd !== undefined) throw refused(`${odd} is not the name of a package`);
   const isApt = installerHere() === 'apt-get';
   if (isApt) requireOffers(packages, version);
   if (isApt && existsSync(UNFINISHED))
     demand(['dpkg', '--configure', '--pending'], { env: UNATTENDED });
-  replaceFile(UNFINISHED, `${packages.join(' ')}\n`, 0o644);
+  await replaceFile(UNFINISHED, `${packages.join(' ')}\n`, { mode: 0o644 });
   const [first, ...more] = packages;
   const command = isApt
     ? [...APT, 'install', '-y', '--no-remove', ...packages]

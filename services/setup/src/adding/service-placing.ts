@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
 import type { AddingRequest, NewService } from '@koi/lib/services/adding-request';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
@@ -10,7 +11,6 @@ import { configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts';
 import { call } from '../own-host/local-programs.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
 /** They have no data to ask about, but their dry run refuses a container that koi could not control. */
@@ -40,7 +40,7 @@ async function withStage(
   rmSync(stage, { recursive: true, force: true });
   makeDirectory(join(stage, path));
   try {
-    replaceFile(join(stage, path, SERVICE_FILE), text, 0o644);
+    await replaceFile(join(stage, path, SERVICE_FILE), text, { mode: 0o644 });
     await use(stage);
   } finally {
     makeDirectory(stage);
@@ -61,7 +61,7 @@ export function checkService(
   const standIn = join(stageOf(services), '.password');
   const text = missing.reduce((all, file) => all.replaceAll(file, standIn), request.text);
   return withStage(session, services, { path, text }, async (stage) => {
-    if (missing.length > 0) makePassword(standIn, request.agent);
+    if (missing.length > 0) await makePassword(standIn, request.agent);
     const settings = admin('check-config', '--services', stage);
     if (!settings.succeeded) throw refused(settings.errors);
     say(settings.errors);

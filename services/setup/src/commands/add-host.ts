@@ -104,7 +104,7 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   const copy = await findServices(executor, host, seen, withoutIn(options));
   const steps = planAddition({ seen, host, wanted, unfinished, authority, copy }, written, options);
   if (!options.dryRun)
-    rememberHosts(session, identityOf(via), (known) =>
+    await rememberHosts(session, identityOf(via), (known) =>
       known.length === 0 ? [] : [...known, host],
     );
   return steps;

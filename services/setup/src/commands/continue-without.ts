@@ -50,7 +50,7 @@ export const prepare: Prepare<ContinueOptions> = async (executor, session, names
 export const run: Run<ContinueOptions> = async (session, names, options) => {
   const { seen, steps } = await plan(sshWith(options), session, names, options);
   await takeSteps(session, interpreterOn(sshWith(options)), steps, options);
-  if (!options.dryRun) forgetHosts(session, seen, names);
+  if (!options.dryRun) await forgetHosts(session, seen, names);
 };
 
 async function plan(

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
@@ -28,7 +29,6 @@ import {
   type ServiceTree,
   type TreeFile,
 } from '../own-host/service-tree.ts';
-import { replaceFile } from '../pki/pki-directory.ts';
 
 interface FetchOptions extends SurveyOptions {
   readonly yes?: boolean;
@@ -88,7 +88,7 @@ async function writeTree(
   if (!dryRun) mkdirSync(directory, { recursive: true });
   for (const { path, file, change } of changes) {
     say(change, path, change === 'withholds' ? ', which may be secret: it stays on the hosts' : '');
-    if (!dryRun) write(placeOf(directory, path), file);
+    if (!dryRun) await write(placeOf(directory, path), file);
   }
   for (const path of own.filter((one) => ![...parentsOf(one), one].some((at) => at in tree)))
     say('keeps', path, `, which ${source} does not have`);
@@ -121,7 +121,7 @@ function changeOf(directory: string, path: string, file: TreeFile): Change | und
   return isSame ? undefined : 'replaces';
 }
 
-function write(place: string, file: TreeFile): void {
+async function write(place: string, file: TreeFile): Promise<void> {
   if (file.kind === 'withheld') return;
   mkdirSync(dirname(place), { recursive: true });
   if (file.kind === 'link') {
@@ -131,5 +131,5 @@ function write(place: string, file: TreeFile): void {
   }
   // A file is no more open than its directory, so the user's umask counts.
   const allowed = statSync(dirname(place)).mode | 0o700;
-  replaceFile(place, Buffer.from(file.base64, 'base64'), modeOf(file) & allowed);
+  await replaceFile(place, Buffer.from(file.base64, 'base64'), { mode: modeOf(file) & allowed });
 }

@@ -181,7 +181,7 @@ async function remember(
       'correct the cause, and type the same command again: it continues',
     );
   const identity = identityOf({ facts, config: facts.config });
-  rememberHosts(session, identity, (known) => [...known, ...hosts]);
+  await rememberHosts(session, identity, (known) => [...known, ...hosts]);
   const all = knownClusters(session);
   const own = all.find((one) => isSameCluster(one, identity));
   if (own === undefined) return ` --via ${first.user}@${first.destination}`;

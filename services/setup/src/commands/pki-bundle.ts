@@ -1,9 +1,10 @@
 // `koi-setup pki bundle`: packs the configuration and certificates of one host or user into a tar archive.
 
+import { createFile } from '@koi/lib/base/replace-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { packBundle } from '../pki/host-files.ts';
 import { readClusterFile, textForNode } from '../pki/pki-config.ts';
-import { createFile, hostMaterial, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
+import { hostMaterial, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
 import { copyCommand, type PkiPlace, pkiCommand, pkiRun } from '../pki/pki-session.ts';
 
 interface BundleOptions {
@@ -29,7 +30,7 @@ export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { t
     terminal.out(archive);
     return undefined;
   }
-  createFile(to, archive, SECRET_MODE);
+  await createFile(to, archive, { mode: SECRET_MODE });
   const made = `wrote ${to}: it contains the private key of ${name}, so delete it after copying`;
   return { made: [made], next: [] };
 });

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { createFile, replaceFile } from '@koi/lib/base/replace-file';
 import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
@@ -15,14 +16,12 @@ import {
 } from '../pki/node-address.ts';
 import { completeClusterText, readClusterText, writeClusterText } from '../pki/pki-config.ts';
 import {
-  createFile,
   createPki,
   hostMaterial,
   lastDayOf,
   nodeOf,
   type Pki,
   PUBLIC_MODE,
-  replaceFile,
 } from '../pki/pki-directory.ts';
 import {
   copyCommand,
@@ -68,11 +67,11 @@ export const run = pkiRun<InitOptions>(async (place, words, options, { terminal 
   if (own !== undefined) refuseInstalled(folder);
   const now = terminal.wall();
   // koi.yaml comes before the directory, so that an interrupted run can be repeated.
-  const pki = await createPki(directory, { cluster, names }, now, () => {
+  const pki = await createPki(directory, { cluster, names }, now, async () => {
     if (text === present) return;
     mkdirSync(folder, { recursive: true });
     const write = exists ? replaceFile : createFile;
-    write(config, text, PUBLIC_MODE);
+    await write(config, text, { mode: PUBLIC_MODE });
   });
   if (own !== undefined) installHostFiles(folder, hostMaterial(pki, own), now);
   return outcomeOf(place, plan, pki, text === present);

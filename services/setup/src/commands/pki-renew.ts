@@ -108,7 +108,7 @@ async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
       `make new ones with \`${pkiCommand(place, 'renew')}\`, and copy them first`,
     );
   }
-  writeAuthorities(directory, [newest.pem]);
+  await writeAuthorities(directory, [newest.pem]);
   const shreds = older.map(({ keyFile }) => `shred -u ${keyFile}`);
   return {
     made: ['hosts with the new ca.pem no longer trust the old CA'],

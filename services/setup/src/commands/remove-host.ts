@@ -56,7 +56,8 @@ export const run: Run<RemoveOptions> = async (session, [name = ''], options) => 
     planRemoval(removal, options.voteOnly === true),
     options,
   );
-  if (!options.dryRun && !options.voteOnly) forgetHosts(session, removal.whole, [removal.name]);
+  if (!options.dryRun && !options.voteOnly)
+    await forgetHosts(session, removal.whole, [removal.name]);
 };
 
 async function surveyRemoval(

@@ -92,7 +92,7 @@ export async function survey(
   const stays = ({ name }: KnownHost) =>
     !isComplete || addresses.has(name) || except.includes(name);
   if (!options.dryRun && (entrance.known || options.via || options.user))
-    rememberHosts(session, identityOf(via), (known) => [...known.filter(stays), ...members]);
+    await rememberHosts(session, identityOf(via), (known) => [...known.filter(stays), ...members]);
   return {
     via,
     // Waiting for a dead host takes long, and the cluster may have missed it only meanwhile.
@@ -155,8 +155,12 @@ export function requireModel(seen: Survey): Member {
 }
 
 /** Removes hosts that have left the cluster from this user's list. */
-export function forgetHosts(session: CommandRun, { via }: Survey, names: readonly string[]): void {
-  rememberHosts(session, identityOf(via), (known) =>
+export async function forgetHosts(
+  session: CommandRun,
+  { via }: Survey,
+  names: readonly string[],
+): Promise<void> {
+  await rememberHosts(session, identityOf(via), (known) =>
     known.filter(({ name }) => !names.includes(name)),
   );
 }

@@ -6,10 +6,11 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { replaceFile, SECRET_MODE } from '../pki/pki-directory.ts';
+import { SECRET_MODE } from '../pki/pki-directory.ts';
 import { USER_PATTERN } from './shell-host.ts';
 
 const KnownHost = v.object({
@@ -71,11 +72,11 @@ function withCluster(
 }
 
 /** Changes the remembered hosts of a cluster. A failure only causes a warning: the command itself can work. */
-export function rememberHosts(
+export async function rememberHosts(
   session: CommandRun,
   identity: ClusterIdentity,
   change: (hosts: readonly KnownHost[]) => readonly KnownHost[],
-): void {
+): Promise<void> {
   const file = clustersFile(session);
   if (file === undefined) return;
   try {
@@ -86,7 +87,7 @@ export function rememberHosts(
     // A later entry replaces an earlier one of the same name.
     const hosts = [...new Map(wanted.map((host) => [host.name, host])).values()];
     const clusters = withCluster(before, { ...identity, hosts });
-    if (!deepEqual(clusters, before)) write(file, clusters);
+    if (!deepEqual(clusters, before)) await write(file, clusters);
   } catch (error) {
     warn(session, `cannot remember the hosts in ${file}: ${messageOf(error)}`);
   }
@@ -98,7 +99,7 @@ function clustersIn(file: string): readonly KnownCluster[] {
     : [];
 }
 
-function write(file: string, clusters: readonly KnownCluster[]): void {
+async function write(file: string, clusters: readonly KnownCluster[]): Promise<void> {
   let nearest = dirname(file);
   while (!existsSync(nearest)) nearest = dirname(nearest);
   // `sudo -E` keeps HOME. The user could not replace a file of root afterwards.
@@ -106,7 +107,7 @@ function write(file: string, clusters: readonly KnownCluster[]): void {
     throw new Error(`${nearest} belongs to another user`);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const text = `${JSON.stringify(v.parse(Content, { clusters }), null, 2)}\n`;
-  replaceFile(existsSync(file) ? realpathSync(file) : file, text, SECRET_MODE);
+  await replaceFile(existsSync(file) ? realpathSync(file) : file, text, { mode: SECRET_MODE });
 }
 
 function warn({ terminal }: CommandRun, text: string): void {

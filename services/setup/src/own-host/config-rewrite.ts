@@ -1,7 +1,8 @@
 // Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
-import { readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig } from '@koi/lib/config/config-file';
 import type { Stage } from '@koi/lib/services/major-upgrade';
@@ -10,16 +11,16 @@ import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { isMap, isSeq, parseDocument } from 'yaml';
 import { ownAddressLike, readNode } from '../pki/node-address.ts';
-import { rewriteFile } from '../pki/pki-directory.ts';
 import { storedUpgrade } from './postgresql-service.ts';
 import { withTimes } from './timing-section.ts';
 import { readTimes } from './wanted-times.ts';
 
 type Change = (text: string, file: string) => string;
 
-function rewriteConfig(session: CommandRun, change: Change): void {
+async function rewriteConfig(session: CommandRun, change: Change): Promise<void> {
   const { file, text } = changedConfig(session, change);
-  rewriteFile(file, text);
+  const found = statSync(file);
+  await replaceFile(file, text, { mode: found.mode, owner: found });
 }
 
 /** What a change would write. Throws if that is not valid. */
@@ -39,7 +40,7 @@ function changedConfig(session: CommandRun, change: Change) {
  * file stays as it is, byte for byte.
  */
 export const writeElectors: Run = async (session, entries) => {
-  rewriteConfig(session, (text, file) => withElectors(text, entries, file));
+  await rewriteConfig(session, (text, file) => withElectors(text, entries, file));
 };
 
 function entryText(entry: string): string {
@@ -72,7 +73,7 @@ export const writeListen: Run = async (session, [model = '']) => {
       'connect it to that network, or write its http.listen into its koi.yaml',
     );
   });
-  rewriteConfig(session, (text) => {
+  await rewriteConfig(session, (text) => {
     // This schema keeps every value as it is written.
     const document = parseDocument(text, { schema: 'failsafe' });
     if (document.getIn(['http', 'listen']) === own) return text;
@@ -89,7 +90,7 @@ export const writeListen: Run = async (session, [model = '']) => {
  */
 export const writeWithout: Run = async (session, services) => {
   const { differs } = (await readConfig(session)).runner;
-  rewriteConfig(session, (text) => {
+  await rewriteConfig(session, (text) => {
     // This schema keeps every value as it is written.
     const document = parseDocument(text, { schema: 'failsafe' });
     if (!isMap(document.get('runner'))) document.delete('runner');
@@ -110,7 +111,7 @@ export const writeTimes: Run<{ readonly check?: boolean }> = async (session, wor
   const wanted = readTimes(words);
   await readConfig(session);
   if (!check)
-    return void rewriteConfig(session, (text, file) => withTimes(text, wanted, file).text);
+    return void (await rewriteConfig(session, (text, file) => withTimes(text, wanted, file).text));
   const upgrade = storedUpgrade();
   if (upgrade !== undefined && !AT_REST.includes(upgrade.stage))
     throw refused(

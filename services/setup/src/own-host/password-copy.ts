@@ -2,12 +2,12 @@
 
 import { lstatSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
 import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { replaceFile } from '../pki/pki-directory.ts';
 import { pipedLine } from './earlier-release.ts';
 import { accountOf } from './local-programs.ts';
 
@@ -56,14 +56,18 @@ export const take: Run = async (session, files) => {
     const password = passwords[index];
     if (password === undefined) throw refused(`${file} has not arrived`);
     try {
-      store(file, password, (remark) => session.terminal.out(`${remark}\n`));
+      await store(file, password, (remark) => session.terminal.out(`${remark}\n`));
     } catch (error) {
       throw copyFailure(file, error);
     }
   }
 };
 
-function store(file: string, password: PackedPassword, say: (remark: string) => void): void {
+async function store(
+  file: string,
+  password: PackedPassword,
+  say: (remark: string) => void,
+): Promise<void> {
   using place = new GuardedPath(file, { makesDirectories: true });
   const found = lstatSync(place.pinned, { throwIfNoEntry: false });
   // An earlier release may have left an empty file, if its copy was cut short.
@@ -71,5 +75,8 @@ function store(file: string, password: PackedPassword, say: (remark: string) => 
   const { base64, mode, user, group } = password;
   const [uid, gid] = [accountOf('passwd', user)?.number, accountOf('group', group)?.number];
   if (uid === undefined) say(`this host has no user ${user}, so ${file} belongs to root`);
-  replaceFile(place.pinned, Buffer.from(base64, 'base64'), mode, { uid: uid ?? 0, gid: gid ?? 0 });
+  await replaceFile(place.pinned, Buffer.from(base64, 'base64'), {
+    mode,
+    owner: { uid: uid ?? 0, gid: gid ?? 0 },
+  });
 }

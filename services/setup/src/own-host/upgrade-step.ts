@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Config } from '@koi/lib/config/config';
 import {
   LAYOUT_SETTINGS,
@@ -20,18 +21,17 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
-import { replaceFile } from '../pki/pki-directory.ts';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
 import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
-function store(upgrade: Upgrade, expected: string): void {
+async function store(upgrade: Upgrade, expected: string): Promise<void> {
   const stored = storedUpgrade();
   if (standingOf(stored) !== expected)
     throw refused('another koi-setup has continued or ended this upgrade meanwhile');
   if (!deepEqual(stored, upgrade))
-    replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, 0o644);
+    await replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, { mode: 0o644 });
 }
 
 async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
@@ -55,7 +55,7 @@ async function runAgent(config: Config, service: AgentService, request: string):
   return code === 0;
 }
 
-function writeSettings(service: AgentService, wanted: LayoutSettings): void {
+async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
   const changed = LAYOUT_SETTINGS.filter(
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
   );
@@ -70,7 +70,10 @@ function writeSettings(service: AgentService, wanted: LayoutSettings): void {
     if (wanted[name] === undefined) document.delete(name);
     else document.set(name, wanted[name]);
   }
-  replaceFile(file.pinned, document.toString({ lineWidth: 0 }), stats.mode & 0o777, stats);
+  await replaceFile(file.pinned, document.toString({ lineWidth: 0 }), {
+    mode: stats.mode,
+    owner: stats,
+  });
 }
 
 /** The settings that the service has after this step; undefined if it does not change them. */
@@ -82,7 +85,7 @@ export function settingsAfter(request: UpgradeRequest, host: string): LayoutSett
 
 export const run: Run = async (session, [text = '']) => {
   const request = parseMessage(StepRequest, text, 'the request', misused);
-  if ('upgrade' in request) store(request.upgrade, request.expected);
+  if ('upgrade' in request) await store(request.upgrade, request.expected);
   if (request.step === 'note') return void session.terminal.out('{}\n');
   const config = await readConfig(session);
   if (request.step === 'watch') {
@@ -99,6 +102,6 @@ export const run: Run = async (session, [text = '']) => {
   if ('version' in request) serviceFileAt(service.file)[Symbol.dispose]();
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);
-  if (settings !== undefined) writeSettings(service, settings);
+  if (settings !== undefined) await writeSettings(service, settings);
   return undefined;
 };

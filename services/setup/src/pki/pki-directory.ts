@@ -7,28 +7,13 @@
 //
 // The name of a key's file is derived from the key. So renaming a new ca.pem or host.pem into place changes certificate
 // and key together, and a crash before that leaves only an unused key. Names that start with a dot are ignored.
-import { createHash, createPublicKey, randomBytes, X509Certificate } from 'node:crypto';
-import {
-  closeSync,
-  existsSync,
-  fchmodSync,
-  fchownSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  type Stats,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { createHash, createPublicKey, X509Certificate } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { certifiedNames, type Identity } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import { createFile, draftOf, renameDurably, replaceFile } from '@koi/lib/base/replace-file';
 import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
@@ -73,60 +58,6 @@ export interface Pki {
   readonly nodes: readonly CertifiedNode[];
 }
 
-type Owner = Pick<Stats, 'uid' | 'gid'>;
-
-/** Writes a new file with exactly this mode. Throws EEXIST if the file exists: keys are never overwritten. */
-export function createFile(
-  path: string,
-  content: string | Uint8Array,
-  mode: number,
-  owner?: Owner,
-): void {
-  const file = openSync(path, 'wx', mode);
-  try {
-    writeFileSync(file, content);
-    if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
-    // The umask may have reduced the mode.
-    fchmodSync(file, mode);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** Creates or replaces a file at once: a crash leaves the old one or the new one, and afterwards the new one stays. */
-export function replaceFile(
-  path: string,
-  content: string | Uint8Array,
-  mode: number,
-  owner?: Owner,
-): void {
-  const made = unusedName(path);
-  createFile(made, content, mode, owner);
-  renameDurably(made, path);
-}
-
-/** The same for a file that exists, and keeps its owner and its mode. */
-export function rewriteFile(path: string, text: string): void {
-  const found = statSync(path);
-  replaceFile(path, text, found.mode & 0o777, found);
-}
-
-function renameDurably(from: string, to: string): void {
-  renameSync(from, to);
-  const directory = openSync(dirname(to), 'r');
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
-  }
-}
-
-/** A temporary name in the same directory. */
-function unusedName(path: string): string {
-  return join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
-}
-
 export function readPki(directory: string): Pki {
   const file = join(directory, 'ca.pem');
   const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
@@ -166,18 +97,18 @@ export async function createPki(
   directory: string,
   { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
   now: WallTime,
-  beforeRename: () => void,
+  beforeRename: () => Promise<void>,
 ): Promise<Pki> {
   // The directory may be a symbolic link.
   const target = existsSync(directory) ? realpathSync(directory) : resolve(directory);
-  const made = unusedName(target);
+  const made = draftOf(target);
   mkdirSync(dirname(target), { recursive: true });
   mkdirSync(made, { mode: DIRECTORY_MODE });
   try {
     const pki = await addAuthority(made, cluster, [], now);
     for (const name of names) await addNode(pki, name, ['elector', 'runner'], now);
-    beforeRename();
-    renameDurably(made, target);
+    await beforeRename();
+    await renameDurably(made, target);
   } finally {
     rmSync(made, { recursive: true, force: true });
   }
@@ -193,14 +124,17 @@ export async function addAuthority(
 ): Promise<Pki> {
   const key = makeKey();
   const certificate = await certifyAuthority(cluster, key, validFor(AUTHORITY_LIFETIME, now));
-  createFile(join(directory, keyName('ca', key)), key, SECRET_MODE);
-  writeAuthorities(directory, [certificate, ...older]);
+  await createFile(join(directory, keyName('ca', key)), key, { mode: SECRET_MODE });
+  await writeAuthorities(directory, [certificate, ...older]);
   return readPki(directory);
 }
 
 /** Writes ca.pem: the CAs that hosts trust, the newest first. */
-export function writeAuthorities(directory: string, certificates: readonly string[]): void {
-  replaceFile(join(directory, 'ca.pem'), certificates.join(''), PUBLIC_MODE);
+export async function writeAuthorities(
+  directory: string,
+  certificates: readonly string[],
+): Promise<void> {
+  await replaceFile(join(directory, 'ca.pem'), certificates.join(''), { mode: PUBLIC_MODE });
 }
 
 type Roles = readonly Identity['role'][];
@@ -210,11 +144,11 @@ export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTim
   const key = makeKey();
   const certificate = await certify(pki, name, roles, key, now);
   const folder = join(pki.directory, 'nodes', name);
-  const made = unusedName(folder);
+  const made = draftOf(folder);
   mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
-  createFile(join(made, keyName('host', key)), key, SECRET_MODE);
-  createFile(join(made, 'host.pem'), certificate, PUBLIC_MODE);
-  renameDurably(made, folder);
+  await createFile(join(made, keyName('host', key)), key, { mode: SECRET_MODE });
+  await createFile(join(made, 'host.pem'), certificate, { mode: PUBLIC_MODE });
+  await renameDurably(made, folder);
   return readNode(dirname(folder), pki.cluster, name);
 }
 
@@ -224,8 +158,8 @@ export async function renewNode(pki: Pki, node: CertifiedNode, newKey: boolean, 
   const key = newKey ? makeKey() : readKeyFile(node.keyFile);
   const roles = node.identities.map(({ role }) => role);
   const certificate = await certify(pki, node.name, roles, key, now);
-  if (newKey) createFile(join(folder, keyName('host', key)), key, SECRET_MODE);
-  replaceFile(join(folder, 'host.pem'), certificate, PUBLIC_MODE);
+  if (newKey) await createFile(join(folder, keyName('host', key)), key, { mode: SECRET_MODE });
+  await replaceFile(join(folder, 'host.pem'), certificate, { mode: PUBLIC_MODE });
 }
 
 /** Makes a certificate with the newest CA. Throws if that has expired. */
