@@ -688,6 +688,19 @@ test('add-service: a question is asked once, also if packages are installed afte
   t.is(world.firstMasters.get('redis'), 'a');
 });
 
+test('add-service: a database that grows during an installation is described once', async (t) => {
+  let bytes = MIB;
+  const a = {
+    ...FILLED,
+    get servers() {
+      bytes += MIB;
+      return [server({ ...SHOP, bytes })];
+    },
+  };
+  const { said } = await tryAdding({ hosts: { a, b: {} } }, 'postgresql');
+  t.is(said.match(/a has the database shop/g)?.length, 1);
+});
+
 test('add-service: a dry run takes the checks, and nothing else', async (t) => {
   const { world, said } = await tryAdding({ hosts: { a: FILLED, b: EMPTY } }, 'postgresql', {
     dryRun: true,

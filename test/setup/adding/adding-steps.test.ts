@@ -184,7 +184,7 @@ test('a service arrives with its group, and leaves the others and no stage behin
 test("a check has a stand-in for a missing password, and refuses to lose a standby's data", (t) => {
   const host = new HostDirectory(t);
   const admin = `#!/bin/sh
-[ "$1" = try ] || exit 0
+[ "$1" = try ] || exec test "$(ls -A "$3")" = 50-db
 test -s "$(sed -n 's/^password-file: //p' "$2/koi-service.yaml")" && echo 'rewound: changes are lost'`;
   host.write('bin', { 'koi-admin': admin });
   const file = join(host.folder, 'missing');

@@ -140,6 +140,21 @@ async function printResult(
   printAnswer(session, answer, page, 0);
 }
 
+/** Each round's survey would name the cluster again. */
+function withoutRepeatedNotices(session: CommandRun): CommandRun {
+  const printed = new Set<string>();
+  const err = (text: string) => {
+    if (!printed.has(text)) session.terminal.err(text);
+    printed.add(text);
+  };
+  return { ...session, terminal: { ...session.terminal, err } };
+}
+
+/** A database grows between the rounds, and that is no news. */
+function withoutSizes(text: string): string {
+  return text.replaceAll(/[\d.]+ (\w?i?B|keys)\b/g, '');
+}
+
 export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   return async (session, [agent = '', ...words], options) => {
     const { name, group, priority, keepConfig = false, dryRun } = options;
@@ -159,10 +174,11 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
       );
       obstacles.requireNone();
     };
+    const surveying = withoutRepeatedNotices(session);
     const told = new Set<string>();
     // Each round installs something, and shows more: the server's package, its cluster, the extensions.
     for (;;) {
-      const seen = await surveyForService(executor, session, wish, options);
+      const seen = await surveyForService(executor, surveying, wish, options);
       const plan = await planRound(executor, seen, keepConfig, trial);
       const futile = plan.preparation.find(({ title }) => told.has(title));
       if (futile !== undefined)
@@ -172,13 +188,13 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
         );
       const { remarks, losses = [], preparation } = plan;
       const risks = losses.filter((one) => !told.has(one));
-      await take(remarks.filter((one) => !told.has(one)).map(remark));
+      await take(remarks.filter((one) => !told.has(withoutSizes(one))).map(remark));
       if (dryRun || options.yes) await take(risks.map(remark));
       else if (risks.length > 0)
         await confirmByTyping(session, { word: 'add', needs: 'add-service', risks });
       await take(preparation);
-      for (const text of [...remarks, ...losses, ...preparation.map(({ title }) => title)])
-        told.add(text);
+      const titles = preparation.map(({ title }) => title);
+      for (const text of [...remarks.map(withoutSizes), ...losses, ...titles]) told.add(text);
       if (plan.preparation.length > 0) {
         if (!dryRun) continue;
         await take([remark('looks again, and installs what else is missing, such as extensions')]);

@@ -58,7 +58,8 @@ export function checkService(
     call(['koi-admin', ...words, '--config', configFile(session)]);
   const say = (text: string) => text !== '' && session.terminal.out(`${text}\n`);
   const missing = request.passwords.filter((file) => !hasPassword(file));
-  const standIn = join(stageOf(services), '.password');
+  // Next to the service's directory, the check would warn of a stray file.
+  const standIn = join(stageOf(services), path, 'password');
   const text = missing.reduce((all, file) => all.replaceAll(file, standIn), request.text);
   return withStage(session, services, { path, text }, async (stage) => {
     if (missing.length > 0) await makePassword(standIn, request.agent);
