@@ -105,7 +105,7 @@ export class UpgradeHosts {
         this.absent.delete(name);
       } else {
         const { message, hints } = failureOn(name, said);
-        this.absent.set(name, [message, ...hints].join('\n'));
+        this.absent.set(name, [message, ...hints].join('; '));
         this.endPulses([name]);
       }
     }
