@@ -247,4 +247,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     story: 'an-unsealed-host-has-a-later-history',
     promise: 'no confirmed commit is lost',
   },
+  {
+    name: 'a rolling restart does not wait for a replica of Redis',
+    rule: 'D6',
+    edits: [
+      editorOf('services/elector/src/core/choice/restart-rules.ts')("commits === 'off' ||", ''),
+    ],
+    story: 'a-rolling-restart-waits-for-redis',
+    promise: { mustHold: 'r-a is master at the end' },
+  },
 ];

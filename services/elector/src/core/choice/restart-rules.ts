@@ -159,7 +159,9 @@ export function syncedAt(host: string, scope: Scope): readonly string[] {
     return input.charter.inSync
       .filter(({ members }) => members.includes(host))
       .filter(
-        ({ service, number }) =>
+        ({ service, number, commits }) =>
+          // If commits wait for nobody, as with Redis, the master has nothing to put in force.
+          commits === 'off' ||
           services.find(({ name }) => name === service)?.replication?.inForce === number,
       )
       .map(({ service }) => service);
