@@ -28,6 +28,10 @@ const PROCESSES = `head -n 1 /var/lib/postgresql/${VERSION}/main/postmaster.pid 
 const FAILED =
   "systemctl list-units --failed --no-legend 'postgres*' 'maria*' 'redis*' 'pgb*' 'koi*'";
 
+const NEEDED = `mariadb.service redis-server.service pgbouncer.service ${MAIN}.service`;
+const APPLICATION = `printf '%s\\n' '[Unit]' 'Requires=${NEEDED}' 'After=${NEEDED}' \\
+  '[Service]' 'ExecStart=sleep 3600' '[Install]' WantedBy=multi-user.target >/etc/systemd/system/shop.service`;
+
 let cluster: GuestCluster;
 let guest: Guest;
 let processes: string;
@@ -87,8 +91,7 @@ here("a start, stop or restart is refused, and the status names koi's command", 
 });
 
 here('a unit that requires a database starts, but no second server', async (t) => {
-  const needed = `mariadb.service redis-server.service pgbouncer.service ${MAIN}.service`;
-  await guest.type(`systemd-run --wait -p 'Requires=${needed}' -p 'After=${needed}' true`);
+  await guest.type(`systemd-run --wait -p 'Requires=${NEEDED}' -p 'After=${NEEDED}' true`);
   t.is(await guest.type(PROCESSES), processes);
 });
 
@@ -112,12 +115,18 @@ here('the packages, needrestart and logrotate leave the servers alone', async (t
   t.is(await guest.type(PROCESSES), processes);
 });
 
-here('after a boot the units are guarded again', async (t) => {
+here('after a boot the units are guarded, even before koi starts', async (t) => {
+  await guest.type(`${APPLICATION} && systemctl enable shop && systemctl disable koi-runner`);
   await cluster.shutDown('a');
   await cluster.switchOn('a');
+  await guest.untilSucceeds('systemctl is-active shop');
+  t.is((await guest.attempt("pgrep -lx 'mariadbd|redis-server|pgbouncer'")).out, '');
+  t.regex((await guest.attempt('systemctl start mariadb')).err, /Operation refused/);
+  await guest.type('systemctl enable --now koi-runner');
   await untilRefusal('yes');
   await guest.untilSucceeds(psql('create table deed ()'), 500);
   await t.notThrowsAsync(requireReload(`systemctl reload ${MAIN}`, '10MB'));
+  t.is(await guest.property('shop', 'ActiveState'), 'active');
 });
 
 here('a hand-back gives the units back, and add-service takes them again', async (t) => {
@@ -127,6 +136,7 @@ here('a hand-back gives the units back, and add-service takes them again', async
   for (const unit of [MAIN, 'pgbouncer']) t.not(await guest.property(unit, 'MainPID'), '0');
   await guest.type(`koi-setup add-service postgresql cluster=${VERSION}/main`);
   await untilRefusal('yes', ['postgresql', MAIN, 'mariadb']);
+  t.is(await guest.property('shop', 'ActiveState'), 'active');
 });
 
 here('a stopped service keeps its guard until it is removed', async (t) => {
@@ -142,6 +152,7 @@ here('a stopped service keeps its guard until it is removed', async (t) => {
 here('without koi nothing of the guards is left', async (t) => {
   await guest.type(`${APT} remove koi`);
   t.is(await guest.type("find /run/systemd/system /etc/dpkg -name '*koi*'"), '');
+  t.is(await guest.type("find /etc/systemd/system -name 'zz-koi*'"), '');
   await guest.type(`echo auto >/etc/postgresql/${VERSION}/main/start.conf`);
   await guest.type(`systemctl start mariadb ${MAIN}`);
   for (const unit of [MAIN, 'mariadb']) t.not(await guest.property(unit, 'MainPID'), '0');
