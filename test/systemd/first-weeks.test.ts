@@ -1,4 +1,4 @@
-// Tests an administrator's first weeks with koi on Debian 13: servers that have been in use, the usual mistakes, and the
+// Tests an administrator's first weeks with koi on Debian 13: servers that were in use, the usual mistakes, and the
 // habits from before koi. An application writes to PostgreSQL and MariaDB all the time. Each test does what the later
 // ones need before it judges a message, so that one run shows many faults.
 

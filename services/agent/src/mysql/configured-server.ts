@@ -172,7 +172,7 @@ export async function findMysql({ service, password }: CopyRequest): Promise<Con
   const files = await optionFiles(settings, dialect.program);
   if (files.length === 0)
     throw new Error(
-      `"${dialect.program} --verbose --help" names no configuration files: name my.cnf in the service's setting configuration`,
+      `"${dialect.program} --verbose --help" names no configuration files: name my.cnf in the setting configuration`,
     );
   const server = { settings, dialect, program, places, files };
   const persisted = join(places.data, 'mysqld-auto.cnf');

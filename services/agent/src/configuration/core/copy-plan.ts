@@ -37,7 +37,7 @@ export interface CopyPlan {
   /** In an order in which no file includes one that is still missing. */
   readonly changes: readonly Change[];
   readonly next: Tree;
-  /** About the settings that stay as they are here, although the primary has other values. Without paths and the like. */
+  /** About the settings that this host keeps, although the primary has other values. Without paths and the like. */
   readonly notes: readonly string[];
   readonly obstacles: readonly string[];
 }
