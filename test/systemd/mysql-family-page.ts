@@ -55,7 +55,9 @@ export function testMysqlPage(
       await cluster
         .guest('a')
         .type(`${agent} -e "create database old; create table old.deed (n int)"`);
-      await cluster.guest('a').type(configuring('max_connections = 173'));
+      // No package has shipped MySQL's my.cnf here, so a new standby keeps its own.
+      for (const guest of agent === 'mysql' ? cluster.others() : [cluster.guest('a')])
+        await guest.type(configuring('max_connections = 173'));
       for (const lines of [page.lines(`add-${agent}`), applications.lines('address')]) {
         await cluster.changeServices(lines, 1);
         await cluster.untilSettled();
