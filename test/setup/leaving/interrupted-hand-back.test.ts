@@ -153,6 +153,7 @@ test('a service that koi has taken again is handed back anew, to its new primary
   const type = () =>
     handBack(quietSession(lines), executorOn(world), [], { ...OPTIONS, keepStandbys: true });
   await type();
+  t.regex(lines.at(-2) ?? '', /jobs for db ask `koi-admin is-master`, take that out/);
   t.is(lines.at(-1), 'the hand-back has finished: koi no longer manages db');
   await type();
   t.is(lines.at(-1), 'db has been handed back already');

@@ -65,7 +65,11 @@ export async function handBack(
     await confirmByTyping(session, { word: 'hand-back', needs: 'hand-back', risks: [] });
   await takeSteps(session, interpreter, stepsOf(choice), options);
   const services = departures.map(({ handover }) => handover.service).join(', ');
-  if (!options.dryRun) await say(`the hand-back has finished: koi no longer manages ${services}`);
+  if (options.dryRun) return;
+  await say(
+    `if jobs for ${services} ask \`koi-admin is-master\`, take that out, and remove them from the standbys`,
+    `the hand-back has finished: koi no longer manages ${services}`,
+  );
 }
 
 async function choose(
