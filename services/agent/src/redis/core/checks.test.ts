@@ -69,6 +69,11 @@ test('a master whose best replica is five seconds behind fails a check', (t) => 
     resultsWith((second) => (second < 11 ? 30 * second : 1_100)),
     'ppppppppfffp',
   );
+  t.is(
+    resultsWith((second) => (second === 9 ? 0 : 100 * second)),
+    'pppppppppppp',
+    'a replica has just connected again',
+  );
 });
 
 test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {
