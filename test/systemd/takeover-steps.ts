@@ -120,7 +120,7 @@ koi-admin reconfigure`);
 function linesOf({ service }: Takeover, mark: string) {
   const named = (line: string) =>
     line
-      .replace(/(?<=try |50-)postgresql/, service)
+      .replace(/(?<=try |release |50-)postgresql/, service)
       .replace('first-host=a', `$& --name ${service}`);
   return page.lines(mark).map(({ host, line }) => ({ host, line: named(line) }));
 }
