@@ -153,7 +153,8 @@ async function startNewSegment(cluster: GuestCluster): Promise<void> {
 
 /** How many bytes a host has received from the network since it has booted. */
 async function receivedBy(cluster: GuestCluster, host: string): Promise<number> {
-  return Number(await cluster.guest(host).type('cat /sys/class/net/eth0/statistics/rx_bytes'));
+  // A guest's /sys has the interfaces of the machine that runs it.
+  return Number(await cluster.guest(host).type("grep -oP 'eth0: *\\K\\d+' /proc/net/dev"));
 }
 
 function inMegabytes(bytes: number): number {
