@@ -18,7 +18,10 @@ import { rulesPage } from './rules-page.ts';
 export async function writtenPages() {
   return [
     referencePage('agents', withPageLinks(await agentsPage())),
-    referencePage('agent-rules', rulesPage(origin('the tables in packaging/rule-catalogue.ts'))),
+    wholePage(
+      'docs/development/AGENT-RULES.md',
+      rulesPage(origin('the tables in packaging/rule-catalogue.ts')),
+    ),
     referencePage('metrics', metricsPage()),
     ...readdirSync(join(ROOT, 'docs/man')).map(manualPage),
     pageWith('docs/reference/security.md', 'rights', rightsTable(await knownServices())),
@@ -26,9 +29,12 @@ export async function writtenPages() {
   ];
 }
 
-/** `text` is undefined if this machine cannot make it. */
 function referencePage(name: string, text: string | undefined) {
-  const path = `docs/reference/${name}.md`;
+  return wholePage(`docs/reference/${name}.md`, text);
+}
+
+/** `text` is undefined if this machine cannot make it. */
+function wholePage(path: string, text: string | undefined) {
   const present = existsSync(join(ROOT, path)) ? read(path) : '';
   return { path, present, wanted: text ?? present };
 }

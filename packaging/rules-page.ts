@@ -1,4 +1,4 @@
-// The text of docs/reference/agent-rules.md, from the tables by which the database agents decide.
+// The text of docs/development/AGENT-RULES.md, from the tables by which the database agents decide.
 import { type ListedRule, RULE_CATALOGUE } from './rule-catalogue.ts';
 
 /** `origin`: the comment that says who writes the page. */
@@ -16,7 +16,7 @@ ${origin}
 \`koi-admin why\` and \`koi-admin status -o wide\` show the rule that has ended a service's last scripts.
 Look it up here: ${links.join(', ')}.
 
-Each [action](koi-service.md) has a table, and **the first rule that applies decides**. It orders a step, waits,
+Each [action](../reference/koi-service.md) has a table, and **the first rule that applies decides**. It orders a step, waits,
 or ends the action. After a step or a wait, the agent looks at the server again, and starts from the top. A rule that
 names a kind of server applies to no other. Further tables decide about data within a step or a repair.
 
