@@ -11,6 +11,9 @@ import type { PostgresManager } from './managed-postgres.ts';
 import { Trial } from './outage-trial.ts';
 import { type Case, PLAYS, type Play, SHORT_TROUBLES } from './postgresql.ts';
 
+/** The commit to compare with. An earlier one shows what has slowed little by little. */
+const RELEASE = process.env['KOI_BENCH_RELEASE'] || LAST_RELEASE.slice(0, 8);
+
 /** koi's median in percent of the release's. The rest above 100 is for chance. */
 const SHARE_MAX = 110;
 
@@ -23,17 +26,17 @@ type Pair = readonly [present: PostgresManager, released: PostgresManager];
 async function withBoth(
   measure: (managers: Pair) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  const missing = missingRelease(LAST_RELEASE);
+  const missing = missingRelease(RELEASE);
   if (missing !== undefined) {
-    console.log(`  the last release is not measured: it needs ${missing}`);
+    console.log(`  ${RELEASE} is not measured: it needs ${missing}`);
     return [];
   }
   // Only in the package's layout does the release's agent find its Node.
   const released = new ReleasedHosts();
   try {
-    await released.install(['all'], LAST_RELEASE);
+    await released.install(['all'], RELEASE);
     const programs = released.programsOf('all');
-    return await measure([koiWith('koi', {}), koiWith('its last release', { programs })]);
+    return await measure([koiWith('koi', {}), koiWith(RELEASE, { programs })]);
   } finally {
     released.remove();
   }
@@ -87,7 +90,7 @@ function troubleFigure([name, play]: readonly [string, Case]): Figure {
         const trial = await Trial.open(released);
         const results = await play(trial, rounds, note).finally(() => trial.close());
         const bound = Number.POSITIVE_INFINITY;
-        return results.map((one) => ({ ...one, what: `the last release: ${one.what}`, bound }));
+        return results.map((one) => ({ ...one, what: `${RELEASE}: ${one.what}`, bound }));
       }),
   };
 }
@@ -102,7 +105,7 @@ function compareGaps(
   released: readonly Duration[],
 ): Result {
   return {
-    what: `${fault.what}, no row is confirmed, against the last release`,
+    what: `${fault.what}, no row is confirmed, against ${RELEASE}`,
     value: (100 * median(present)) / median(released),
     unit: '%',
     bound: SHARE_MAX,
