@@ -48,6 +48,7 @@ test('a notification has the fields on the page', (t) => {
       epoch: 1,
       subject: 'c',
       rule: 'not-heard',
+      silence: 600,
       text: '',
     },
     {
