@@ -104,23 +104,38 @@ Then \`koi-admin try web\` starts, promotes, demotes and stops the service as ko
 A script in the service's directory replaces the agent's script of the same name. [koi-service(7)](koi-service.md)
 describes the file. To write an agent yourself, see guides/agents.md.
 
-${agents.map(agentSection).join('\n')}`;
+${agents.map((agent, index) => agentSection(agent, agents.slice(0, index))).join('\n')}`;
 }
 
-function agentSection({ name, summary, description, settings, example }: Agent): string {
+/** An agent that only varies an earlier one, as mysql does mariadb, gets just the differences. */
+function agentSection(agent: Agent, earlier: readonly Agent[]): string {
+  const { name, summary, description, settings, example } = agent;
+  const base = earlier.find((other) => isVariantOf(other, agent));
+  const sharedRows = base?.settings.map(settingRow) ?? [];
+  const rows = settings.map(settingRow).filter((row) => !sharedRows.includes(row));
+  const reference =
+    base &&
+    `It works like [${base.name}](#${base.name}), and has all its settings. These differ, or are added:`;
   return `## ${name}
 For ${summary}.
 
-${description}
+${reference ?? description}
 
 | setting | meaning | |
 |---|---|---|
-${settings.map(settingRow).join('\n')}
+${rows.join('\n')}
 
 \`\`\`yaml
 ${example}
 \`\`\`
 `;
+}
+
+function isVariantOf(base: Agent, { description, settings }: Agent): boolean {
+  const names = settings.map(({ name }) => name);
+  return (
+    description === base.description && base.settings.every(({ name }) => names.includes(name))
+  );
 }
 
 function settingRow(setting: Setting): string {
