@@ -9,7 +9,7 @@ import type { TestCluster } from '../cluster/test-cluster.ts';
 import type { HostFault, Outcome, Victim } from './host-fault.ts';
 import type { HostStage } from './host-stage.ts';
 
-/** An unnecessary failover would happen within this time: lease and grace take 2.7 s. */
+/** A lease that nobody renews ends within this time, also the longer one of the tests. */
 const holdFor: Duration = 4_000;
 
 /** The result of a round. */

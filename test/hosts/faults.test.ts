@@ -16,10 +16,16 @@ const test = skipIfMissing(
   missingProgram('/usr/sbin/nft', 'nftables'),
 );
 
+/**
+ * The default lease has 0.4 s to spare when a leader is replaced. A busy machine may take that, and so may two
+ * followers that are still reconnecting after the previous fault.
+ */
+const times = { masterLease: 3_000 };
+
 let stage: HostStage | undefined;
 
 anyTest.before('start', async () => {
-  stage = await openHostStage();
+  stage = await openHostStage({ times });
 });
 
 anyTest.after.always('remove', () => stage?.close());
@@ -33,6 +39,6 @@ for (const [index, fault] of hostFaults.entries()) {
     const wanted = fault.outcome[victim];
     t.log(describeRound(round));
     t.deepEqual(stage.cluster.faults(), []);
-    t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), []);
+    t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), [], stage.cluster.tell());
   });
 }

@@ -17,7 +17,7 @@ export interface HostStage {
   close(): Promise<void>;
 }
 
-/** Starts the hosts a, b and c with the default times. */
+/** Starts the hosts a, b and c. */
 export async function openHostStage(options: ClusterOptions = {}): Promise<HostStage> {
   const network = await TestNetwork.open(hostNames);
   try {

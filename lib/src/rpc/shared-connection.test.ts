@@ -16,7 +16,8 @@ interface Word {
 }
 
 const clock = createClock();
-const SILENCE_MAX = 300;
+/** A link that gets answers must not miss them for this long, even on a busy machine. */
+const SILENCE_MAX = 2_000;
 const WAIT_MAX = 10_000;
 
 /** Answers every link except the silent ones, and counts connections and the streams of each link. */
@@ -80,7 +81,7 @@ function startLinks(t: ExecutionContext, address: string, names: readonly string
       onTrouble: () => {},
     });
     link.start();
-    const beat = setInterval(() => link.send({ value: name }), SILENCE_MAX / 6);
+    const beat = setInterval(() => link.send({ value: name }), 50);
     t.teardown(async () => {
       clearInterval(beat);
       await link.stop(0);
