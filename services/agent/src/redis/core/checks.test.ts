@@ -74,6 +74,11 @@ test('a master whose best replica is five seconds behind fails a check', (t) => 
     'pppppppppppp',
     'a replica has just connected again',
   );
+  t.is(
+    resultsWith(() => 0),
+    'ppppppffffff',
+    'a replica is still busy with the first write',
+  );
 });
 
 test('D10: with read replicas, an unlimited buffer for replicas is a warning', (t) => {

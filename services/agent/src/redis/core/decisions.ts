@@ -69,6 +69,9 @@ export function decideRedis(
         ? steady(before.stuckOffset, answer.offset, now)
         : undefined,
     samples: samplesOf(snapshot, before.samples, now),
+    unreportedSince: answer?.replicas.some(({ isOnline, offset }) => isOnline && offset === 0n)
+      ? (before.unreportedSince ?? now)
+      : undefined,
     laggards: laggardsAfter(invocation, before, now),
   };
   const situation: RedisSituation = {
@@ -119,6 +122,7 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     keyAccesses: undefined,
     stuckOffset: undefined,
     samples: [],
+    unreportedSince: undefined,
     laggards: undefined,
   },
   decide: decideRedis,

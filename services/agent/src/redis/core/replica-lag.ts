@@ -36,7 +36,8 @@ export function lagResult(situation: RedisSituation<Answering>) {
     .toSorted((one, other) => Number(other.offset - one.offset));
   const due = memory.samples.findLast(({ at }) => now - at >= lagMax)?.offset ?? 0n;
   // A master shows 0 for a replica that has just connected, until its first report.
-  if (best === undefined || best.offset === 0n || best.offset >= due) return { failure: undefined };
+  const awaitsReport = best?.offset === 0n && now - (memory.unreportedSince ?? now) < lagMax;
+  if (best === undefined || awaitsReport || best.offset >= due) return { failure: undefined };
   const lag = amountText({ unit: 'bytes', count: server.offset - best.offset });
   const loss = `a failover would lose the writes of more than ${lagMax / 1_000} s, since ${best.name} lacks ${lag}`;
   return { failure: `${loss}. Write less, or give the replicas a faster link` };
