@@ -579,6 +579,13 @@ test('a chore that fails is a failed check of its name', (t) => {
   );
 });
 
+test('a failed chore that no takeover needs is a warning', (t) => {
+  const name = 'drops-old-slots';
+  const move = moveAfter({ ...standby(), chores: [name] }, ON_B, { outcomes: [{ failure: 'no' }] });
+  const check = move.kind === 'end' && move.reports?.checks?.find((one) => one.name === name);
+  t.like(check, { result: 'warning', text: 'no' });
+});
+
 test('a replay that stands still fails its check', (t) => {
   const stuck = standby({ replayed: 4_000n });
   t.false(failedChecks(stuck, { before: [0, 1_000], now: 30_000 }).includes('replays'));

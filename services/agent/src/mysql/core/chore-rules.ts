@@ -106,6 +106,12 @@ const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
+export const HOUSEKEEPING: readonly ChoreName[] = [
+  'notes-the-pause',
+  'runs-events',
+  'sends-copies',
+];
+
 export function dueChores(facts: ChoreFacts): readonly ChoreName[] {
   return (Object.keys(CHORE_RULES) as ChoreName[]).filter((name) => CHORE_RULES[name](facts));
 }

@@ -40,6 +40,7 @@ import {
 } from '../../core/synchronous/rules/status-rules.ts';
 import { DEMOTE_RULES, FAILED_RULES, STOP_RULES } from '../../core/synchronous/rules/stop-rules.ts';
 import { BEFORE_DEMOTE_RULES } from '../../core/synchronous/rules/switchover-rules.ts';
+import { HOUSEKEEPING } from './chore-rules.ts';
 import {
   DEMOTE_IN_PLACE,
   FETCH_WHAT_A_POWER_CUT_TOOK,
@@ -56,6 +57,7 @@ const MYSQL_FAMILY: Dbms = {
   inSyncMax: 3,
   numbersByEpoch: true,
   stepsAwaitReplay: true,
+  housekeeping: HOUSEKEEPING,
   promotionEndsSessions: true,
   historyName: 'history',
   logName: 'a binary log',

@@ -107,6 +107,15 @@ export const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
+export const HOUSEKEEPING: readonly ChoreName[] = [
+  'lists-slots',
+  'drops-old-slots',
+  'drops-unused-slots',
+  'drops-former-slot',
+  'archives-the-rest',
+  'releases-archived-wal',
+];
+
 /** What the work of each chore gets. */
 export type ChoreOrders = {
   [Name in ChoreName]: Exclude<ReturnType<(typeof CHORE_RULES)[Name]>, false | undefined>;

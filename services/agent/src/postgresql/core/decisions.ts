@@ -35,6 +35,7 @@ import {
 } from '../../core/synchronous/rules/status-rules.ts';
 import { DEMOTE_RULES, FAILED_RULES, STOP_RULES } from '../../core/synchronous/rules/stop-rules.ts';
 import { BEFORE_DEMOTE_RULES } from '../../core/synchronous/rules/switchover-rules.ts';
+import { HOUSEKEEPING } from './chore-rules.ts';
 import { FOLLOW_AFTER_A_SHUTDOWN, LET_THE_NEXT_PRIMARY_GO_FIRST } from './handover-rules.ts';
 import { HELD_AT_PROMOTE, HELD_AT_START, HELD_AT_STATUS } from './hold-rules.ts';
 import {
@@ -63,6 +64,7 @@ const POSTGRESQL: Dbms = {
   inSyncMax: Number.POSITIVE_INFINITY,
   numbersByEpoch: false,
   stepsAwaitReplay: false,
+  housekeeping: HOUSEKEEPING,
   keepsOutdated: true,
   historyName: 'timeline',
   logName: 'WAL',

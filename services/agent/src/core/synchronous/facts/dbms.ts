@@ -15,6 +15,8 @@ export interface Dbms {
   readonly numbersByEpoch: boolean;
   /** Whether `follow`, `fetch` and `promote` do nothing until the standby has replayed all that it has received. */
   readonly stepsAwaitReplay: boolean;
+  /** The chores that no takeover needs. If one fails, that is only a warning. */
+  readonly housekeeping: readonly string[];
   /** Whether a promotion disconnects all clients, and so frees their connections. */
   readonly promotionEndsSessions?: true;
   /** Whether its mark can be `outdated`. Otherwise data whose log is gone count as broken. */

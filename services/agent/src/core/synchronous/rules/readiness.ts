@@ -169,11 +169,12 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
 ];
 
-/** A correction that has failed leaves something wrong, so it is a failed check of its name. */
+/** A correction that has failed leaves something wrong, so a check of its name reports it. */
 function failedChores(situation: Situation): readonly Check[] {
   return outcomesOf(situation, 'chore').flatMap(({ step: { name }, failure }) => {
     if (failure === undefined || !situation.chores.includes(name)) return [];
-    return [checkOf(name, 'failed', failure, situation.now)];
+    const severity = situation.dbms.housekeeping.includes(name) ? 'warning' : 'failed';
+    return [checkOf(name, severity, failure, situation.now)];
   });
 }
 
