@@ -90,6 +90,13 @@ here("a start, stop or restart is refused, and the status names koi's command", 
   t.is(await guest.type(PROCESSES), processes);
 });
 
+here('to release an unknown service is no silent success', async (t) => {
+  const { err } = await guest.attempt(
+    '/usr/share/koi/agents/resident/unit-guards release 50-redis',
+  );
+  t.regex(err, /guards no unit of a service 50-redis/);
+});
+
 here('a unit that requires a database starts, but no second server', async (t) => {
   await guest.type(`systemd-run --wait -p 'Requires=${NEEDED}' -p 'After=${NEEDED}' true`);
   t.is(await guest.type(PROCESSES), processes);
