@@ -54,6 +54,11 @@ export function testInventory(kind: ServerKind): void {
     t.like(filled, { data: 'own', contents: ['the database shop'], hasOnlyAccounts: undefined });
     t.regex(`${filled.losses}`, /removes the anonymous account ''@'web'/);
     await stop();
+    const table = kind.agent === 'mysql' ? 'mysql.ibd' : 'mysql/global_priv.MAI';
+    host.run(['truncate', '--size=0', `${directory}/${table}`]);
+    const unread = found();
+    t.is(unread.accounts, undefined);
+    t.regex(`${unread.accountsError}`, /mysql\.ibd is encrypted, or|; ERROR: .*'global_priv'$/);
     host.moveAway(filled);
     t.is(found().data, 'none');
   });

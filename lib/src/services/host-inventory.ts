@@ -85,6 +85,8 @@ const FoundServer = v.object({
   databases: listOf(UserDatabase),
   /** The accounts that users have made, for people: "the role clerk". Absent: they are unknown. */
   accounts: v.optional(Names),
+  /** Why they are unknown. */
+  accountsError: v.optional(v.string()),
   hasOnlyAccounts: v.optional(v.boolean()),
   /** Sentences about each login that would stop working under koi. */
   losses: v.optional(Names),

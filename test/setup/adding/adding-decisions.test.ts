@@ -410,6 +410,13 @@ const REFUSALS: readonly Row[] = [
     says: /needs --yes\n.*on b: a copy of a discards the account y\n$/,
   },
   {
+    title: 'to discard accounts that it cannot read without a question',
+    a: mariadb(SHOP),
+    b: mariadb({ accounts: undefined, accountsError: 'the table is encrypted' }),
+    line: 'mariadb',
+    says: /needs --yes\n.*on b: a copy of a discards all its accounts.*: the table is encrypted\n$/,
+  },
+  {
     title: 'to lock clients out without a question, before it installs anything',
     a: OPEN_REDIS,
     line: 'redis',

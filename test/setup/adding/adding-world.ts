@@ -66,6 +66,7 @@ export function server(changes: Partial<FoundServer> = {}): FoundServer {
     data: 'empty',
     contents: [],
     databases: [],
+    accounts: [],
     isMarked: false,
     bytes: 40 * MIB,
     freeBytes: 9_000 * MIB,

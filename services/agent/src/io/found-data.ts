@@ -1,5 +1,6 @@
 // What the inventories of all databases say about a server's data.
 import { existsSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { freeBytesIn, nearestExisting } from './data-directory.ts';
@@ -27,4 +28,15 @@ export function dataWith(
   if (contents.length > 0) return { data: 'own', contents, accounts };
   if (accounts?.length) return { data: 'own', contents: accounts, accounts, hasOnlyAccounts: true };
   return { data: 'empty', contents, accounts };
+}
+
+/** Unreadable accounts are no obstacle: koi-setup shows the error, and asks before a copy replaces them. */
+export async function tryAccounts<Accounts>(
+  read: () => Accounts | Promise<Accounts>,
+): Promise<{ readonly all?: Accounts; readonly accountsError?: string }> {
+  try {
+    return { all: await read() };
+  } catch (error) {
+    return { accountsError: messageOf(error) };
+  }
 }

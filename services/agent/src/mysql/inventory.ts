@@ -5,7 +5,7 @@ import type { AgentInventory, FoundServer } from '@koi/lib/services/host-invento
 import type { InventoryAnswer, InventoryRequest } from '@koi/lib/services/inventory-request';
 import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
-import { dataWith, sizesOf } from '../io/found-data.ts';
+import { dataWith, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { outputOf } from '../io/programs.ts';
 import { processesNamed } from '../io/server-processes.ts';
 import { isForServer, OPTIONS } from './core/syntax.ts';
@@ -37,12 +37,16 @@ export async function dataIn(
   places: MysqlPlaces,
   dialect: Dialect,
   program: string,
-): Promise<Pick<FoundServer, 'data' | 'contents' | 'databases' | 'isMarked' | 'losses'>> {
+): Promise<
+  Pick<FoundServer, 'data' | 'contents' | 'databases' | 'isMarked' | 'losses' | 'accountsError'>
+> {
   const { data } = places;
   const isMarked = existsSync(join(data, 'koi.role'));
   const isInstalled = existsSync(join(data, 'mysql'));
   const names = ownDatabases(places).toSorted();
-  const all = isInstalled ? await findAccounts(places, dialect, program) : undefined;
+  const { all, accountsError } = await tryAccounts(() =>
+    isInstalled ? findAccounts(places, dialect, program) : [],
+  );
   const accounts = all
     ?.filter(({ user, host }) => !INSTALLED.test(`${user}@${host}`))
     .map((account) => `the account ${accountName(account)}`);
@@ -54,6 +58,7 @@ export async function dataIn(
   const anonymous = names.length === 0 ? [] : (all ?? []).filter(locksKoiOut);
   return {
     ...found,
+    accountsError,
     ...(!isInstalled && names.length === 0 && { data: 'none' }),
     ...(wasReplica({ data, places, dialect }) && { data: 'standby' }),
     databases: names.map((name) => ({ name, owner: '' })),

@@ -19,7 +19,7 @@ import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
 import { POSTGRESQL_SETTINGS, type PostgresqlSettings } from '../io/agent-settings.ts';
 import { settingsOf } from '../io/call-settings.ts';
-import { dataWith, sizesOf } from '../io/found-data.ts';
+import { dataWith, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { listIn } from './core/setting-differences.ts';
@@ -123,14 +123,14 @@ async function dataIn(places: Places) {
   if (!namesIn(data).includes('PG_VERSION'))
     return { data: 'none', contents: [], databases: [] } as const;
   // If a running server does not answer, the agent's dry run names the cause.
-  const { databases, roles } = await ask(places, OBJECTS).catch(() => ({
-    databases: [],
-    roles: storedRoles(data),
-  }));
+  const objects = await ask(places, OBJECTS).catch(() => undefined);
+  const databases = objects?.databases ?? [];
+  const { all, accountsError } = await tryAccounts(() => objects?.roles ?? storedRoles(data));
   const named = databases.map(({ name }) => `the database ${name}`);
-  const accounts = roles?.filter((name) => name !== 'koi').map((name) => `the role ${name}`);
+  const accounts = all?.filter((name) => name !== 'koi').map((name) => `the role ${name}`);
   const found = {
     ...dataWith(named.length > 0 ? named : contentsOfCluster(data), accounts),
+    accountsError,
     databases,
   };
   return existsSync(join(data, 'standby.signal')) ? { ...found, data: 'standby' as const } : found;

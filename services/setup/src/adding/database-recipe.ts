@@ -148,13 +148,9 @@ function remarksOn(goal: Goal, others: readonly Target[]): readonly string[] {
 }
 
 function fateOf(host: Target, goal: Goal): string {
-  const { data, accounts } = serverOn(host, goal) ?? {};
-  if (data === 'standby') return `${host.name} keeps its data as a standby, and restarts once too`;
-  const areUnknown = data === 'empty' && accounts === undefined && !goal.kind.sharesPassword;
-  const warning = areUnknown
-    ? ', which replaces its own accounts: koi cannot tell whether it has any'
-    : '';
-  return `${host.name} gets a copy of ${goal.first.name}${warning}`;
+  return serverOn(host, goal)?.data === 'standby'
+    ? `${host.name} keeps its data as a standby, and restarts once too`
+    : `${host.name} gets a copy of ${goal.first.name}`;
 }
 
 function isLatecomer(host: Target, goal: Goal): boolean {

@@ -122,11 +122,24 @@ export function keepsData(host: Target, goal: Goal): boolean {
   return data === 'standby' || (data === 'own' && (host === goal.first || isMarked === true));
 }
 
-/** The logins on a host that stop working. An account that the first host has, too, comes back with the copy. */
-export function lossesOn(host: Target, goal: Goal): readonly string[] {
-  const { accounts = [], losses = [] } = serverOn(host, goal) ?? {};
+/** An account that the first host has, too, comes back with the copy. A copy of Redis replaces none. */
+function discardedAccounts(host: Target, goal: Goal): readonly string[] {
+  if (host === goal.first || keepsData(host, goal) || goal.kind.sharesPassword) return [];
+  const {
+    data,
+    accounts,
+    accountsError = 'that host has an earlier koi',
+  } = serverOn(host, goal) ?? {};
+  if (accounts === undefined)
+    return data === 'empty' ? [`all its accounts, which koi cannot read: ${accountsError}`] : [];
   const copied = serverOn(goal.first, goal)?.accounts ?? [];
-  const lost = keepsData(host, goal) ? [] : accounts.filter((one) => !copied.includes(one));
+  return accounts.filter((one) => !copied.includes(one));
+}
+
+/** The logins on a host that stop working. */
+export function lossesOn(host: Target, goal: Goal): readonly string[] {
+  const { losses = [] } = serverOn(host, goal) ?? {};
+  const lost = discardedAccounts(host, goal);
   const discards =
     lost.length === 0 ? [] : [`a copy of ${goal.first.name} discards ${lost.join(', ')}`];
   return [...discards, ...losses].map((loss) => `on ${host.name}: ${loss}`);

@@ -1,7 +1,9 @@
 // Finds the accounts of a server on which koi has no account yet, and which may be stopped.
 import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
 import { removeTree } from '../../io/data-directory.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
@@ -23,29 +25,30 @@ const USER_ROW = /[\0-\x08].{4}([ -~]{255})([ -\xff]{32})\0.{12}[\x01\x02]{29}/g
 const DICTIONARY_MAX = 256 * 2 ** 20;
 
 /** MySQL admits nobody without root's password, and has no program that reads a table without a server. */
-function storedByMysql(data: string): Accounts | undefined {
+function storedByMysql(data: string): Accounts {
   const file = join(data, 'mysql.ibd');
-  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > DICTIONARY_MAX) return undefined;
+  if (statSync(file).size > DICTIONARY_MAX) throw new Error(`${file} is too large`);
   const accounts = [...(textOf(file, 'latin1') ?? '').matchAll(USER_ROW)].map(
     ([, host = '', user = '']) => ({
       user: Buffer.from(user, 'latin1').toString().trimEnd(),
       host: host.trimEnd(),
     }),
   );
-  // Every server has this account. Without it, the file is encrypted, or has another form.
-  return accounts.some(({ user }) => user === 'mysql.session') ? accounts : undefined;
+  // Every server has this account.
+  if (accounts.some(({ user }) => user === 'mysql.session')) return accounts;
+  throw new Error(`${file} is encrypted, or has an unknown form`);
 }
 
 /** The server's program reads a private copy of the table. */
-async function storedByMariadb(data: string, program: string): Promise<Accounts | undefined> {
-  const stage = await mkdtemp('/tmp/koi-accounts-');
+async function storedByMariadb(data: string, program: string): Promise<Accounts> {
+  const stage = await mkdtemp(join(tmpdir(), 'koi-accounts-'));
   try {
     mkdirSync(join(stage, 'copy'));
     for (const name of namesIn(join(data, 'mysql')).filter((one) => one.startsWith('global_priv.')))
       copyFileSync(join(data, 'mysql', name), join(stage, 'copy', name));
     const list = join(stage, 'accounts');
     const engine = ['--skip-innodb', '--default-storage-engine=Aria'];
-    const { succeeded } = await runProgram(
+    const { succeeded, errors } = await runProgram(
       program,
       ['--no-defaults', '--bootstrap', `--datadir=${stage}`, ...engine],
       {
@@ -53,7 +56,8 @@ async function storedByMariadb(data: string, program: string): Promise<Accounts 
         limit: 20_000,
       },
     );
-    if (!succeeded) return undefined;
+    // The other lines are those of any start.
+    if (!succeeded) throw new Error(/^ERROR: .*/m.exec(errors)?.[0] ?? errors);
     return [...(textOf(list) ?? '').matchAll(/^(.*)\t(.*)$/gm)].map(([, user = '', host = '']) => ({
       user,
       host,
@@ -63,12 +67,12 @@ async function storedByMariadb(data: string, program: string): Promise<Accounts 
   }
 }
 
-/** Undefined: koi cannot read them. The files of a running server may lack its latest changes. */
+/** Throws if koi cannot read them. The files of a running server may lack its latest changes. */
 export async function findAccounts(
   { data, socket }: MysqlPlaces,
   dialect: Dialect,
   program: string,
-): Promise<Accounts | undefined> {
+): Promise<Accounts> {
   if (dialect === MYSQL) return storedByMysql(data);
   try {
     // MariaDB admits the owner of its files by the socket, unless somebody has dropped that account.
@@ -78,7 +82,9 @@ export async function findAccounts(
       connectTimeout: 5_000,
     });
     return await session.use((one) => accountsOf(one, 'true'));
-  } catch {
-    return await storedByMariadb(data, program);
+  } catch (refusal) {
+    return await storedByMariadb(data, program).catch((error) => {
+      throw new Error(`${messageOf(refusal)}; ${messageOf(error)}`);
+    });
   }
 }

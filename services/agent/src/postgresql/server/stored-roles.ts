@@ -1,5 +1,5 @@
 // Reads the names of a stopped server's roles. PostgreSQL's programs would have to start it, which changes its data.
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FIRST_USER_OBJECT } from './places.ts';
 
@@ -27,18 +27,17 @@ function rolesOn(page: Buffer): readonly string[] {
   return names;
 }
 
-/** The roles that users have made, as of the last checkpoint. Undefined: koi cannot read them. */
-export function storedRoles(data: string): readonly string[] | undefined {
-  if (!existsSync(join(data, ROLES_FILE))) return undefined;
-  const bytes = readFileSync(join(data, ROLES_FILE));
+/** The roles that users have made, as of the last checkpoint. Throws if koi cannot read them. */
+export function storedRoles(data: string): readonly string[] {
+  const file = join(data, ROLES_FILE);
+  const bytes = readFileSync(file);
   const pages = Array.from({ length: bytes.length / PAGE.bytes }, (_, index) =>
     bytes.subarray(index * PAGE.bytes, (index + 1) * PAGE.bytes),
   );
+  if (pages.length === 0) throw new Error(`${file} is empty`);
   try {
-    return pages.length === 0 ? undefined : [...new Set(pages.flatMap(rolesOn))].toSorted();
-  } catch (error) {
-    // The pages are damaged, encrypted, or of another size.
-    if (error instanceof RangeError) return undefined;
-    throw error;
+    return [...new Set(pages.flatMap(rolesOn))].toSorted();
+  } catch (cause) {
+    throw new Error(`${file} is damaged, encrypted, or has pages of another size`, { cause });
   }
 }
