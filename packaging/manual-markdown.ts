@@ -57,7 +57,7 @@ function termOf(content: string, node: Element): string {
 const RULES: Readonly<Record<string, (content: string, node: Element) => string>> = {
   'table.head': () => '',
   'table.foot': () => '',
-  'table.Nm': (_, node) => fenced(plain(node).replace(/^koi-[a-z]+/, '$& ')),
+  'table.Nm': (_, node) => fenced(plain(node).replace(/^koi-(admin|elector|runner|setup)/, '$& ')),
   br: () => '\n\n',
   'table.Bl-column': (rows) => `\n\n| | |\n|---|---|\n${rows.trim()}\n\n`,
   tbody: (rows) => rows,
