@@ -2,13 +2,21 @@
 import { parseArgs } from 'node:util';
 import { DATABASES, type DatabaseName } from './condition-list.ts';
 import { whole } from './takeover-command-line.ts';
-import { drawNames, PIECE_NAMES, type Piece, type PieceName, piecesOf } from './week-draw.ts';
+import {
+  drawLongRun,
+  drawNames,
+  PIECE_NAMES,
+  type Piece,
+  type PieceName,
+  piecesOf,
+} from './week-draw.ts';
 
 export const WEEK_USAGE = `usage: npm run week -- --database ${DATABASES.join('|')} [OPTION...]
 
 Plays ordinary work on an aged database while no host fails, and counts the harm. It needs root.
 
   --count N      how many pieces of work (${PIECE_NAMES.length}: each kind once)
+  --minutes N    work for so long, and judge whether koi's processes grow
   --seed N       the seed that draws them (KOI_SEED, or 1)
   --only A,B     these pieces in this order, instead of drawn ones
   --control      repeat a piece in maintenance even if it has passed
@@ -31,7 +39,8 @@ export interface WeekRequest {
 
 const OPTIONS = {
   database: { type: 'string' },
-  count: { type: 'string', default: `${PIECE_NAMES.length}` },
+  count: { type: 'string' },
+  minutes: { type: 'string' },
   seed: { type: 'string' },
   only: { type: 'string' },
   control: { type: 'boolean' },
@@ -46,13 +55,20 @@ export function readWeekRequest(args: readonly string[], usualSeed: number): Wee
   const database = DATABASES.find((name) => name === values.database);
   if (database === undefined) throw new Error(`--database takes one of ${DATABASES.join(', ')}`);
   const seed = values.seed === undefined ? usualSeed : whole('seed', values.seed, 0);
+  const { only, count, minutes } = values;
+  if ([only, count, minutes].filter((one) => one !== undefined).length > 1)
+    throw new Error('--count, --minutes and --only exclude each other');
   const names =
-    values.only?.split(',').map(pieceNamed) ?? drawNames(seed, whole('count', values.count));
+    only?.split(',').map(pieceNamed) ??
+    drawNames(seed, whole('count', count ?? `${PIECE_NAMES.length}`));
   return {
     action: values.list === true ? 'list' : 'play',
     database,
     seed,
-    pieces: piecesOf(seed, names),
+    pieces:
+      minutes === undefined
+        ? piecesOf(seed, names)
+        : drawLongRun(seed, whole('minutes', minutes, 3)),
     controlsAll: values.control === true,
   };
 }

@@ -11,6 +11,7 @@ export const INCIDENT_KINDS = [
   'alarm',
   'failed-work',
   'wrong-data',
+  'growth',
   'unfinished',
 ] as const;
 

@@ -7,6 +7,7 @@ import { ROOT } from '../../agents/trial-service.ts';
 import { inMemory } from '../../bench/in-memory.ts';
 import { newLogDirectory } from '../../failure-logs.ts';
 import { missingToTry } from '../databases/tried-databases.ts';
+import { judgeGrowth } from '../plan/growth-judge.ts';
 import { readWeekRequest, WEEK_USAGE, type WeekRequest } from '../plan/week-command-line.ts';
 import type { Verdict } from '../plan/week-judge.ts';
 import { describeVerdict, incidentTable } from '../plan/week-summary.ts';
@@ -26,9 +27,10 @@ async function play(request: WeekRequest): Promise<void> {
   process.env[KEPT_LOGS] = logs;
   const site = new AgedSite(AGED_DATABASES[database], 'week');
   const results: (Verdict & { readonly title: string })[] = [];
+  const week = new OrdinaryWeek(site, request);
   let since = performance.now();
   try {
-    await new OrdinaryWeek(site, request).play((step, verdict) => {
+    await week.play((step, verdict) => {
       const pause = describeDuration(site.writer.gapSince(since));
       const title = `${step}: ${describeDuration(performance.now() - since)}, writes paused for ${pause}`;
       since = performance.now();
@@ -41,6 +43,16 @@ async function play(request: WeekRequest): Promise<void> {
   }
   const file = join(RESULTS, `${name}.json`);
   mkdirSync(RESULTS, { recursive: true });
+  if (week.readings.length > 0) {
+    const { figures, harm } = judgeGrowth(site.members, week.readings);
+    const result = { title: "the growth of koi's processes", harm, explained: [], native: [] };
+    const sizes = join(RESULTS, `${name}-sizes.json`);
+    results.push(result);
+    writeFileSync(sizes, `${JSON.stringify(week.readings)}\n`);
+    console.log(
+      [describeVerdict(result.title, result), ...figures, `All readings: ${sizes}`].join('\n    '),
+    );
+  }
   writeFileSync(file, `${JSON.stringify(results, undefined, 2)}\n`);
   const failed = results.filter(({ harm }) => harm.length > 0).length;
   console.log(`\n${incidentTable(results)}\n`);

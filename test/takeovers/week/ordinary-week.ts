@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { WAIT_MAX } from '@koi/lib/base/until.fixture';
+import type { Reading } from '../plan/growth-judge.ts';
 import type { WeekRequest } from '../plan/week-command-line.ts';
 import { hasControl, type Piece } from '../plan/week-draw.ts';
 import {
@@ -15,6 +16,7 @@ import {
 } from '../plan/week-judge.ts';
 import { within } from '../site/wait-for.ts';
 import type { AgedSite } from './aged-site.ts';
+import { readSizes } from './process-sizes.ts';
 import { WeekWatch } from './week-watch.ts';
 import { workOf } from './week-work.ts';
 
@@ -26,6 +28,8 @@ function unexcused(harm: readonly Incident[]): Verdict {
 }
 
 export class OrdinaryWeek {
+  /** Only a long run has any. */
+  readonly readings: Reading[] = [];
   readonly #site: AgedSite;
   readonly #request: WeekRequest;
   readonly #watch: WeekWatch;
@@ -44,7 +48,7 @@ export class OrdinaryWeek {
       { title: 'the ageing', run: () => this.#begin() },
       ...pieces.map((piece) => ({
         title: `${piece.number}/${pieces.length} ${piece.name}`,
-        run: () => this.#playPiece(piece),
+        run: () => this.#playAndMeasure(piece),
       })),
       { title: 'the final comparison', run: () => this.#finish() },
     ];
@@ -72,6 +76,14 @@ export class OrdinaryWeek {
     await site.untilReady();
     await this.#watch.start();
     return unexcused(await this.#settle());
+  }
+
+  async #playAndMeasure(piece: Piece): Promise<Verdict> {
+    if (piece.lasts === undefined) return await this.#playPiece(piece);
+    const [verdict] = await Promise.all([this.#playPiece(piece), sleep(piece.lasts)]);
+    this.readings.push(readSizes(this.#site.koi.name, this.#site.members));
+    // The next piece must not excuse what has happened during the rest.
+    return { ...verdict, harm: [...verdict.harm, ...(await this.#watch.collect())] };
   }
 
   async #playPiece(piece: Piece): Promise<Verdict> {
