@@ -1,5 +1,5 @@
-// Tests `npm run release`: a booted host installs and upgrades from its repository, and the packages for the other
-// processor run under an emulator.
+// Tests `npm run release`: a booted host installs and upgrades from its repository, the README's three commands work
+// with its package, and the packages for the other processor run under an emulator.
 import { execFile, execFileSync } from 'node:child_process';
 import { appendFileSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,12 +11,15 @@ import { KEY_FILE, signRepository } from '../../packaging/apt-repository.ts';
 import { ROOT } from '../../packaging/bundles.ts';
 import { OWN_PROCESSOR, PROCESSORS } from '../../packaging/processors.ts';
 import type { Sbom } from '../../packaging/sbom.ts';
+import { codeBlocksIn, typedLinesIn } from '../man/marked-page.ts';
 import type { Guest } from './guest.ts';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { PackageMaker } from './other-version.ts';
+import { PostgresGuests } from './postgres-guests.ts';
 import { trialPackage } from './trial-package.ts';
 import { TrialRepository } from './trial-repository.ts';
+import { PAIR, Workstation } from './workstation.ts';
 
 const NEXT = `${VERSION}+next`;
 
@@ -119,6 +122,31 @@ for (const processor of PROCESSORS) {
     t.is(sbom.components.find(({ type }) => type === 'platform')?.name, `node-linux-${node}`);
   });
 }
+
+here("the README's three commands protect a database with the released package", async (t) => {
+  t.timeout(900_000);
+  const deb = join(repository.directory, `koi_${VERSION}_${OWN_PROCESSOR?.debian}.deb`);
+  const desk = await Workstation.open(deb, ['a', 'b', 'c'], ['postgresql'], 'trixie');
+  t.teardown(() => desk.guests.close());
+  const database = new PostgresGuests(desk.guests);
+  await desk.host('a').type('apt-get install -y --no-install-recommends postgresql');
+  await database.sql('a', 'create database shop');
+  await database.sql('a', 'create table sale as select 7 as amount', 'shop');
+
+  const [{ text = '' } = {}] = codeBlocksIn(readFileSync(join(ROOT, 'README.md'), 'utf8'));
+  const [, , status = ''] = await desk.typeLines(typedLinesIn(text));
+  t.regex(status, /READY/);
+  t.is(await database.untilInSync(PAIR), 'a');
+
+  await database.sql('a', 'insert into sale values (8)', 'shop');
+  await desk.guests.cutPower('a');
+  await desk.guests.untilTrue('b is the primary', async () => {
+    return (
+      (await database.sql('b', 'select pg_is_in_recovery()').catch(String)) === 'f' || undefined
+    );
+  });
+  t.is(await database.sql('b', 'select sum(amount) from sale', 'shop'), '15');
+});
 
 here('a host installs from the repository, upgrades, and can go back', async (t) => {
   t.timeout(600_000);
