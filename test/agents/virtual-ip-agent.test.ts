@@ -242,6 +242,13 @@ test('a database that does not listen on the addresses fails a check', async (t)
   t.is(checksWith('5004'), '', 'the server is down');
   const proxied = service.with({ 'foreign-listener': 'yes' });
   t.is(checked(proxied, { KOI_SERVER_PORTS: '5001' }).checks, '');
+
+  // The alarm is true: after a takeover, clients are refused.
+  t.is(service.runPromoted('promote').code, 0);
+  const connect = (port: number) =>
+    network.run('b', 'bash', '-c', `: </dev/tcp/${bare[0]}/${port}`);
+  t.notThrows(() => connect(5_002));
+  t.throws(() => connect(5_001), { message: /Connection refused/ });
 });
 
 test('T5: a standby names an interface that could not take the addresses', (t) => {

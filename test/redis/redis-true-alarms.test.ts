@@ -1,4 +1,5 @@
 // Tests that a check which ends READY is no false alarm: the takeover really loses writes, fails or refuses clients.
+import { signalProcess } from '../cluster/host-processes.ts';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -80,4 +81,29 @@ test('settings-in-force: the next master refuses writes by a setting that koi ca
   trial.kill('a');
   trial.mustPromote('b');
   t.regex(ask(network, 'b', 'set', 'deed', '2'), /^NOREPLICAS/);
+});
+
+test('saves: a replica that cannot save takes no writes after a failover', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('b', 'appendonly no');
+  await begin(trial);
+  trial.files.lock('b');
+  await trial.untilSeen('b tries to save', () => !ask(network, 'b', 'bgsave').startsWith('ERR'));
+  await trial.untilCheck('b', 'saves', 'failed');
+  trial.kill('a');
+  // koi would not choose this host. By hand it does no better.
+  t.is(ask(network, 'b', 'replicaof', 'no', 'one'), 'OK');
+  t.regex(ask(network, 'b', 'set', 'deed', '2'), /^MISCONF/);
+});
+
+test('agent: a replica whose agent cannot start is not promoted', async (t) => {
+  const trial = new RedisTrial(t);
+  await begin(trial);
+  const broken = { NODE_OPTIONS: '--no-such-option' };
+  signalProcess(trial.agentOf('b'), 'SIGKILL');
+  trial.run('b', 'status', broken);
+  t.regex(trial.told('b', 'health') ?? '', /^check agent failed /);
+  trial.kill('a');
+  t.not(trial.promote('b', broken).code, 0);
+  t.regex(ask(network, 'b', 'set', 'deed', '2'), /^READONLY/);
 });
