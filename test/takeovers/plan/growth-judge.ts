@@ -28,8 +28,8 @@ interface Growth {
 }
 
 /**
- * Compares the last quarter of the readings with the second one, since heaps warm up in the first. Only the lowest value
- * of a quarter counts: garbage and a script's pipes come and go, but a leak raises the floor.
+ * Compares the last quarter of the readings with the second one, since heaps warm up in the first. Only the lowest
+ * value of a quarter counts: garbage and a script's pipes come and go, but a leak raises the floor.
  */
 export function judgeGrowth(hosts: readonly string[], readings: readonly Reading[]): Growth {
   if (readings.length < READINGS_MIN)
