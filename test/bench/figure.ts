@@ -38,6 +38,14 @@ export function median(values: readonly Duration[]): Duration {
   return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)] ?? 0;
 }
 
+/** The mean and its standard error, which is NaN for a single value. */
+export function meanWithError(values: readonly number[]): { mean: number; error: number } {
+  const { length } = values;
+  const mean = values.reduce((sum, value) => sum + value, 0) / length;
+  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
+  return { mean, error: Math.sqrt(squares / (length - 1) / length) };
+}
+
 export function keeps(result: Result): boolean {
   return result.value <= result.bound;
 }

@@ -12,7 +12,7 @@ import { cpuWithChildren } from './host-cost.ts';
 import { type PostgresManager, SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 
 /** Node compiles the code that runs often within the first minutes. A host is idle for much longer than that. */
-const WARM_UP: Duration = 300_000;
+export const WARM_UP: Duration = 300_000;
 
 /** The length of one round. */
 const MINUTE: Duration = 60_000;
@@ -63,6 +63,7 @@ export function idleSubjectOf(manager: PostgresManager): Subject {
   return {
     name: manager.name,
     async open(network) {
+      console.log(`  ${manager.name}: ${manager.describe()}`);
       const servers = await manager.open(network);
       await servers.untilReady();
       return () => servers.close();
@@ -101,6 +102,17 @@ function ofProcess<T>(read: () => T): T | undefined {
   }
 }
 
+function isPostgres(id: number): boolean {
+  return ofProcess(() => readFileSync(`/proc/${id}/comm`, 'latin1')) === 'postgres\n';
+}
+
+/** The CPU time so far of all hosts without PostgreSQL's servers, in seconds. */
+export function managerCpuOf(network: TestNetwork): number {
+  return SERVER_HOSTS.flatMap((host) => network.processesOf(host))
+    .filter((id) => !isPostgres(id))
+    .reduce((all, id) => all + (ofProcess(() => cpuWithChildren(id)) ?? 0), 0);
+}
+
 /**
  * Memory in MB as on a host of its own: the processes' own pages, and once those that they share. PostgreSQL's servers
  * do not count, nor do the libraries that they have in memory anyway.
@@ -110,7 +122,7 @@ export function memoryOf(processes: readonly number[]): number {
   const shared = new Map<string, number>();
   const ofServers = new Map<string, number>();
   for (const id of processes) {
-    const isServer = ofProcess(() => readFileSync(`/proc/${id}/comm`, 'latin1')) === 'postgres\n';
+    const isServer = isPostgres(id);
     const maps = ofProcess(() => readFileSync(`/proc/${id}/smaps`, 'latin1')) ?? '';
     const parts = new Map<string, number>();
     let file = '';

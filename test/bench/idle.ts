@@ -13,7 +13,7 @@ import {
   writeService,
 } from './idle-hosts.ts';
 import { missingPacemaker, openPacemaker } from './pacemaker.ts';
-import { koiPostgres } from './postgresql/koi-postgres.ts';
+import { koiPostgres, koiPostgresPatient } from './postgresql/koi-postgres.ts';
 import type { PostgresManager } from './postgresql/managed-postgres.ts';
 import { patroni } from './postgresql/patroni.ts';
 
@@ -34,6 +34,7 @@ function withPostgres(name: string, manager: PostgresManager): Candidate {
 // The first one waits until no other test cluster runs on this machine.
 const SUBJECTS: readonly Candidate[] = [
   withPostgres('koi, PostgreSQL', koiPostgres),
+  withPostgres('koi with patient times, PostgreSQL', koiPostgresPatient),
   { name: 'koi', open: (network) => openKoi({ network }) },
   {
     name: 'koi, one scripted service',

@@ -27,9 +27,10 @@ import { mysqlFamilyFigures } from './mysql-family.ts';
 import { overloadFigures } from './overload.ts';
 import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
-import { koiPostgres, koiPostgresFast } from './postgresql/koi-postgres.ts';
+import { healthyCostFigures } from './postgresql/healthy-cost.ts';
+import { koiPostgres, koiPostgresFast, koiPostgresPatient } from './postgresql/koi-postgres.ts';
 import { majorUpgradeFigure } from './postgresql/major-upgrade-pause.ts';
-import { patroni, patroniFast } from './postgresql/patroni.ts';
+import { patroni, patroniFailsafe, patroniFast } from './postgresql/patroni.ts';
 import { pgAutoFailover, pgAutoFailoverFast } from './postgresql/pg-auto-failover.ts';
 import { postgresFigures } from './postgresql/postgresql.ts';
 import { restartFigure } from './restart.ts';
@@ -70,12 +71,15 @@ const figures: readonly Figure[] = [
   ...[
     koiPostgres,
     koiPostgresFast,
+    koiPostgresPatient,
     patroni,
     patroniFast,
+    patroniFailsafe,
     pgAutoFailover,
     pgAutoFailoverFast,
   ].flatMap(postgresFigures),
   ...againstReleaseFigures,
+  ...healthyCostFigures,
   pooledFigure,
   ...clientFigures,
   wokenClientsFigure,

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Debian } from './debian-release.ts';
 import { CACHE, guestBase } from './guest-base.ts';
 import type { GuestCluster } from './guest-cluster.ts';
 import { alone } from './one-maker.ts';
@@ -14,10 +15,26 @@ export async function fetchPackages(
   cluster: Pick<GuestCluster, 'debian' | 'shared' | 'typeEverywhere'>,
   ...names: string[]
 ): Promise<string> {
-  const base = guestBase(cluster.debian);
-  // All tests share Debian's list, so apt only fetches it again if it has changed.
-  const lists = join(CACHE, `apt-${cluster.debian}`);
   const debs = join(cluster.shared, 'packages');
+  downloadPackages(cluster.debian, debs, names);
+  const scan = ['--hash', 'sha256', '.'];
+  writeFileSync(
+    join(debs, 'Packages'),
+    execFileSync('dpkg-scanpackages', scan, { cwd: debs, stdio: 'pipe' }),
+  );
+  await cluster.typeEverywhere(
+    () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
+  );
+  // needrestart has its own test. Here it would check all processes after each installation.
+  await cluster.typeEverywhere(() => 'rm -f /etc/apt/apt.conf.d/99needrestart');
+  return debs;
+}
+
+/** Downloads these packages into the directory `debs`, with all that they need and that a guest lacks. */
+export function downloadPackages(debian: Debian, debs: string, names: readonly string[]): void {
+  const base = guestBase(debian);
+  // All tests share Debian's list, so apt only fetches it again if it has changed.
+  const lists = join(CACHE, `apt-${debian}`);
   for (const path of [join(lists, 'lists/partial'), join(debs, 'partial')]) {
     mkdirSync(path, { recursive: true });
   }
@@ -39,15 +56,4 @@ export async function fetchPackages(
     apt('update');
     apt('install', '-y', '--download-only', ...names);
   });
-  const scan = ['--hash', 'sha256', '.'];
-  writeFileSync(
-    join(debs, 'Packages'),
-    execFileSync('dpkg-scanpackages', scan, { cwd: debs, stdio: 'pipe' }),
-  );
-  await cluster.typeEverywhere(
-    () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
-  );
-  // needrestart has its own test. Here it would check all processes after each installation.
-  await cluster.typeEverywhere(() => 'rm -f /etc/apt/apt.conf.d/99needrestart');
-  return debs;
 }

@@ -3,8 +3,8 @@
 import type { TestNetwork } from '../../cluster/test-network.ts';
 import { psqlOn, TIMEOUTS } from '../../databases/postgresql.ts';
 import { Writer } from '../../databases/writer.ts';
+import { BIN } from '../../postgresql/postgres-files.ts';
 import { SERVER_HOSTS } from './managed-postgres.ts';
-import { BIN } from './server-hosts.ts';
 
 /** As docs/guides/applications.md recommends. */
 export const CONNECTION_SETTINGS = `target_session_attrs=read-write ${TIMEOUTS}`;

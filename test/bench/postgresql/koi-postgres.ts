@@ -27,6 +27,8 @@ const IN_STEP = `select count(*) from pg_stat_replication
 export const koiPostgres = koiWith('koi', {});
 /** With `timing: fast`. */
 export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } });
+/** With `timing: patient`, which `koi-setup init` offers on a virtual machine. */
+export const koiPostgresPatient = koiWith('koi-patient', { times: { preset: 'patient' } });
 
 export function koiWith(name: string, options: ClusterOptions): PostgresManager {
   const preset = options.times?.preset ?? 'default';

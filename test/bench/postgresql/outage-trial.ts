@@ -1,7 +1,6 @@
 // Causes faults in a PostgreSQL cluster under any manager, and observes them at the application and at the servers.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { until } from '@koi/lib/base/until.fixture';
 import { pauseHost } from '../../cluster/host-pause.ts';
 import { TestNetwork } from '../../cluster/test-network.ts';
 import { type Confirmation, longestPause } from '../../databases/confirmations.ts';
@@ -9,20 +8,21 @@ import { psqlOn } from '../../databases/postgresql.ts';
 import { Writer } from '../../databases/writer.ts';
 import { type Fault, playFault, type Scene } from '../database-faults.ts';
 import { ROWS, startApplication } from './application.ts';
-import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import {
+  type ManagedPostgres,
+  type PostgresManager,
+  SERVER_HOSTS,
+  SETTINGS_QUERY,
+  untilReplayed,
+} from './managed-postgres.ts';
 import { fillDatabase, type Load, startLoad } from './pgbench-load.ts';
 
 /** The longest time to wait until a server accepts writes. */
 const patience: Duration = 180_000;
 /** How long a host stays cut off after another one has taken over. */
 const watchedFor: Duration = 10_000;
-const lookEvery: Duration = 200;
 /** A statement is one argument of psql, and Linux limits its length. */
 const ROWS_PER_STATEMENT = 5_000;
-
-const SETTINGS = `select string_agg(name || '=' || current_setting(name), ', ' order by name) from pg_settings
-  where name in ('server_version', 'fsync', 'synchronous_commit', 'synchronous_standby_names', 'shared_buffers',
-    'wal_keep_size', 'max_wal_size', 'data_checksums', 'wal_log_hints')`;
 
 /** How long two servers confirmed rows at the same time after `since`. */
 function bothSince(confirmed: readonly Confirmation[], since: Instant, primary: string): Duration {
@@ -41,12 +41,14 @@ export interface Outage {
 export class Trial {
   readonly #network: TestNetwork;
   readonly #servers: ManagedPostgres;
+  readonly #cycle: Duration;
   readonly #writer: Writer;
   readonly #applications: Writer[] = [];
   /** The size of the database once it is filled. */
   #size: string | undefined;
 
-  private constructor(network: TestNetwork, servers: ManagedPostgres) {
+  private constructor(network: TestNetwork, servers: ManagedPostgres, cycle: Duration) {
+    this.#cycle = cycle;
     this.#network = network;
     this.#servers = servers;
     this.#writer = new Writer(...SERVER_HOSTS.map((host) => psqlOn(network, host, [host], ROWS)));
@@ -61,7 +63,7 @@ export class Trial {
         await servers.untilReady(),
         'create table row (text text); grant all on row to app; grant create on schema public to app',
       );
-      return new Trial(network, servers);
+      return new Trial(network, servers, manager.cycle);
     } catch (error) {
       await servers?.close();
       network.close();
@@ -80,7 +82,7 @@ export class Trial {
 
   /** The version and the settings, as the primary reports them. */
   async describe(): Promise<string> {
-    return this.#servers.sql(await this.#writingHost(), SETTINGS);
+    return this.#servers.sql(await this.#writingHost(), SETTINGS_QUERY);
   }
 
   /** Fills the database unless it is filled. All later faults happen under pgbench. */
@@ -92,6 +94,14 @@ export class Trial {
     const { primary } = await this.untilCalm();
     for (const host of SERVER_HOSTS) this.#servers.sql(host, 'checkpoint');
     this.#size = this.#servers.sql(primary, "select pg_size_pretty(pg_database_size('postgres'))");
+  }
+
+  /**
+   * A cluster becomes ready at a fixed point of its manager's cycle, but real faults come at any point. This delay
+   * spreads the rounds evenly over the cycle.
+   */
+  delayOf(round: number, rounds: number): Duration {
+    return (this.#cycle * (round + 0.5)) / rounds;
   }
 
   /** Causes a fault, `delay` after the cluster and its clients are ready. */
@@ -142,8 +152,7 @@ export class Trial {
     await writer.untilRow(({ host }) => host !== primary, at, patience);
     await sleep(watchedFor);
     const both = bothSince(writer.confirmed, at, primary);
-    // The host is reset, because Patroni 3.0.2 may take the lock back from the new primary when it continues.
-    // Later versions do not (https://github.com/patroni/patroni/pull/2689), so that loss would be an unfair figure.
+    // An administrator would reset a host whose manager hangs.
     if (stops) this.#servers.killHost(primary);
     this.#network.plug(primary);
     if (stops) this.#servers.startHost(primary);
@@ -176,7 +185,8 @@ export class Trial {
 
   async untilCalm(): Promise<Scene & { readonly servers: ManagedPostgres }> {
     const primary = await this.#servers.untilReady();
-    await this.#untilReplayed(primary);
+    // A promotion waits for the replay, so no round may inherit WAL from the previous one.
+    await untilReplayed(this.#servers, primary);
     await this.#writer.untilRow(({ host }) => host === primary);
     // Patroni switches over only to its synchronous standby. With a quorum, each standby will do.
     const synchronous = this.#servers
@@ -206,15 +216,6 @@ export class Trial {
 
   async #writingHost(): Promise<string> {
     return (await this.#writer.untilRow()).host;
-  }
-
-  /** A promotion waits for the replay, so no round may inherit WAL from the previous one. */
-  async #untilReplayed(primary: string): Promise<void> {
-    const position = this.#servers.sql(primary, 'select pg_current_wal_flush_lsn()');
-    const replayed = `select count(*) from pg_stat_replication where replay_lsn >= '${position}'`;
-    const haveReplayed = () =>
-      Number(this.#servers.sql(primary, replayed)) >= SERVER_HOSTS.length - 1;
-    await until(haveReplayed, { what: 'the standbys replay', limit: patience, every: lookEvery });
   }
 }
 

@@ -1,33 +1,51 @@
 // Runs PostgreSQL under Patroni with an etcd on each server's host, as Patroni's manual describes for three hosts.
 import { execFile } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { TestNetwork } from '../../cluster/test-network.ts';
+import { BIN } from '../../postgresql/postgres-files.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
-import { programVersion } from './program-version.ts';
-import { BIN, type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';
+import {
+  ETCD,
+  missingPatroni,
+  PATRONI,
+  PATRONICTL,
+  patroniVersions,
+  providePatroni,
+} from './patroni-programs.ts';
+import { type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';
 
 const CLUSTER = 'bench';
-const PROGRAMS = ['/usr/bin/patroni', '/usr/bin/patronictl', '/usr/bin/etcd', `${BIN}/postgres`];
-const PACKAGES = 'postgresql-15 patroni etcd-server python3-etcd python3-psycopg2';
+const MISSING = missingPatroni();
 
-/** Like koi's default: a commit waits for one standby, and a primary without any standby continues alone. */
+/**
+ * Like koi's default: a commit waits for one standby, and a primary without any standby continues alone. The mode
+ * `quorum` would be to Patroni's disadvantage: only with it does a new primary wait for a standby to follow.
+ */
 const GUARANTEES = {
   synchronous_mode: true,
   synchronous_node_count: 1,
   synchronous_mode_strict: false,
 } as const;
 
-/** In seconds, with Patroni's names. */
-interface PatroniTimes {
+/** With Patroni's names. Times are in seconds. */
+interface PatroniSettings {
   readonly ttl: number;
   readonly loop_wait: number;
   readonly retry_timeout: number;
+  readonly failsafe_mode?: boolean;
 }
 
-/** Patroni at its default times. */
-export const patroni = patroniWith('patroni', { ttl: 30, loop_wait: 10, retry_timeout: 10 });
+const DEFAULT_TIMES = { ttl: 30, loop_wait: 10, retry_timeout: 10 };
+
+export const patroni = patroniWith('patroni', DEFAULT_TIMES);
+
+/** Its primary continues without etcd, as long as it reaches all other members. */
+export const patroniFailsafe = patroniWith('patroni-failsafe', {
+  ...DEFAULT_TIMES,
+  failsafe_mode: true,
+});
 
 /** Patroni at the shortest times that its manual allows, in "Dynamic Configuration Settings". */
 export const patroniFast = patroniWith('patroni-fast', {
@@ -36,35 +54,30 @@ export const patroniFast = patroniWith('patroni-fast', {
   retry_timeout: 3,
 });
 
-function patroniWith(name: string, times: PatroniTimes): PostgresManager {
-  const isInstalled = PROGRAMS.every((program) => existsSync(program));
+function patroniWith(name: string, settings: PatroniSettings): PostgresManager {
   return {
     name,
-    missing: isInstalled
-      ? undefined
-      : `Patroni is not installed: apt-get install --no-install-recommends ${PACKAGES}`,
-    cycle: times.loop_wait * 1_000,
+    missing: MISSING,
+    cycle: settings.loop_wait * 1_000,
     describe: () =>
-      [
-        `Patroni ${programVersion('/usr/bin/patroni')}`,
-        `etcd ${programVersion('/usr/bin/etcd')}`,
-        'no watchdog',
-        JSON.stringify({ ...times, ...GUARANTEES }),
-      ].join(', '),
-    open: (network) => ServerHosts.open(network, (folder) => manage(network, folder, times)),
+      `${patroniVersions()}, no watchdog, ${JSON.stringify({ ...settings, ...GUARANTEES })}`,
+    open(network) {
+      providePatroni();
+      return ServerHosts.open(network, (folder) => manage(network, folder, settings));
+    },
   };
 }
 
-function manage(network: TestNetwork, folder: string, times: PatroniTimes): HostManager {
+function manage(network: TestNetwork, folder: string, settings: PatroniSettings): HostManager {
   for (const host of SERVER_HOSTS) {
-    const text = JSON.stringify(configurationOf(network, join(folder, host), host, times));
+    const text = JSON.stringify(configurationOf(network, join(folder, host), host, settings));
     writeFileSync(join(folder, host, 'patroni.yml'), text);
   }
   const order = async (host: string, ...words: readonly string[]): Promise<string> => {
     const file = join(folder, host, 'patroni.yml');
     const [command = '', ...parameters] = [
       ...network.enter('client'),
-      '/usr/bin/patronictl',
+      ...PATRONICTL,
       '-c',
       file,
       ...words,
@@ -75,7 +88,7 @@ function manage(network: TestNetwork, folder: string, times: PatroniTimes): Host
   return {
     moreHosts: [],
     // etcd is left running, since the hosts use it to agree.
-    daemons: /^\S+ \/usr\/bin\/patroni /,
+    daemons: /^\S+ \S+\/usr\/bin\/patroni /,
     boot: (host, own) => bootOf(network, own, host),
     async agrees(primary) {
       const members = JSON.parse(await order(primary, 'list', CLUSTER, '--format', 'json'));
@@ -96,7 +109,7 @@ function isWhole(members: unknown, primary: string): boolean {
   if (!members.some(({ Role }) => Role === 'Sync Standby')) return false;
   return members.every(({ Member, Role, State }) => {
     const isLeader = Role === 'Leader';
-    return isLeader === (Member === primary) && ['running', 'streaming'].includes(State);
+    return isLeader === (Member === primary) && State === (isLeader ? 'running' : 'streaming');
   });
 }
 
@@ -104,7 +117,7 @@ function bootOf(network: TestNetwork, folder: string, host: string): string {
   const address = network.addressOf(host);
   const peers = SERVER_HOSTS.map((name) => `${name}=http://${network.addressOf(name)}:2380`);
   const etcd = [
-    '/usr/bin/etcd',
+    ETCD,
     '--name',
     host,
     '--data-dir',
@@ -121,7 +134,7 @@ function bootOf(network: TestNetwork, folder: string, host: string): string {
     peers.join(),
   ];
   return `${etcd.join(' ')} &
-/usr/bin/patroni '${folder}/patroni.yml' &
+${PATRONI.join(' ')} '${folder}/patroni.yml' &
 wait`;
 }
 
@@ -129,7 +142,7 @@ function configurationOf(
   network: TestNetwork,
   folder: string,
   host: string,
-  times: PatroniTimes,
+  settings: PatroniSettings,
 ): object {
   const address = network.addressOf(host);
   return {
@@ -141,7 +154,7 @@ function configurationOf(
     etcd3: { hosts: SERVER_HOSTS.map((name) => `${network.addressOf(name)}:2379`) },
     bootstrap: {
       dcs: {
-        ...times,
+        ...settings,
         ...GUARANTEES,
         postgresql: {
           // An old primary must be able to follow again, whatever it wrote last.

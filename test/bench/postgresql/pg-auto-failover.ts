@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestNetwork } from '../../cluster/test-network.ts';
+import { BIN } from '../../postgresql/postgres-files.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { programVersion } from './program-version.ts';
-import { askServer, BIN, type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';
+import { askServer, type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';
 
 /** The monitor runs on the client's host, which has no faults. */
 const MONITOR = 'client';

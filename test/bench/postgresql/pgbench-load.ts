@@ -1,12 +1,16 @@
-// Fills a database with 1 GB, and keeps its primary busy with pgbench.
+// Runs pgbench: to fill a database, to keep its primary busy, and to measure its speed.
 import { execFile, spawn } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import type { Duration } from '@koi/lib/base/time';
 import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from './server-hosts.ts';
+import { BIN } from '../../postgresql/postgres-files.ts';
+import { meanWithError } from '../figure.ts';
 
 /** Each unit has 15 MB. A small scale is for trying the bench itself. */
-const SCALE = process.env['KOI_BENCH_SCALE'] ?? '70';
+const SCALE = Number(process.env['KOI_BENCH_SCALE'] ?? 70);
 const CLIENTS = 4;
 
 /** The seconds with transactions before a fault. */
@@ -32,9 +36,13 @@ function pgbench(network: TestNetwork, primary: string, ...words: readonly strin
   return [program, parameters] as const;
 }
 
-export async function fillDatabase(network: TestNetwork, primary: string): Promise<void> {
+export async function fillDatabase(
+  network: TestNetwork,
+  primary: string,
+  scale = SCALE,
+): Promise<void> {
   await promisify(execFile)(
-    ...pgbench(network, primary, '--initialize', '--quiet', `--scale=${SCALE}`),
+    ...pgbench(network, primary, '--initialize', '--quiet', `--scale=${scale}`),
     { timeout: SECONDS_MAX * 1_000 },
   );
 }
@@ -56,4 +64,40 @@ export async function startLoad(network: TestNetwork, primary: string): Promise<
     return { rate, end: () => void child.kill('SIGKILL') };
   }
   throw new Error(`pgbench has ended too early: ${said.slice(-5).join('\n')}`);
+}
+
+export interface Speed {
+  /** Transactions a second. */
+  readonly rate: number;
+  /** The average. */
+  readonly latency: Duration;
+  /** The 99th percentile. */
+  readonly tail: Duration;
+}
+
+/** Lets clients write as fast as they can. Throws if one of them loses its connection. */
+export async function measureSpeed(
+  network: TestNetwork,
+  primary: string,
+  clients: number,
+  seconds: number,
+): Promise<Speed> {
+  // The log must not compete for the servers' disk.
+  const logs = mkdtempSync('/dev/shm/koi-pgbench-');
+  try {
+    const { stdout } = await promisify(execFile)(
+      ...pgbench(network, primary, `--client=${clients}`, `--time=${seconds}`, '--log'),
+      { cwd: logs, timeout: SECONDS_MAX * 1_000 },
+    );
+    const rate = Number(/^tps = ([\d.]+)/m.exec(stdout)?.[1]);
+    const times = readdirSync(logs)
+      .flatMap((name) => readFileSync(join(logs, name), 'utf8').trimEnd().split('\n'))
+      .map((line) => Number(line.split(' ')[2]) / 1_000)
+      .toSorted((one, other) => one - other);
+    const tail = times[Math.floor(times.length * 0.99)];
+    if (!rate || !tail) throw new Error(`pgbench has measured nothing: ${stdout}`);
+    return { rate, latency: meanWithError(times).mean, tail };
+  } finally {
+    rmSync(logs, { recursive: true });
+  }
 }

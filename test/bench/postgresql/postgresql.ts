@@ -7,7 +7,7 @@ import { koiPostgres } from './koi-postgres.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import type { Outage, Trial } from './outage-trial.ts';
 import { ReusedTrial } from './reused-trial.ts';
-import { standbyStopCase, switchAwayCase } from './short-troubles.ts';
+import { OUTAGES, standbyStopCase, switchAwayCase } from './short-troubles.ts';
 
 /** koi's bound for an application with a list of hosts. */
 const APPLICATION_MAX: Duration = 10_000;
@@ -49,19 +49,20 @@ export type Case = (
 ) => Promise<readonly Result[]>;
 
 export const SHORT_TROUBLES: Readonly<Record<string, Case>> = {
-  'switch-away': switchAwayCase,
+  ...Object.fromEntries(
+    OUTAGES.map((length) => [`switch-away-${length / 1_000}s`, switchAwayCase(length)]),
+  ),
   'standby-stops': standbyStopCase,
 };
 
-function faultCase({ fault, isLoaded }: Play, { cycle }: PostgresManager): Case {
-  // A cluster becomes ready at a fixed point of its manager's cycle, but real faults come at any point. So the
-  // rounds are spread evenly over the cycle. A command for a switchover does not wait for the cycle.
-  const spread = fault.name.endsWith('switchover') ? 0 : cycle;
+function faultCase({ fault, isLoaded }: Play): Case {
+  // A command for a switchover does not wait for the manager's cycle.
+  const isCommand = fault.name.endsWith('switchover');
   return async (trial, rounds, note) => {
     if (isLoaded) await trial.fill();
     const outages: Outage[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      outages.push(await trial.play(fault, (spread * (round + 0.5)) / rounds, note));
+      outages.push(await trial.play(fault, isCommand ? 0 : trial.delayOf(round, rounds), note));
     }
     const at = (place: keyof Outage, bounds: Fault['bounds']) =>
       resultsOf(
@@ -100,7 +101,7 @@ async function pausedCase(trial: Trial, rounds: number) {
   return [...at('application'), ...at('servers')];
 }
 
-/** One measurement for each fault. Only koi with its default times has bounds. */
+/** One measurement for each fault. koi may never lose a row. The other bounds are for its default times. */
 export function postgresFigures(manager: PostgresManager): readonly Figure[] {
   const shared = new ReusedTrial(manager);
   const figure = (name: string, play: Case): Figure => ({
@@ -116,16 +117,18 @@ export function postgresFigures(manager: PostgresManager): readonly Figure[] {
       const { confirmed, lost } = await trial.countRows();
       const what = `${name}, confirmed rows that are lost`;
       const loss = { what, value: lost, unit: '', bound: 0, remark: `of ${confirmed}` };
+      const isBound = (result: Result) =>
+        result === loss ? manager.name.startsWith('koi') : manager === koiPostgres;
       return [...measured, loss].map((result) => ({
         ...result,
         what: `${manager.name}: ${result.what}`,
-        bound: manager === koiPostgres ? result.bound : Number.POSITIVE_INFINITY,
+        bound: isBound(result) ? result.bound : Number.POSITIVE_INFINITY,
       }));
     },
   });
   const faults = (isLoaded: boolean) =>
     PLAYS.filter((play) => play.isLoaded === isLoaded).map((play) =>
-      figure(play.fault.name, faultCase(play, manager)),
+      figure(play.fault.name, faultCase(play)),
     );
   // The shared database stays filled, so the idle cases come first.
   const paused = manager === koiPostgres ? [figure('paused', pausedCase)] : [];

@@ -8,10 +8,9 @@ import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import { signalProcess } from '../../cluster/host-processes.ts';
 import type { TestNetwork } from '../../cluster/test-network.ts';
+import { BIN } from '../../postgresql/postgres-files.ts';
 import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
 import { OwnHost } from './own-host.ts';
-
-export const BIN = '/usr/lib/postgresql/15/bin';
 
 /**
  * Settings for every server in addition to those of its manager. Shared memory of this type disappears with its host.

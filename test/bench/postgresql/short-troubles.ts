@@ -9,7 +9,7 @@ import { ROWS } from './application.ts';
 import { SERVER_HOSTS } from './managed-postgres.ts';
 import type { Trial } from './outage-trial.ts';
 
-const OUTAGES: readonly Duration[] = [2_000, 5_000, 12_000, 30_000];
+export const OUTAGES: readonly Duration[] = [2_000, 5_000, 12_000, 30_000];
 const CONTINUES_WITHIN: Duration = 1_000;
 const COMMIT_MAX: Duration = 300;
 const patience: Duration = 180_000;
@@ -19,7 +19,7 @@ const watchedFor: Duration = 3_000;
 type Note = (text: string) => void;
 
 /** The switch forwards nothing, while a client without timeouts is connected to the primary. */
-async function stopSwitch(trial: Trial, length: Duration) {
+async function stopSwitch(trial: Trial, length: Duration, delay: Duration) {
   const { network, servers, writer, primary } = await trial.untilCalm();
   const starts = () =>
     SERVER_HOSTS.map((host) => servers.sql(host, 'select pg_postmaster_start_time()'));
@@ -29,6 +29,7 @@ async function stopSwitch(trial: Trial, length: Duration) {
   const session = new Writer({ ...client, onEnd: () => (ended = 1) });
   try {
     await session.untilWrites();
+    await sleep(delay);
     const restore = network.stopSwitch();
     await sleep(length);
     const returnedAt = performance.now();
@@ -45,13 +46,12 @@ async function stopSwitch(trial: Trial, length: Duration) {
   }
 }
 
-export async function switchAwayCase(trial: Trial, rounds: number, note: Note) {
-  const results: Result[] = [];
-  for (const length of OUTAGES) {
-    const what = `the switch is away for ${length / 1_000} s`;
+export function switchAwayCase(length: Duration) {
+  const what = `the switch is away for ${length / 1_000} s`;
+  return async (trial: Trial, rounds: number, note: Note): Promise<readonly Result[]> => {
     const all: Awaited<ReturnType<typeof stopSwitch>>[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      all.push(await stopSwitch(trial, length));
+      all.push(await stopSwitch(trial, length, trial.delayOf(round, rounds)));
       note(`${what}: ${JSON.stringify(all.at(-1))}`);
     }
     const count = (key: 'ended' | 'restarted', text: string): Result => {
@@ -59,14 +59,17 @@ export async function switchAwayCase(trial: Trial, rounds: number, note: Note) {
       return { what: `${what}, ${text}`, value, unit: '', bound: 0, remark: `${rounds} rounds` };
     };
     const waits = all.map(({ wait }) => wait);
-    results.push(count('ended', 'ended sessions'), count('restarted', 'restarted servers'), {
-      what: `${what}, from its return to the next commit, worst`,
-      value: worst(waits),
-      bound: CONTINUES_WITHIN,
-      remark: `median ${median(waits).toFixed(0)} ms`,
-    });
-  }
-  return results;
+    return [
+      count('ended', 'ended sessions'),
+      count('restarted', 'restarted servers'),
+      {
+        what: `${what}, from its return to the next commit, worst`,
+        value: worst(waits),
+        bound: CONTINUES_WITHIN,
+        remark: `median ${median(waits).toFixed(0)} ms`,
+      },
+    ];
+  };
 }
 
 /** Stops one standby in order, and then the only one that is left. */
