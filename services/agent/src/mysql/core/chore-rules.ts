@@ -106,11 +106,8 @@ const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
-export const HOUSEKEEPING: readonly ChoreName[] = [
-  'notes-the-pause',
-  'runs-events',
-  'sends-copies',
-];
+/** Not `runs-events`: the next primary enables only the events that this chore has noted. */
+export const HOUSEKEEPING: readonly ChoreName[] = ['notes-the-pause', 'sends-copies'];
 
 export function dueChores(facts: ChoreFacts): readonly ChoreName[] {
   return (Object.keys(CHORE_RULES) as ChoreName[]).filter((name) => CHORE_RULES[name](facts));
