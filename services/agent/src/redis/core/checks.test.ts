@@ -48,7 +48,8 @@ test('a master whose best replica is five seconds behind fails a check', (t) => 
   const resultsWith = (replicated: (second: number) => number) => {
     let memory = REDIS_DECISIONS.noMemory;
     return Array.from({ length: 12 }, (_, second) => {
-      const replicas = [{ ...FOLLOWER, offset: BigInt(replicated(second)) }];
+      const foreign = { ...FOLLOWER, address: '192.0.2.99', offset: 0n };
+      const replicas = [{ ...FOLLOWER, offset: BigInt(replicated(second)) }, foreign];
       const server = { ...WRITABLE, offset: BigInt(100 * second), replicas };
       const decision = decideRedis(
         { ...SNAPSHOT, server },

@@ -13,7 +13,7 @@ import { redisChecksOf } from './checks.ts';
 import { REDIS_PROMOTE_RULES } from './promote-rules.ts';
 import { redisReplicaStateOf } from './read-replica-rules.ts';
 import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
-import { samplesOf } from './replica-lag.ts';
+import { hasUnreportedStandby, samplesOf } from './replica-lag.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
 import { dataAndPositionOf, progressOf, takeoverOf } from './reports.ts';
 import type { RedisMemory, RedisSituation, SteadyValue } from './situation.ts';
@@ -69,7 +69,7 @@ export function decideRedis(
         ? steady(before.stuckOffset, answer.offset, now)
         : undefined,
     samples: samplesOf(snapshot, before.samples, now),
-    unreportedSince: answer?.replicas.some(({ isOnline, offset }) => isOnline && offset === 0n)
+    unreportedSince: hasUnreportedStandby(snapshot, invocation)
       ? (before.unreportedSince ?? now)
       : undefined,
     laggards: laggardsAfter(invocation, before, now),

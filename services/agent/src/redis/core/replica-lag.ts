@@ -1,6 +1,6 @@
 // Judges how many seconds of writes a failover would lose. A replica that falls behind still answers its master.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { isMaster } from '../../core/facts/invocation.ts';
+import { type Invocation, isMaster } from '../../core/facts/invocation.ts';
 import { amountText } from '../../core/synchronous/facts/lag.ts';
 import { followersOf, type RedisSituation, replicaOf, type Sample } from './situation.ts';
 import type { Answering, RedisSnapshot } from './snapshot.ts';
@@ -27,6 +27,16 @@ export function samplesOf(
     : [...recent, { offset: server.offset, at: now }];
 }
 
+/** A master shows the offset 0 for a replica that has just connected, until its first report. */
+export function hasUnreportedStandby({ server }: RedisSnapshot, invocation: Invocation): boolean {
+  if (server.kind !== 'answering') return false;
+  const standbys = invocation.members.filter(({ name }) => !invocation.readReplicas.includes(name));
+  return server.replicas.some(
+    ({ address, isOnline, offset }) =>
+      isOnline && offset === 0n && standbys.some((one) => one.address === address),
+  );
+}
+
 /** The replica with the most data takes over, so one that keeps up is enough. */
 export function lagResult(situation: RedisSituation<Answering>) {
   const { server, memory, now } = situation;
@@ -35,7 +45,6 @@ export function lagResult(situation: RedisSituation<Answering>) {
     .map((member) => ({ name: member.name, offset: replicaOf(situation, member)?.offset ?? 0n }))
     .toSorted((one, other) => Number(other.offset - one.offset));
   const due = memory.samples.findLast(({ at }) => now - at >= lagMax)?.offset ?? 0n;
-  // A master shows 0 for a replica that has just connected, until its first report.
   const awaitsReport = best?.offset === 0n && now - (memory.unreportedSince ?? now) < lagMax;
   if (best === undefined || awaitsReport || best.offset >= due) return { failure: undefined };
   const lag = amountText({ unit: 'bytes', count: server.offset - best.offset });

@@ -39,7 +39,7 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   /** Its offset, while it has received more than that. */
   readonly stuckOffset: SteadyValue | undefined;
   readonly samples: readonly Sample[];
-  /** Since when this master shows the offset 0 for a replica that has its copy. */
+  /** Since when this master shows the offset 0 for a standby that has its copy. */
   readonly unreportedSince: Instant | undefined;
   /** The replicas that were too slow in the last `before-demote`. */
   readonly laggards: { readonly hosts: readonly string[]; readonly at: Instant } | undefined;
