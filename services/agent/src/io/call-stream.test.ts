@@ -2,7 +2,7 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { Action, AssignmentSchema, Ending } from '@koi/gen/koi/agent/v1/agent_service_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { CommitPolicy } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, CommitPolicy } from '@koi/gen/koi/cluster/v1/service_pb';
 import test from 'ava';
 import { POSTGRESQL_SETTINGS } from './agent-settings.ts';
 import { settingsOf } from './call-settings.ts';
@@ -52,6 +52,14 @@ test('a status rests only while koi would hear a request for the next one', asyn
     const value = { ending: Ending.STANDBY, report: { rule: 'follows', rest } };
     for await (const { kind } of call.responses()) t.like(kind, { value });
   }
+});
+
+test('a password file that the agent may not read is a warning', async (t) => {
+  const settings = { 'password-file': text('/dev/null/password') };
+  const call = callOf({ settings, password: { behindForeignLink: true } });
+  call.end({ kind: 'end', ending: 'standby', reports: {} }, {});
+  const report = { checks: [{ name: 'password-file', result: CheckResult.WARNING }] };
+  for await (const { kind } of call.responses()) t.like(kind, { value: { report } });
 });
 
 test('A5: each question gets its own answer, and an interrupted call has no lease', async (t) => {

@@ -101,7 +101,8 @@ export class CallStream implements Call {
 
   #completed({ rest, ...reports }: Reports): Reports {
     const text = this.invocation.action === 'status' ? this.passwordRefusal : undefined;
-    const check = { name: 'password-file', result: 'failed', triedAt: now() } as const;
+    // A database that cannot take over without the password fails a check of its own.
+    const check = { name: 'password-file', result: 'warning', triedAt: now() } as const;
     return {
       ...reports,
       ...(text !== undefined && { checks: [{ ...check, text }, ...(reports.checks ?? [])] }),
