@@ -296,6 +296,18 @@ test('an API that fails is a failed check, and is asked ever less often', async 
   }
 });
 
+test('the alarms are true: if the API refuses a host, its takeover does not move the address', async (t) => {
+  const host = new Host(t);
+  host.owner = 'the old master';
+  host.write('before', 'echo "401 expired" >&2; exit 1');
+  await host.untilReport(/^check serves-same-clients failed .*401 expired/m, {});
+  t.is(host.promote().code, 0);
+  await host.untilReport(/^check provider failed .*401 expired/m);
+  await host.untilReport(/^check provider-routes failed .*401 expired/m);
+  t.not(host.calls('take').length, 0);
+  t.is(host.owner, 'the old master');
+});
+
 test('a check is not repeated if the last one has ended while its status ran', (t) => {
   const host = new Host(t);
   const agent = join(import.meta.dirname, '../../agents/virtual-ip');

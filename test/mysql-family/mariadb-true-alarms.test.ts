@@ -172,3 +172,30 @@ test('has-password: with `strict`, the next primary confirms no commit, since no
   t.is(client.exitCode, null);
   t.regex(JSON.stringify(trial.health('c').checks), /Access denied for user 'koi/);
 });
+
+test('keeps-up: a standby with a long backlog cannot take over', async (t) => {
+  const trial = await settled(t);
+  // Each of these is slow only on a standby.
+  const inserts = Array.from(
+    { length: 200 },
+    (_, index) => `insert into shop.deed values (${index} + sleep(@@read_only / 2))`,
+  );
+  trial.sql('a', `set binlog_format = STATEMENT; ${inserts.join(';')}`);
+  await trial.untilCheck('b', 'keeps-up', 'failed');
+  mustNotTakeOver(t, trial, /has not executed all transactions/);
+});
+
+test('runs-events: the next primary does not run an event that koi could not note', async (t) => {
+  const trial = await settled(t);
+  trial.sql(
+    'a',
+    `create or replace table mysql.koi_events (damaged int primary key);
+      create event shop.nightly on schedule every 1 day do do 1`,
+  );
+  const check = () => trial.health('a').checks.find(({ name }) => name === 'runs-events');
+  await trial.until('a cannot note the event', () => check() !== undefined, ['a']);
+  trial.kill('a');
+  trial.mustPromote('b');
+  await trial.untilCheck('b', 'knows-events', 'warning');
+  t.is(trial.sql('b', 'select status from information_schema.events'), 'SLAVESIDE_DISABLED');
+});

@@ -19,6 +19,13 @@ function untilPrints(client: PooledClient, pattern: RegExp) {
   return cluster.koi.until(`a client prints ${pattern}`, () => pattern.test(client.output));
 }
 
+/** What a new client of a host's pooler prints. It shows whether a failed check is a true alarm. */
+async function answerOn(host: string): Promise<string> {
+  const client = psql(host, '-c', 'select 6 * 7');
+  await client.ended;
+  return client.output;
+}
+
 /** A client of `app` in the middle of a transaction. */
 async function openTransaction(...words: readonly string[]): Promise<PooledClient> {
   const client = psql('app', ...words).type('begin; insert into row values (0);');
@@ -220,17 +227,21 @@ test('a pooler that ends is started again, and one that cannot start moves no ma
   await cluster.koi.until('koi says why', ({ warnings }) =>
     /another program listens on 127.0.0.1:5432/.test(warnings.join()),
   );
+  await untilCheck(master, 'answers', CheckResult.FAILED);
+  t.regex(await answerOn(master), /Connection refused/);
   cluster.configure(master, (text) => text);
   t.is((await cluster.untilSettled()).epoch, epoch);
   t.is(await psql(master, '-c', 'insert into row values (0)').ended, 0);
 });
 
 test('the cluster warns if the pooler of a passive host cannot reach the primary', async (t) => {
-  cluster.configure('app', (text) => text.replace('* =', '* = port=5433'));
+  const impatient = 'client_login_timeout = 1\nquery_wait_timeout = 1\nserver_login_retry = 1\n';
+  cluster.configure('app', (text) => `${text.replace('* =', '* = port=5433')}${impatient}`);
   const { warnings } = await cluster.koi.until('it warns', (view) =>
     /clients of app/.test(view.warnings.join()),
   );
   t.regex(warnings.join(), /reaches-primary.*ECONNREFUSED.*5433/);
+  t.regex(await answerOn('app'), /_timeout|cannot connect|login has been failing/);
   cluster.configure('app', (text) => text);
   await cluster.untilSettled();
 });

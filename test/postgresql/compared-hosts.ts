@@ -76,6 +76,8 @@ test('T5: an extension and a locale that a standby lacks are named once a databa
   const text = () => trial.health(b).checks.find(({ name }) => name === SERVES)?.text ?? '';
   await trial.until('b names both', () => /unicode.*citext/.test(text()), [a, b]);
   t.regex(text(), /^the database unicode uses the locale C\.utf8, .* Further differences: citext$/);
+  // The alarm is true: this server refuses the clients of that database.
+  t.throws(() => trial.sql(b, '\\connect unicode'), { message: /locale is incompatible/ });
   trial.sql(a, 'drop database unicode');
   trial.sql(a, 'drop extension citext');
   await restart([]);

@@ -252,6 +252,18 @@ test('disk-takes-writes: the promotion of a standby with a full disk fails', asy
   t.regex(readFileSync(trial.logFileOf('b'), 'utf8'), /No space left on device/);
 });
 
+test('first-host: no host is promoted if the setting names none of them', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  trial.files.copyTemplate('a');
+  for (const host of HOSTS) trial.enter(host, [], { 'first-host': 'pg-1' });
+  await trial.untilCheck('b', 'first-host', 'failed');
+  for (const host of HOSTS) {
+    const { code, said } = trial.promote(host);
+    t.not(code, 0);
+    t.regex(said, /first-host is pg-1/);
+  }
+});
+
 testWithSlots('has-failover-slots: the next primary lacks the logical slot', async (t) => {
   const trial = await PostgresTrial.openFor(t);
   for (const host of HOSTS) {

@@ -86,4 +86,14 @@ test('T5: an address that a replica could not bind is named', async (t) => {
     await trial.untilCheck('b', SERVES, 'failed'),
     /^bind has 192\.0\.2\.99 here and on a, but /,
   );
+
+  // The alarm is true: after a takeover, the clients of that address are refused.
+  t.is(ask(network, 'a', '-h', '192.0.2.99', 'ping'), 'PONG');
+  trial.kill('a');
+  trial.mustPromote('b');
+  network.run('b', 'ip', 'address', 'add', ...address);
+  t.teardown(() => void network.run('b', 'ip', 'address', 'del', ...address));
+  t.throws(() => network.run('b', 'redis-cli', '-h', '192.0.2.99', 'ping'), {
+    message: /Connection refused/,
+  });
 });

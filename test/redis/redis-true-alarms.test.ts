@@ -107,3 +107,14 @@ test('agent: a replica whose agent cannot start is not promoted', async (t) => {
   t.not(trial.promote('b', broken).code, 0);
   t.regex(ask(network, 'b', 'set', 'deed', '2'), /^READONLY/);
 });
+
+test('accepts-clients and logs-in-to-peers: the next master has another password, and refuses clients', async (t) => {
+  const trial = new RedisTrial(t);
+  await begin(trial);
+  t.is(ask(network, 'b', 'acl', 'setuser', 'default', 'resetpass', '>another'), 'OK');
+  await trial.untilCheck('b', 'accepts-clients', 'failed');
+  await trial.untilCheck('a', 'logs-in-to-peers', 'failed');
+  trial.kill('a');
+  trial.mustPromote('b');
+  t.regex(ask(network, 'b', 'set', 'deed', '2'), /^NOAUTH/);
+});
