@@ -192,8 +192,7 @@ test('runs-events: the next primary does not run an event that koi could not not
     `create or replace table mysql.koi_events (damaged int primary key);
       create event shop.nightly on schedule every 1 day do do 1`,
   );
-  const check = () => trial.health('a').checks.find(({ name }) => name === 'runs-events');
-  await trial.until('a cannot note the event', () => check() !== undefined, ['a']);
+  await trial.untilCheck('a', 'runs-events', 'failed');
   trial.kill('a');
   trial.mustPromote('b');
   await trial.untilCheck('b', 'knows-events', 'warning');
