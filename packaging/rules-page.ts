@@ -16,9 +16,9 @@ ${origin}
 \`koi-admin why\` and \`koi-admin status -o wide\` show the rule that has ended a service's last scripts.
 Look it up here: ${links.join(', ')}.
 
-Each [action](../reference/koi-service.md) has a table, and **the first rule that applies decides**. It orders a step, waits,
-or ends the action. After a step or a wait, the agent looks at the server again, and starts from the top. A rule that
-names a kind of server applies to no other. Further tables decide about data within a step or a repair.
+Each [action](../reference/koi-service.md) has a table, and **the first rule that applies decides**. It orders a step,
+waits, or ends the action. After a step or a wait, the agent looks at the server again, and starts from the top. A rule
+that names a kind of server applies to no other. Further tables decide about data within a step or a repair.
 
 ${sections.join('\n')}`;
 }
