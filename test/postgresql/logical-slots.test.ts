@@ -5,11 +5,11 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { missingNetwork } from '../cluster/test-network.ts';
-import { VERSION } from './postgres-files.ts';
+import { asPostgres, BIN, VERSION } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 
 const missingVersion = Number(VERSION) >= 17 ? undefined : 'PostgreSQL 17 or later';
-const test = skipIfMissing(anyTest, missingNetwork(), missingVersion);
+const test = skipIfMissing(anyTest.serial, missingNetwork(), missingVersion);
 
 test('a logical slot follows the primary, and is replaced on the old one', async (t) => {
   const trial = await PostgresTrial.openFor(t);
@@ -56,4 +56,26 @@ test('a logical slot follows the primary, and is replaced on the old one', async
   await untilCopied('b', 'a', 'c');
   await trial.untilCheck('a', 'has-failover-slots', 'passed');
   t.regex(trial.said('a'), /drops the replication slot feed of the old primary/);
+});
+
+test('has-failover-slots: the next primary lacks the logical slot', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  for (const host of HOSTS) {
+    const file = trial.fileOf(host, 'configuration/postgresql.conf');
+    writeFileSync(file, 'wal_level = logical\nsync_replication_slots = on\n', { flag: 'a' });
+  }
+  await trial.settle();
+  trial.sql('a', "select pg_create_logical_replication_slot('feed', 'test_decoding')");
+  // A standby cannot use its copy of a slot that was behind it from the start, until the client reads on.
+  trial.write('a', 'unread');
+  await trial.untilHas('b', 'a');
+  const client = `host=${trial.fileOf('a', 'sockets')} replication=database`;
+  asPostgres(`${BIN}/psql`, '-Xd', client, '-c', 'ALTER_REPLICATION_SLOT feed (FAILOVER true)');
+  const check = () => trial.health('b').checks.find(({ name }) => name === 'has-failover-slots');
+  await trial.until('b misses the slot', () => check()?.text.includes('slot feed') === true);
+  t.is(check()?.result, 'failed');
+  trial.kill('a');
+  trial.mustPromote('b');
+  const read = () => trial.sql('b', "select pg_logical_slot_get_changes('feed', null, null)");
+  t.throws(read, { message: /replication slot "feed" does not exist/ });
 });

@@ -10,19 +10,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import anyTest, { type ExecutionContext } from 'ava';
+import type { ExecutionContext } from 'ava';
 import { HOSTS } from '../agents/replicated-trial.ts';
 import { signalProcess } from '../cluster/host-processes.ts';
-import { missingNetwork } from '../cluster/test-network.ts';
 import { test } from './namespaced-test.ts';
-import { asPostgres, BIN, PostgresFiles, VERSION } from './postgres-files.ts';
+import { asPostgres, BIN, PostgresFiles } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 import { runSql } from './run-sql.ts';
 import { type SettledTrial, settledTrial } from './shared-trial.ts';
-
-const missingVersion = Number(VERSION) >= 17 ? undefined : 'PostgreSQL 17 or later';
-const testWithSlots = skipIfMissing(anyTest.serial, missingNetwork(), missingVersion);
 
 /** The primary a dies, and b declines its role. Returns the reason. */
 function declinedTakeover(t: ExecutionContext, { trial, a, b }: SettledTrial): string {
@@ -262,26 +257,4 @@ test('first-host: no host is promoted if the setting names none of them', async 
     t.not(code, 0);
     t.regex(said, /first-host is pg-1/);
   }
-});
-
-testWithSlots('has-failover-slots: the next primary lacks the logical slot', async (t) => {
-  const trial = await PostgresTrial.openFor(t);
-  for (const host of HOSTS) {
-    const file = trial.fileOf(host, 'configuration/postgresql.conf');
-    writeFileSync(file, 'wal_level = logical\nsync_replication_slots = on\n', { flag: 'a' });
-  }
-  await trial.settle();
-  trial.sql('a', "select pg_create_logical_replication_slot('feed', 'test_decoding')");
-  // A standby cannot use its copy of a slot that was behind it from the start, until the client reads on.
-  trial.write('a', 'unread');
-  await trial.untilHas('b', 'a');
-  const client = `host=${trial.fileOf('a', 'sockets')} replication=database`;
-  asPostgres(`${BIN}/psql`, '-Xd', client, '-c', 'ALTER_REPLICATION_SLOT feed (FAILOVER true)');
-  const check = () => trial.health('b').checks.find(({ name }) => name === 'has-failover-slots');
-  await trial.until('b misses the slot', () => check()?.text.includes('slot feed') === true);
-  t.is(check()?.result, 'failed');
-  trial.kill('a');
-  trial.mustPromote('b');
-  const read = () => trial.sql('b', "select pg_logical_slot_get_changes('feed', null, null)");
-  t.throws(read, { message: /replication slot "feed" does not exist/ });
 });
