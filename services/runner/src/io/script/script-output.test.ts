@@ -6,8 +6,8 @@ import test from 'ava';
 import { LINE_MAX, LINES_PER_SECOND, ScriptOutput, ServiceOutput } from './script-output.ts';
 import { isRunning, Stage } from './script-stage.fixture.ts';
 
-/** The longest acceptable delay of the event loop. */
-const LAG_MAX = 50;
+/** The share of the flood's work that one turn of the event loop may do. A time would depend on the machine. */
+const SHARE_MAX = 0.2;
 
 const FLOOD_BYTES = 100_000_000;
 
@@ -27,11 +27,12 @@ test.serial(
   async (t) => {
     const stage = await Stage.open(t);
     // Measured as CPU time, so that other processes do not matter.
-    let lag = 0;
+    let [longest, all] = [0, 0];
     let before = process.threadCpuUsage();
     const timer = setInterval(() => {
       const { user, system } = process.threadCpuUsage(before);
-      lag = Math.max(lag, (user + system) / 1_000);
+      longest = Math.max(longest, user + system);
+      all += user + system;
       before = process.threadCpuUsage();
     }, 1);
     t.teardown(() => clearInterval(timer));
@@ -46,7 +47,7 @@ test.serial(
       return sum >= lines ? sum : undefined;
     });
     t.is(counted, lines);
-    t.true(lag < LAG_MAX, `${lag} ms`);
+    t.true(longest < SHARE_MAX * all, `${longest} of ${all} µs`);
   },
 );
 
