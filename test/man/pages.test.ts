@@ -163,10 +163,14 @@ test("the README's figures are those of the measurements", (t) => {
       ?.split('|')
       .map(Number.parseFloat)
       .filter(Number.isFinite) ?? [];
-  const measured = ['koi, default', 'Patroni, default', 'Patroni, tightest'].map((row) =>
-    cellsOf('docs/reference/measurements.md', row),
-  );
+  const measured = [
+    'koi, default',
+    'koi, patient',
+    'Patroni 4, `failsafe_mode`',
+    'Patroni 4, tightest',
+  ].map((row) => cellsOf('docs/reference/measurements.md', row));
   const column = (index: number) => measured.map((cells) => cells[index]);
   t.deepEqual(cellsOf('README.md', "the primary's host loses power"), column(0));
-  t.deepEqual(cellsOf('README.md', 'a planned switchover'), column(2));
+  t.deepEqual(cellsOf('README.md', 'a planned switchover'), column(1));
+  t.deepEqual(cellsOf('README.md', 'after 30 s without a network'), column(2));
 });
