@@ -59,6 +59,7 @@ export function testInventory(kind: ServerKind): void {
     const unread = found();
     t.is(unread.accounts, undefined);
     t.regex(`${unread.accountsError}`, /mysql\.ibd is encrypted, or|; ERROR: .*'global_priv'$/);
+    t.regex(`${unread.losses}`, /may remove anonymous accounts.*(mysql\.ibd|global_priv)/);
     host.moveAway(filled);
     t.is(found().data, 'none');
   });

@@ -54,8 +54,10 @@ export async function dataIn(
     names.map((name) => `the database ${name}`),
     accounts && [...new Set(accounts)].toSorted(),
   );
-  // Without a database, no application uses an anonymous account.
-  const anonymous = names.length === 0 ? [] : (all ?? []).filter(locksKoiOut);
+  const losses = all
+    ?.filter(locksKoiOut)
+    .map((one) => `koi removes the anonymous account ${accountName(one)}, which would lock it out`);
+  const doubt = `koi may remove anonymous accounts, and cannot tell whether there are any: ${accountsError}`;
   return {
     ...found,
     accountsError,
@@ -63,10 +65,8 @@ export async function dataIn(
     ...(wasReplica({ data, places, dialect }) && { data: 'standby' }),
     databases: names.map((name) => ({ name, owner: '' })),
     isMarked,
-    losses: anonymous.map(
-      (account) =>
-        `koi removes the anonymous account ${accountName(account)}, which would lock it out`,
-    ),
+    // Without a database, no application uses an anonymous account.
+    losses: names.length === 0 ? [] : (losses ?? [doubt]),
   };
 }
 
