@@ -577,6 +577,8 @@ test('a chore that fails is a failed check of its name', (t) => {
     failedChecks({ ...standby(), chores: ['role-koi'] }, { outcomes: [{ failure: 'no' }] }),
     ['role-koi'],
   );
+  const chores = ['archives-the-rest'];
+  t.deepEqual(failedChecks({ ...standby(), chores }, { outcomes: [{ failure: 'no' }] }), chores);
 });
 
 test('a failed chore that no takeover needs is a warning', (t) => {

@@ -107,12 +107,12 @@ export const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
+/** Not `archives-the-rest`: people must hear of WAL that misses the archive, and this warning would send no message. */
 export const HOUSEKEEPING: readonly ChoreName[] = [
   'lists-slots',
   'drops-old-slots',
   'drops-unused-slots',
   'drops-former-slot',
-  'archives-the-rest',
   'releases-archived-wal',
 ];
 
