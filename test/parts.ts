@@ -70,7 +70,7 @@ export const GATE: readonly Part[] = [
     ),
     lane(
       'alone',
-      // These need the default lease and grace to hold.
+      // These need short leases and the default grace to hold.
       'test/e2e/lease-end',
       'test/hosts/faults',
       // Another test's sync would save what these expect to be lost.

@@ -6,7 +6,11 @@ import { judgeGrowth, PROGRAMS, type ProcessSize } from './growth-judge.ts';
 function harmOf(change: (reading: number) => Partial<ProcessSize>, length = 100) {
   const readings = Array.from({ length }, (_, reading) =>
     PROGRAMS.map((program, id) => ({
-      ...{ host: 'a', program, id, memory: 30, files: 20 },
+      host: 'a',
+      program,
+      id,
+      memory: 30,
+      files: 20,
       ...(program === 'koi-runner' && change(reading)),
     })),
   );
