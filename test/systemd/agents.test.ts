@@ -104,6 +104,27 @@ here('a unit is active on the master alone, and systemd leaves it to koi', async
   t.is(await guest.type('ls /run/systemd/system'), '');
 });
 
+here('a unit that runs on the master already is left to koi too, without a restart', async (t) => {
+  const run = unitService('web.service', 'base.service');
+  const dropIns = async () => await guest.type('ls /run/systemd/system');
+  await guest.type('systemctl start base web');
+  const main = await guest.property('web.service', 'MainPID');
+  t.is((await run('status')).code, 90);
+  t.is(await dropIns(), '');
+  for (const _ of [1, 2]) t.deepEqual(await run('status', ON_MASTER), { code: 90, said: '' });
+  t.is(await guest.property('web.service', 'Restart'), 'no');
+  t.is(await dropIns(), 'base.service.d\nweb.service.d\n');
+  t.is(await guest.property('web.service', 'MainPID'), main);
+  t.is((await run('stop')).code, 0);
+  t.is(await dropIns(), '');
+  // A mistake in the settings must not stop it.
+  await guest.type('systemctl start web');
+  const { code, said } = await unitService('web.service', 'typo.service')('status', ON_MASTER);
+  t.is(code, 90);
+  t.regex(said, /^this host has no typo\.service/);
+  t.is((await run('stop')).code, 0);
+});
+
 here('a base unit is active everywhere, and each state is told', async (t) => {
   const run = unitService('web.service', 'base.service');
   t.is((await run('status')).code, 92);

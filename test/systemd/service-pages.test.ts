@@ -72,6 +72,8 @@ here('a unit runs on the master alone, and elsewhere when it has failed', async 
   const master = await desk.untilReady();
   const other = otherThan(master);
   t.deepEqual(await untilSucceeds(master, 'pidof nginx'), [master]);
+  // It has run there before koi, so koi has neither started nor promoted it.
+  await untilSucceeds(master, 'systemctl show -P Before nginx | grep koi-units.target');
   await desk.host('a').type(`koi-admin promote ${other} --wait`);
   t.deepEqual(await untilSucceeds(other, 'pidof nginx'), [other]);
   await desk.untilReady();
