@@ -262,7 +262,7 @@ const PLANS: readonly Row[] = [
     b: mariadb(),
     c: APPLICATIONS,
     line: 'mariadb',
-    says: /notes on c that it lacks mariadb on purpose.*jdbc:mariadb:\/\/ADDRESS\/shop\?/s,
+    says: /notes on c that it lacks mariadb on purpose.*jdbc:mariadb:\/\/ADDRESS\/shop/s,
     omits: /(installs|adds).* on c/,
   },
   {
@@ -725,7 +725,7 @@ test('add-service: each line of -o json is an object, and the last has the resul
     master: 'a',
     hosts: ['a', 'b'],
     ready: true,
-    connection: 'jdbc:mariadb://ADDRESS/shop?connectTimeout=2000&socketTimeout=5000',
+    connection: 'jdbc:mariadb://ADDRESS/shop',
   });
 });
 

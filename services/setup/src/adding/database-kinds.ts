@@ -83,11 +83,10 @@ function inUrl(host: string, port: number, usual?: number): string {
   return `${host.includes(':') ? `[${host}]` : host}${port === usual ? '' : `:${port}`}`;
 }
 
+/** A virtual address wakes its clients. A `socketTimeout` would only fail their long statements. */
 function jdbc(driver: string): DatabaseKind['connection'] {
-  return ({ address, port, databases }) => {
-    const place = `${inUrl(address, port, 3306)}/${loginOf(databases).database}`;
-    return `jdbc:${driver}://${place}?connectTimeout=2000&socketTimeout=5000`;
-  };
+  return ({ address, port, databases }) =>
+    `jdbc:${driver}://${inUrl(address, port, 3306)}/${loginOf(databases).database}`;
 }
 
 export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
