@@ -1530,9 +1530,10 @@ export const FaultSchema: GenEnum<Fault> = /*@__PURE__*/
  *
  * - UNAVAILABLE: NO_LEADER (a majority of the electors is connected, but has no leader yet), NO_QUORUM (too few electors are
  *   heard, or too many writes wait for them), LEADER_UNREACHABLE (the asked elector cannot reach the leader; nothing was
- *   changed), LOSS_UNDECIDED (see AcceptLoss).
+ *   changed), LOSS_UNDECIDED (see AcceptLoss), STREAM_ENDED (the daemon has ended a watch).
  * - NOT_FOUND: RUNNER_UNKNOWN, GROUP_UNKNOWN, NODE_UNKNOWN, EPOCH_UNKNOWN.
- * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, LOSS_REFUSED, MAINTENANCE.
+ * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, LOSS_REFUSED, MAINTENANCE,
+ *   PROTOCOL_MISMATCH (the call was relayed to an elector that does not know it).
  * - INVALID_ARGUMENT: REQUEST_INVALID.
  * - RESOURCE_EXHAUSTED: OVERLOADED (a bound is reached, and the message names it).
  * - ABORTED: OUTCOME_UNKNOWN (the leader lost its leadership, or contact, before the write was known to be safe; the write

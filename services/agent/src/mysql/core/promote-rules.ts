@@ -57,7 +57,7 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
       refuseIf(
         execution?.state === 'stuck' && needsPosition,
         `it cannot execute all transactions: ${execution?.error}. ` +
-          'Remove the cause on this server, or skip that transaction: koi tries again every 2 s',
+          'Remove the cause on this server, or skip that transaction: koi tries again within seconds',
       ),
   },
   {
