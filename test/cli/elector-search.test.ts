@@ -1,5 +1,7 @@
 // Tests how koi-admin finds an elector: the order of the addresses, and the error if none answers.
 import { createServer as createTcpServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { koiError } from '@koi/lib/rpc/errors';
 import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
@@ -189,4 +191,37 @@ test('a command says that nobody leads, even if the next elector asks for a cert
   t.is(exit, 3);
   t.regex(err, /error: nobody leads.*koi-setup continue-without/s);
   t.notRegex(err, /certificate/);
+});
+
+test("it names this host's silent elector, even if the next one asks for a certificate", async (t) => {
+  const refusal = koiError('PERMISSION_DENIED', 'not for a host');
+  const other = await startFake(t, { refusal, lookRefusal: refusal, watchRefusal: refusal });
+  const socket = join(tmpdir(), `koi-silent-${process.pid}.sock`);
+  const mute = createTcpServer();
+  await new Promise<void>((resolve) => mute.listen(socket, resolve));
+  t.teardown(() => mute.close());
+  const config = writeConfig(
+    t,
+    `cluster: shop
+name: a
+electors: [{ name: a, address: "${other.address}" }]
+elector: { socket: ${socket} }
+`,
+  );
+  for (const command of ['elect', 'watch']) {
+    const { exit, err } = await koiAdmin([command, '--config', config]);
+    t.is(exit, 3);
+    t.regex(err, /error: this host's elector does not answer.*koi-silent.*systemctl status/s);
+  }
+});
+
+test('a command may have taken effect, even if the next elector asks for a certificate', async (t) => {
+  const first = await startFake(t, { delay: 60_000 });
+  const second = await startFake(t, { refusal: koiError('PERMISSION_DENIED', 'not for a host') });
+  const config = writeElectors(t, first.address, second.address);
+  const result = koiAdmin(['maintenance', 'on', '--config', config]);
+  await first.received(1);
+  await first.die();
+  t.regex((await result).err, /it may have taken effect/);
+  t.deepEqual(second.commands, ['maintenance true']);
 });

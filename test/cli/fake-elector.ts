@@ -52,6 +52,8 @@ export interface Answers {
   readonly refusal?: Error;
   /** The error of GetCluster. */
   readonly lookRefusal?: Error;
+  /** The error of each new stream. */
+  readonly watchRefusal?: Error | undefined;
   /** Whether commands change nothing, because their state was reached before. */
   readonly held?: boolean;
   /** Delay of the answer to a command, in milliseconds. */
@@ -140,13 +142,18 @@ class Fake {
     return { revision: 12n, held };
   }
 
+  async *#play<Message>(tape: Tape<Message>, signal: AbortSignal) {
+    if (this.#answers.watchRefusal !== undefined) throw this.#answers.watchRefusal;
+    yield* tape.play(signal);
+  }
+
   admin(): ServiceImplementation<typeof adminDefinition> {
     return {
       getCluster: async () => {
         if (this.#answers.lookRefusal !== undefined) throw this.#answers.lookRefusal;
         return this.#answers.cluster ?? {};
       },
-      watchCluster: (_request, { signal }) => this.views.play(signal),
+      watchCluster: (_request, { signal }) => this.#play(this.views, signal),
       getNode: async ({ name }) => {
         this.looks.push(`node ${name}`);
         return this.#answers.node ?? {};
@@ -158,7 +165,7 @@ class Fake {
       },
       watchEvents: ({ afterNumber }, { signal }) => {
         this.looks.push(`watch events after ${afterNumber}`);
-        return this.happenings.play(signal);
+        return this.#play(this.happenings, signal);
       },
       listFailures: async ({ runner }) => {
         this.looks.push(`failures of ${runner}`);

@@ -3,6 +3,8 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { until } from '@koi/lib/base/until.fixture';
+import { koiError } from '@koi/lib/rpc/errors';
 import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
@@ -77,6 +79,25 @@ test('promote --wait shows each step, and how long there was no master', async (
     exit: 0,
     out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for 310 ms\n',
     err: 'a demotes web\nb promotes web\nwaiting for the record of how long there was no master\n',
+  });
+});
+
+test('an accepted change does not fail if its elector is away for a moment', async (t) => {
+  const watchRefusal = koiError('STREAM_ENDED', 'the daemon is stopping');
+  const fake = await startFake(t, { cluster: seen(BEFORE), failovers: FAILOVERS, watchRefusal });
+  const run = startKoiAdmin(['promote', 'b', '--wait', '--elector', fake.address]);
+  await run.until('the daemon is stopping');
+  fake.answer({ watchRefusal: undefined });
+  fake.views.write(seen(DEMOTES));
+  await run.until('a demotes web');
+  fake.answer({ watchRefusal });
+  fake.views.write(seen(DONE));
+  await until(() => fake.looks.length > 0, { what: 'it asks for the record' });
+  fake.answer({ watchRefusal: undefined });
+  fake.happenings.write({ leader: 'a' });
+  t.like(await run.result, {
+    exit: 0,
+    out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for 310 ms\n',
   });
 });
 

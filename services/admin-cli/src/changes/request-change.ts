@@ -80,8 +80,9 @@ export async function requestChange(
   let end: Cluster | undefined;
   let stage: string | undefined;
   let hasIdled = false;
+  const watching = { onNotice: live.show, wasHeard: true };
   try {
-    for await (const { cluster } of watchReconnecting(session, clusterStream, bounded, live.show)) {
+    for await (const { cluster } of watchReconnecting(session, clusterStream, bounded, watching)) {
       // This elector does not have the change yet, so it cannot show its progress.
       if (cluster === undefined || cluster.revision < response.revision) continue;
       const now = clusterOf(cluster, group);
@@ -143,7 +144,12 @@ async function dataPositions(session: CommandRun, group: string): Promise<readon
 /** Prints how long there was no master before an epoch, if the cluster records that in time. */
 async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended: AbortSignal) {
   const signal = AbortSignal.any([ended, AbortSignal.timeout(RECORD_MAX)]);
-  const events = watchReconnecting(session, (client, call) => client.watchEvents({}, call), signal);
+  const events = watchReconnecting(
+    session,
+    (client, call) => client.watchEvents({}, call),
+    signal,
+    { wasHeard: true },
+  );
   for await (const _ of events) {
     // While the leader changes no elector may be able to answer. The new leader sends another event.
     const asked = await askElector(session, 'listEvents', {}, { signal }).catch(() => undefined);

@@ -71,7 +71,7 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
   const notify = (text: string) => printNotice(session, text);
   const open: Open<WatchEventsResponse> = (client, call) =>
     client.watchEvents({ afterNumber: printed }, call);
-  for await (const message of watchReconnecting(session, open, signal, notify)) {
+  for await (const message of watchReconnecting(session, open, signal, { onNotice: notify })) {
     if (leader !== undefined && leader !== message.leader) {
       notify(message.leader ? `${message.leader} leads now` : `${leader} no longer leads`);
     }

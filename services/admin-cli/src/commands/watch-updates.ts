@@ -28,7 +28,7 @@ export async function followCluster(
     const time = span(new Date(session.terminal.wall()).toISOString().slice(11, 19), 'quiet');
     show({ state, trouble, history: changes.map((text) => line(time, ` ${text}`)) });
   };
-  for await (state of watchReconnecting(session, clusterStream, signal, update)) {
+  for await (state of watchReconnecting(session, clusterStream, signal, { onNotice: update })) {
     update('', differences(before, state.cluster));
     before = state.cluster ?? before;
   }

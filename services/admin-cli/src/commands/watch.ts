@@ -14,8 +14,8 @@ export const run: Run = async (session) => {
   const stop = new AbortController();
   terminal.onInterrupt(() => stop.abort());
   if (options.output === 'json') {
-    const notify = (text: string) => printNotice(session, text);
-    for await (const state of watchReconnecting(session, clusterStream, stop.signal, notify)) {
+    const watching = { onNotice: (text: string) => printNotice(session, text) };
+    for await (const state of watchReconnecting(session, clusterStream, stop.signal, watching)) {
       print(session, WatchClusterResponseSchema, state, [], 0);
     }
   } else if (terminal.screen !== undefined) await watchScreen(session, terminal.screen, stop);

@@ -12,6 +12,7 @@ import {
   unreachable,
 } from '@koi/lib/terminal/command-failure';
 import { ClientError, Status } from 'nice-grpc-common';
+import { nobodyAnswers, type Silent } from './find-elector.ts';
 
 /** Reasons after which another elector may succeed. The request has had no effect. */
 const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
@@ -69,6 +70,17 @@ export function refusesCaller(error: unknown): boolean {
   return (
     error instanceof KoiError &&
     (error.reason === 'PERMISSION_DENIED' || error.reason === 'PEER_UNAUTHENTICATED')
+  );
+}
+
+/** Root needs a certificate only because this host's socket was silent, so that is the cause of such a refusal. */
+export function ownSilenceBehind(error: unknown, silent: Silent): Failure | undefined {
+  const isDenied = error instanceof KoiError && error.reason === 'PERMISSION_DENIED';
+  if (!isDenied || ![...silent.keys()].some((one) => one.startsWith('unix:'))) return undefined;
+  return nobodyAnswers(
+    silent,
+    "this host's elector does not answer, and the others need an administrator's certificate",
+    'try again, here or on another host that votes, and see `systemctl status koi-elector`',
   );
 }
 
