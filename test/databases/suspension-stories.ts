@@ -97,8 +97,10 @@ export function testSuspensions(database: Database): DatabaseCluster {
   test('the same while koi-runner is dead: koi-deadman suspends', (t) =>
     rideOut(t, async (master) => {
       cluster.koi.host(master).signal('runner', 'SIGKILL');
-      await untilSuspended(cluster, master);
-      cluster.koi.host(master).startDaemon('runner');
+      // If the primary is killed instead, only the next koi-runner logs why.
+      await untilSuspended(cluster, master).finally(() =>
+        cluster.koi.host(master).startDaemon('runner'),
+      );
     }));
 
   test('the primary is cut off from its peers only: its client is woken, and it is killed', async (t) => {
