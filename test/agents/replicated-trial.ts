@@ -135,10 +135,11 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   promote(host: Host, changes: Changes = {}): ScriptEnd {
     const before = this.master;
     this.seek(this.#isReleased);
+    const asked = this.leader.isSealing ? this.#hosts.filter((one) => !this.#paused.has(one)) : [];
+    const status = (one: Host) => this.run(one, 'status', one === host ? changes : {}).code;
     // A server that has just stopped following reports that a moment later.
-    for (const one of this.leader.isSealing ? [...this.#hosts, host] : []) {
-      if (!this.#paused.has(one)) this.run(one, 'status', one === host ? changes : {});
-    }
+    const again = asked.filter((one) => status(one) !== 92 || one === host);
+    for (const one of again) status(one);
     const end = this.elect(host, changes);
     if (end.code !== 0) {
       this.master = before === host ? '' : before;
