@@ -118,6 +118,8 @@ test('a standby in sync becomes a read replica while the files differ, and retur
 
 test('a link that comes and goes delays no commit and no switchover, and leaves no slot', async (t) => {
   const { master, replicated } = await cluster.untilSettled();
+  const log = () => readFileSync(cluster.servers.files.logOf(master), 'utf8');
+  const logged = log().length;
   const moment = performance.now();
   for (const lasts of [300, 2_500]) {
     cluster.network.drop('d', undefined);
@@ -149,10 +151,7 @@ test('a link that comes and goes delays no commit and no switchover, and leaves 
   t.log(
     `${Math.round(cluster.writer.gapSince(switchover))} ms without one in a switchover without d`,
   );
-  t.notRegex(
-    readFileSync(cluster.servers.files.logOf(master), 'utf8'),
-    /due to replication timeout/,
-  );
+  t.notRegex(log().slice(logged), /due to replication timeout/);
   cluster.network.passAll();
   await untilPresent('d');
   t.true((await untilPresent('e')) > DELAY - 1, 'e follows the new primary, and is still late');
@@ -197,7 +196,7 @@ test('after an accepted loss, a delayed replica replays all that it has and stay
     if (cluster.koi.host(host).runs('runner')) await cluster.koi.host(host).stop('runner');
   }
   await cluster.koi.until('nobody is master', (now) => now.master === '');
-  t.regex(await admin('d', 'promote', 'e'), /read replica.*"koi-admin promote e --accept-loss"/);
+  t.regex(await admin('e', 'promote', 'e'), /read replica.*"koi-admin promote e --accept-loss"/);
   // After a restart its server tells only what it has replayed, so the leader must not prefer d for its data (D11).
   cluster.killHost('e');
   cluster.koi.host('e').start();
