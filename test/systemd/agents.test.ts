@@ -110,18 +110,22 @@ here('a unit that runs on the master already is left to koi too, without a resta
   await guest.type('systemctl start base web');
   const main = await guest.property('web.service', 'MainPID');
   t.is((await run('status')).code, 90);
+  t.is((await run('status', { ...ON_MASTER, KOI_TIME: '2000' })).code, 90);
   t.is(await dropIns(), '');
   for (const _ of [1, 2]) t.deepEqual(await run('status', ON_MASTER), { code: 90, said: '' });
   t.is(await guest.property('web.service', 'Restart'), 'no');
-  t.is(await dropIns(), 'base.service.d\nweb.service.d\n');
+  t.is(await dropIns(), 'web.service.d\n');
   t.is(await guest.property('web.service', 'MainPID'), main);
   t.is((await run('stop')).code, 0);
   t.is(await dropIns(), '');
-  // A mistake in the settings must not stop it.
-  await guest.type('systemctl start web');
-  const { code, said } = await unitService('web.service', 'typo.service')('status', ON_MASTER);
+  // A refusal must not stop it.
+  const later = '/run/systemd/system/web.service.d/zzz.conf';
+  await guest.type(`systemctl start web &&
+    printf '[Service]\\nRestart=always\\n' | install -D -m 644 /dev/stdin ${later}`);
+  const { code, said } = await run('status', ON_MASTER);
   t.is(code, 90);
-  t.regex(said, /^this host has no typo\.service/);
+  t.regex(said, /^systemd would restart web\.service/);
+  await guest.type(`rm ${later}`);
   t.is((await run('stop')).code, 0);
 });
 
