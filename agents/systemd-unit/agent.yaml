@@ -7,6 +7,7 @@ description: |
   with `RemainAfterExit=`, and stops it after koi-runner at a shutdown. A drop-in below /run/systemd/system sets this,
   from `start` to `stop`. So if the unit ends on the master, it has failed, and another host takes over.
   A unit that already runs on the master gets the drop-in without a restart, unless its status has a limit below 10 s.
+  The check `unit-under-control` warns if the master's unit lacks the drop-in, or if a later one sets `Restart=`.
 
   A start and a planned demotion may take as long as the unit's TimeoutStartSec and TimeoutStopSec allow, and up to 6
   minutes if these are infinity. `promote: { timeout: 20s }` in koi-service.yaml sets another limit. If the lease is

@@ -107,12 +107,18 @@ here('a unit is active on the master alone, and systemd leaves it to koi', async
 here('a unit that runs on the master already is left to koi too, without a restart', async (t) => {
   const run = unitService('web.service', 'base.service');
   const dropIns = async () => await guest.type('ls /run/systemd/system');
+  const checks = async (changes: Variables = {}) => {
+    const health = '/run/tell/50-trial/health';
+    await guest.type(`: >${health}`);
+    t.deepEqual(await run('status', { ...ON_MASTER, ...changes }), { code: 90, said: '' });
+    return await guest.type(`cat ${health} && rm ${health}`);
+  };
   await guest.type('systemctl start base web');
   const main = await guest.property('web.service', 'MainPID');
   t.is((await run('status')).code, 90);
-  t.is((await run('status', { ...ON_MASTER, KOI_TIME: '2000' })).code, 90);
+  t.regex(await checks({ KOI_TIME: '2000' }), /^check unit-under-control warning .* below 10 s/);
   t.is(await dropIns(), '');
-  for (const _ of [1, 2]) t.deepEqual(await run('status', ON_MASTER), { code: 90, said: '' });
+  for (const _ of [1, 2]) t.is(await checks(), '');
   t.is(await guest.property('web.service', 'Restart'), 'no');
   t.is(await dropIns(), 'web.service.d\n');
   t.is(await guest.property('web.service', 'MainPID'), main);
@@ -122,10 +128,10 @@ here('a unit that runs on the master already is left to koi too, without a resta
   const later = '/run/systemd/system/web.service.d/zzz.conf';
   await guest.type(`systemctl start web &&
     printf '[Service]\\nRestart=always\\n' | install -D -m 644 /dev/stdin ${later}`);
-  const { code, said } = await run('status', ON_MASTER);
-  t.is(code, 90);
-  t.regex(said, /^systemd would restart web\.service/);
-  await guest.type(`rm ${later}`);
+  for (const _ of [1, 2])
+    t.regex(await checks(), /^check unit-under-control warning 0 systemd would restart web\./);
+  await guest.type(`rm ${later} && systemctl daemon-reload`);
+  t.is(await checks(), '');
   t.is((await run('stop')).code, 0);
 });
 
