@@ -10,6 +10,8 @@ export interface ProcessSize {
   /** In MB. */
   readonly memory: number;
   readonly files: number;
+  /** The bytes of Node's live objects. They help to find the cause of growth. */
+  readonly heap?: number | undefined;
 }
 
 /** All processes at one moment. */

@@ -68,7 +68,7 @@ export function readWeekRequest(args: readonly string[], usualSeed: number): Wee
     pieces:
       minutes === undefined
         ? piecesOf(seed, names)
-        : drawLongRun(seed, whole('minutes', minutes, 3)),
+        : drawLongRun(seed, whole('minutes', minutes, 16)),
     controlsAll: values.control === true,
   };
 }

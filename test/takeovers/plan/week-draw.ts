@@ -48,7 +48,7 @@ export interface Piece {
   readonly name: PieceName;
   /** Which standby it uses, in the order of their names. */
   readonly standby: number;
-  /** In a long run: the cluster rests until this time is over, and then koi's processes are measured. */
+  /** In a long run: the cluster rests until this time is over. */
   readonly lasts?: Duration;
 }
 

@@ -23,6 +23,9 @@ import { workOf } from './week-work.ts';
 /** koi may react late. The next piece shows that, but the last piece has none. */
 const aftermath: Duration = 5_000;
 
+/** A reading makes each process stand still for a moment. */
+const PIECES_PER_READING = 6;
+
 function unexcused(harm: readonly Incident[]): Verdict {
   return { harm, explained: [], native: [] };
 }
@@ -81,7 +84,7 @@ export class OrdinaryWeek {
   async #playAndMeasure(piece: Piece): Promise<Verdict> {
     if (piece.lasts === undefined) return await this.#playPiece(piece);
     const [verdict] = await Promise.all([this.#playPiece(piece), sleep(piece.lasts)]);
-    this.readings.push(readSizes(this.#site.koi.name, this.#site.members));
+    if (piece.number % PIECES_PER_READING === 0) this.readings.push(await readSizes(this.#site));
     // The next piece must not excuse what has happened during the rest.
     return { ...verdict, harm: [...verdict.harm, ...(await this.#watch.collect())] };
   }
