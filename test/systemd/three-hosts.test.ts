@@ -123,8 +123,15 @@ here('the lines for new certificates move no role', async (t) => {
   const { epoch } = await cluster.untilSettled();
   const certificate = () => cluster.guest('c').type('cat /etc/koi/tls/host.pem');
   const before = await certificate();
+  const since = Date.now();
   await cluster.typeLines(new MarkedPage('operation/certificates.md').lines('renew'));
   t.not(await certificate(), before);
+  // The daemons find the files some seconds later, and then connect again.
+  for (const host of ['a', 'b', 'c'])
+    for (const unit of ['koi-elector', 'koi-runner'])
+      await cluster.untilTrue(`${unit} on ${host} has its certificate`, async () =>
+        (await cluster.guest(host).journal(unit, since)).includes('loaded the certificates'),
+      );
   t.is((await cluster.untilSettled()).epoch, epoch);
 });
 
