@@ -58,7 +58,13 @@ export function testMysqlPage(
       // No package has shipped MySQL's my.cnf here, so a new standby keeps its own.
       for (const guest of agent === 'mysql' ? cluster.others() : [cluster.guest('a')])
         await guest.type(configuring('max_connections = 173'));
-      for (const lines of [page.lines(`add-${agent}`), applications.lines('address')]) {
+      // add-service asks before it removes an anonymous account, as `mariadb-install-db` creates one.
+      const anonymous = asking("select host from mysql.user where user = ''");
+      const consent = (await cluster.guest('a').type(anonymous)) === '' ? '' : ' --yes';
+      const adding = page
+        .lines(`add-${agent}`)
+        .map((one) => ({ ...one, line: one.line + consent }));
+      for (const lines of [adding, applications.lines('address')]) {
         await cluster.changeServices(lines, 1);
         await cluster.untilSettled();
       }
@@ -102,8 +108,8 @@ export function testMysqlPage(
   here('nobody can write to a standby, not even root', async (t) => {
     const { master } = await cluster.untilSettled();
     for (const standby of cluster.others(master)) {
-      const { code } = await standby.attempt(`${agent} -e "insert into shop.deed values (3)"`);
-      t.not(code, 0, standby.name);
+      const { err } = await standby.attempt(asking('insert into shop.deed values (3)'));
+      t.regex(err, /^ERROR 1290 .*read-only/m, standby.name);
     }
   });
 
