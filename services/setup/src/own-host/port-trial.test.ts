@@ -1,6 +1,6 @@
 // Tries ports on loopback.
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import test from 'ava';
 import { tryPort } from './port-trial.ts';
 
@@ -20,4 +20,19 @@ test('a port is reached if a server or the trial listens, and is named otherwise
     message: /^a does not reach port \d+ of b at 127.0.62.3: /,
   });
   t.like(failure, { hints: ['open that port between the hosts in their firewalls'] });
+});
+
+test("the listener does not take a host's daemon or client for its trial", async (t) => {
+  const reserved = createServer().listen(0, '127.0.62.4');
+  t.teardown(() => void reserved.close());
+  await once(reserved, 'listening');
+  const place = { address: '127.0.62.5', port: (reserved.address() as AddressInfo).port };
+  const listener = { ...place, callers: ['127.0.0.1'] };
+  const listening = tryPort({ name: 'a', listener, peers: [] });
+  // MySQL's clients wait for the server to speak.
+  const client = connect(place.port, place.address);
+  t.teardown(() => void client.destroy());
+  await once(connect(place.port, place.address).end('hello').resume(), 'close');
+  await t.notThrowsAsync(tryPort({ name: 'b', peers: [{ name: 'a', ...place }], limit: 5_000 }));
+  await listening;
 });

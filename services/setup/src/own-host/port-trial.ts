@@ -56,9 +56,14 @@ async function answerCallers({ listener }: PortTrial, end: AbortSignal): Promise
   const all = Promise.withResolvers<void>();
   end.addEventListener('abort', () => all.resolve());
   const server = createServer((socket) => {
-    awaited.delete(socket.remoteAddress?.replace(/^::ffff:/, '') ?? '');
-    socket.destroy();
-    if (awaited.size === 0) all.resolve();
+    const caller = socket.remoteAddress?.replace(/^::ffff:/, '') ?? '';
+    // The callers' daemons connect too if this host replaces a listed one. Only a trial leaves without a word.
+    const dismiss = () => socket.destroy();
+    socket.unref().on('data', dismiss).on('error', dismiss);
+    socket.on('end', () => {
+      awaited.delete(caller);
+      if (awaited.size === 0) all.resolve();
+    });
   });
   const listen = (host?: string) => once(server.listen(port, host), 'listening');
   try {
