@@ -57,7 +57,7 @@ async function answerCallers({ listener }: PortTrial, end: AbortSignal): Promise
   end.addEventListener('abort', () => all.resolve());
   const server = createServer((socket) => {
     const caller = socket.remoteAddress?.replace(/^::ffff:/, '') ?? '';
-    // The callers' daemons connect too if this host replaces a listed one. Only a trial leaves without a word.
+    // The callers' daemons connect too if this host replaces a listed one. Unlike a trial, they send data.
     const dismiss = () => socket.destroy();
     socket.unref().on('data', dismiss).on('error', dismiss);
     socket.on('end', () => {
