@@ -118,6 +118,12 @@ here('a unit that runs on the master already is left to koi too, without a resta
   t.is((await run('status')).code, 90);
   t.regex(await checks({ KOI_TIME: '2000' }), /^check unit-under-control warning .* below 10 s/);
   t.is(await dropIns(), '');
+  // systemd refuses a reload while /run is nearly full.
+  const size = (await guest.type('df --output=size /run | tail -n 1')).trim();
+  await guest.type('mount -o remount,size=$(($(df --output=used /run | tail -n 1) + 1024))k /run');
+  const refused = await checks();
+  await guest.type(`mount -o remount,size=${size}k /run`);
+  t.is(refused.match(/not enough space/g)?.length, 1, refused);
   for (const _ of [1, 2]) t.is(await checks(), '');
   t.is(await guest.property('web.service', 'Restart'), 'no');
   t.is(await dropIns(), 'web.service.d\n');
@@ -132,6 +138,14 @@ here('a unit that runs on the master already is left to koi too, without a resta
     t.regex(await checks(), /^check unit-under-control warning 0 systemd would restart web\./);
   await guest.type(`rm ${later} && systemctl daemon-reload`);
   t.is(await checks(), '');
+  t.is((await run('stop')).code, 0);
+});
+
+here('systemd does not restart a unit that forces its restart either', async (t) => {
+  const run = unitService('forced.service');
+  t.is((await run('promote', ON_MASTER)).code, 0);
+  await guest.type('systemctl kill --signal=KILL forced');
+  await guest.untilSucceeds('systemctl is-failed forced');
   t.is((await run('stop')).code, 0);
 });
 

@@ -5,6 +5,7 @@ import type { Guest } from './guest.ts';
 const UNITS: Readonly<Record<string, string>> = {
   web: 'ExecStart=/bin/sleep infinity\nExecStop=/bin/sh -c "echo web stops >>/root/log"',
   base: 'ExecStart=/bin/sleep infinity',
+  forced: 'ExecStart=/bin/sleep infinity\nRestartForceExitStatus=SIGKILL',
   stubborn: `KillMode=process\nExecStart=/bin/sh -c "trap '' TERM; sleep 1000 & while :; do sleep 1; done"`,
   late:
     'Type=notify\nNotifyAccess=all\nExecStart=/bin/sh -c "sleep 2; systemd-notify --ready; sleep 1000"\n' +
