@@ -95,7 +95,7 @@ const defaultRounds = 20;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { rounds: { type: 'string' }, minutes: { type: 'string' } },
+  options: { rounds: { type: 'string' }, minutes: { type: 'string' }, help: { type: 'boolean' } },
 });
 const numberOf = (text: string | undefined) => (text === undefined ? undefined : Number(text));
 const [askedRounds, askedMinutes] = [values.rounds, values.minutes].map(numberOf);
@@ -103,11 +103,11 @@ const asked = figures.filter(({ name }) => {
   return positionals.length === 0 || positionals.some((wanted) => name.startsWith(wanted));
 });
 const isCount = (number = 1) => Number.isInteger(number) && number >= 1;
-if (!isCount(askedRounds) || !isCount(askedMinutes) || asked.length === 0) {
+if (values.help || !isCount(askedRounds) || !isCount(askedMinutes) || asked.length === 0) {
   const names = figures.map(({ name }) => name).join(', ');
   const usage = 'npm run bench -- [--rounds N] [--minutes N] [NAME...]';
   console.error(`usage: ${usage}, where NAME is one of ${names}`);
-  process.exit(2);
+  process.exit(values.help ? 0 : 2);
 }
 
 const results: Result[] = [];
