@@ -200,3 +200,32 @@ test('a standby that was promoted by hand passes nothing on if it is elected', a
   await trial.untilFollows(b, c);
   await trial.untilAnswers(b, "select string_agg(text, ' ') from deed", 'confirmed');
 });
+
+test("a standby that has followed a promotion by hand is copied if koi reuses that timeline's number", async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const timelineOf = (host: Host) =>
+    trial.sql(host, "select max(name) from pg_ls_waldir() where name like '%.history'");
+  // With this mistake, c does not read that it must leave a.
+  const file = trial.fileOf(c, 'configuration/postgresql.conf');
+  const correct = readFileSync(file, 'utf8');
+  trial.files.write(file, `${correct}\nwork_mem = = 1\n`);
+  trial.run(a, 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote(b);
+  await trial.untilFollows(a);
+  trial.write(b, 'first');
+  await trial.untilAnswers(a, 'select text from deed', 'first');
+  t.is(trial.sql(a, 'select pg_promote()'), 't');
+  trial.sql(a, "set synchronous_commit = local; insert into deed values ('by hand')");
+  await trial.untilSeen('c has followed', () => trial.rows(c).includes('by hand'));
+  trial.run(a, 'demote', { KOI_REASON: 'planned' });
+  await trial.untilFollows(a);
+  await trial.untilInStep(a, b);
+  trial.write(b, 'second');
+  trial.run(b, 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote(a);
+  t.is(timelineOf(a), timelineOf(c));
+  trial.files.write(file, correct);
+  trial.sql(c, 'select pg_reload_conf()');
+  await trial.untilFollows(b, c);
+  await trial.untilAnswers(c, "select string_agg(text, ' ') from deed", 'first second');
+});

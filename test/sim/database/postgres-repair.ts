@@ -22,7 +22,10 @@ export class PostgresRepair extends ServerRepair {
     let facts: RepairFacts = {
       state: server.mark.state,
       isPromotionUnfinished: server.data.isPromotionUnfinished,
-      isTimelineReused: server.mark.role === 'by-hand' && this.#sharesNumber(origin),
+      isTimelineReused:
+        server.mark.role === 'by-hand'
+          ? this.#sharesNumber(origin)
+          : servers.tree.isOtherTimeline(origin.server.memory, server.data.last),
     };
     for (;;) {
       const { rule, move } = decideRepair(facts);

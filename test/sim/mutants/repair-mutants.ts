@@ -38,6 +38,13 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     promise: REPAIRED,
   },
   {
+    name: 'a timeline is known by its number alone',
+    rule: 'A7',
+    edits: [agent('postgresql/core/wal-names.ts')(' || fork.offset !== theirs.offset', '')],
+    story: 'a-standby-follows-a-promotion-by-hand',
+    promise: REPAIRED,
+  },
+  {
     name: 'data that cannot be rewound count as rewound',
     rule: 'A7',
     edits: [agent(REPAIR)("finding === 'needless' ?", "finding !== 'possible' ?")],

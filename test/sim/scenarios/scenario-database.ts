@@ -110,6 +110,10 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
   about('has a mistake in its configuration', ({ configuration }) => {
     configuration.hasMistake = true;
   }),
+  about('gets its configuration corrected', ({ configuration }) => {
+    configuration.hasMistake = false;
+    configuration.reload();
+  }),
   about(`names (${RUNNER}|nobody) as a read replica`, ({ name }, servers, named) => {
     const database = servers.named(name);
     if (database !== undefined) database.settings.readReplicas = named === 'nobody' ? [] : [named];

@@ -11,6 +11,7 @@ import {
   withSetting,
 } from './server-settings.ts';
 import {
+  beginsElsewhere,
   commandFor,
   endOfTimeline,
   forkSegments,
@@ -32,6 +33,16 @@ test('a history tells how far each timeline goes', (t) => {
     endOfTimeline(timeline, { history: 4, offset: 0x300n }, history),
   );
   t.deepEqual(ends, [0x100n, undefined, 0x200n, 0x300n]);
+});
+
+test('two timelines with one number differ only if both beginnings are known, and differ', (t) => {
+  const at = (history: number, offset: bigint) => ({ history, offset });
+  const ends = [at(2, 100n), at(4, 200n), at(5, 300n)];
+  t.true(beginsElsewhere(5, at(4, 150n), ends));
+  t.true(beginsElsewhere(4, at(3, 100n), ends));
+  t.false(beginsElsewhere(4, at(2, 100n), ends));
+  t.false(beginsElsewhere(4, undefined, ends));
+  for (const unknown of [2, 3]) t.false(beginsElsewhere(unknown, at(1, 50n), ends));
 });
 
 test('a timeline that the archive has is left to it, and so are those of the next epochs', (t) => {

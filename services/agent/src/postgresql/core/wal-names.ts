@@ -51,6 +51,20 @@ export function endOfTimeline(
 }
 
 /**
+ * Whether a timeline that began at `fork` only shares its number with one in another server's history. `ends` are the
+ * ends of that server's timelines, the oldest first. An unknown beginning, as after a major upgrade, proves nothing.
+ */
+export function beginsElsewhere(
+  timeline: number,
+  fork: Position | undefined,
+  ends: readonly Position[],
+): boolean {
+  const theirs = ends[ends.findIndex(({ history }) => history === timeline) - 1];
+  if (fork === undefined || theirs === undefined) return false;
+  return fork.history !== theirs.history || fork.offset !== theirs.offset;
+}
+
+/**
  * The history file of a number that koi skips. Barman cannot read one without a parent. This one ends before all data,
  * so no server ever follows it.
  */

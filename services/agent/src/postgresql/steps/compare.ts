@@ -6,9 +6,10 @@ import type { Finding, Findings } from '../../core/synchronous/facts/step.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
-import { endOfTimeline, segmentName } from '../core/wal-names.ts';
+import { beginsElsewhere, endOfTimeline, forksIn, segmentName } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
 import { type Look, numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/questions.ts';
+import { forkOf } from '../server/wal-end.ts';
 import { follow } from './configure.ts';
 
 const answerMax: Duration = 2_000;
@@ -52,6 +53,12 @@ export function masterEndOf(timeline: number, log: PrimaryLog): bigint | undefin
   return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, historyOf(log));
 }
 
+/** Whether the master has another timeline with this number, as after a promotion by hand of this standby's source. */
+export function isOtherTimeline(instance: Instance, timeline: number, log: PrimaryLog): boolean {
+  const ends = [...forksIn(historyOf(log)), { history: log.timeline, offset: log.flushed }];
+  return beginsElsewhere(timeline, forkOf(instance, timeline), ends);
+}
+
 export async function compare(
   instance: Instance,
   { position, next, patience }: { position: Position; next: bigint; patience: Duration },
@@ -68,7 +75,12 @@ export async function compare(
     return { finding: 'refused', detail };
   }
   const end = masterEndOf(position.history, log);
-  if (end === undefined || position.offset > end) return { finding: 'diverged' };
+  if (
+    end === undefined ||
+    position.offset > end ||
+    isOtherTimeline(instance, position.history, log)
+  )
+    return { finding: 'diverged' };
   const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);
   return { finding: needed < log.oldest ? 'removed' : 'follows' };
 }
