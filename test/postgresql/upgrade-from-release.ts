@@ -34,16 +34,18 @@ const WATCHED_FOR: Duration = 3_000;
 export async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   const before = await untilReady();
   const servers = HOSTS.map(cluster.servers.processOf);
+  // Listing the processes blocks the writer, so it stays outside the measured time.
   const agents = agentsOf(host);
+  await cluster.writer.untilWrites();
   const moment = performance.now();
   await released.upgrade(cluster.koi, host, () => cluster.untilSettled());
   await sleep(WATCHED_FOR);
   const { master, epoch } = await untilReady();
+  const gap = await checkRows(t, master, `upgrade of ${host}`, moment);
   t.deepEqual([master, epoch], [before.master, before.epoch], cluster.koi.tell());
   t.deepEqual(HOSTS.map(cluster.servers.processOf), servers, cluster.koi.tell());
   const isNew = agentsOf(host).map((id) => !agents.includes(id));
   t.deepEqual(isNew, [true], `one agent runs, and it is new\n${cluster.koi.tell()}`);
-  const gap = await checkRows(t, master, `upgrade of ${host}`, moment);
   assertWithin('the longest wait for a row', gap, UPGRADE_GAP_MAX);
 }
 
