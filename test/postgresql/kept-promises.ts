@@ -220,6 +220,8 @@ test("a standby that has followed a promotion by hand is copied if koi reuses th
   trial.run(a, 'demote', { KOI_REASON: 'planned' });
   await trial.untilFollows(a);
   await trial.untilInStep(a, b);
+  // The next timeline must begin after the end of c's WAL.
+  trial.sql(b, 'select pg_switch_wal()');
   trial.write(b, 'second');
   trial.run(b, 'demote', { KOI_REASON: 'planned' });
   trial.mustPromote(a);

@@ -1,7 +1,7 @@
 // All records that any simulated server has ever written, as a tree. Each promotion starts a branch with the number of
 // a history. Two branches have the same number if somebody has promoted a server by hand.
 import type { Position } from '../../../services/agent/src/core/facts/position.ts';
-import { beginsElsewhere } from '../../../services/agent/src/postgresql/core/wal-names.ts';
+import { otherFork } from '../../../services/agent/src/postgresql/core/wal-names.ts';
 
 /** A record is a number: its branch times this, plus how many records come before it. */
 const BRANCH = 1_000_000;
@@ -87,7 +87,8 @@ export class RecordTree {
 
   /** Whether the history files show that a record's branch only shares its number with one on the way to an end. */
   isOtherTimeline(end: number, record: number): boolean {
-    return beginsElsewhere(this.historyOf(record), this.#endsOf(record).at(-2), this.#endsOf(end));
+    const fork = this.#endsOf(record).at(-2);
+    return otherFork(this.historyOf(record), fork, this.#endsOf(end)) !== undefined;
   }
 
   #endsOf(end: number | undefined): readonly Position[] {

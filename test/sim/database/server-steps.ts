@@ -163,7 +163,6 @@ export abstract class ServerSteps<Server extends SimServer, Step extends AnyStep
     const other = this.primary(master);
     if (other === undefined) return this.ask(master);
     if (!this.servers.tree.hasPosition(other.memory, step.position)) return 'diverged';
-    if (this.servers.tree.isOtherTimeline(other.memory, this.server.replayed)) return 'diverged';
     return other.keeps(Number(step.next / RECORD_BYTES)) ? 'follows' : 'removed';
   }
 

@@ -11,13 +11,13 @@ import {
   withSetting,
 } from './server-settings.ts';
 import {
-  beginsElsewhere,
   commandFor,
   endOfTimeline,
   forkSegments,
   freeTimeline,
   lsnOf,
   offsetOf,
+  otherFork,
   segmentsBefore,
 } from './wal-names.ts';
 
@@ -38,11 +38,11 @@ test('a history tells how far each timeline goes', (t) => {
 test('two timelines with one number differ only if both beginnings are known, and differ', (t) => {
   const at = (history: number, offset: bigint) => ({ history, offset });
   const ends = [at(2, 100n), at(4, 200n), at(5, 300n)];
-  t.true(beginsElsewhere(5, at(4, 150n), ends));
-  t.true(beginsElsewhere(4, at(3, 100n), ends));
-  t.false(beginsElsewhere(4, at(2, 100n), ends));
-  t.false(beginsElsewhere(4, undefined, ends));
-  for (const unknown of [2, 3]) t.false(beginsElsewhere(unknown, at(1, 50n), ends));
+  t.is(otherFork(5, at(4, 150n), ends), ends[1]);
+  t.is(otherFork(4, at(3, 100n), ends), ends[0]);
+  t.is(otherFork(4, at(2, 100n), ends), undefined);
+  t.is(otherFork(4, undefined, ends), undefined);
+  for (const unknown of [2, 3]) t.is(otherFork(unknown, at(1, 50n), ends), undefined);
 });
 
 test('a timeline that the archive has is left to it, and so are those of the next epochs', (t) => {

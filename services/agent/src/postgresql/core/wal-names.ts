@@ -51,17 +51,17 @@ export function endOfTimeline(
 }
 
 /**
- * Whether a timeline that began at `fork` only shares its number with one in another server's history. `ends` are the
- * ends of that server's timelines, the oldest first. An unknown beginning, as after a major upgrade, proves nothing.
+ * Where another server's timeline of this number begins, if that is not at `fork`. `ends` are the ends of that server's
+ * timelines, the oldest first. An unknown beginning, as after a major upgrade, proves nothing.
  */
-export function beginsElsewhere(
+export function otherFork(
   timeline: number,
   fork: Position | undefined,
   ends: readonly Position[],
-): boolean {
+): Position | undefined {
   const theirs = ends[ends.findIndex(({ history }) => history === timeline) - 1];
-  if (fork === undefined || theirs === undefined) return false;
-  return fork.history !== theirs.history || fork.offset !== theirs.offset;
+  if (fork === undefined || theirs === undefined) return undefined;
+  return fork.history !== theirs.history || fork.offset !== theirs.offset ? theirs : undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { Finding, Findings } from '../../core/synchronous/facts/step.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
-import { beginsElsewhere, endOfTimeline, forksIn, segmentName } from '../core/wal-names.ts';
+import { endOfTimeline, forksIn, otherFork, segmentName } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
 import { type Look, numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/questions.ts';
 import { forkOf } from '../server/wal-end.ts';
@@ -53,10 +53,14 @@ export function masterEndOf(timeline: number, log: PrimaryLog): bigint | undefin
   return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, historyOf(log));
 }
 
-/** Whether the master has another timeline with this number, as after a promotion by hand of this standby's source. */
-export function isOtherTimeline(instance: Instance, timeline: number, log: PrimaryLog): boolean {
+/** Where the master's timeline of this number begins, if this host's begins elsewhere, as after a promotion by hand. */
+export function otherForkOf(
+  instance: Instance,
+  timeline: number,
+  log: PrimaryLog,
+): Position | undefined {
   const ends = [...forksIn(historyOf(log)), { history: log.timeline, offset: log.flushed }];
-  return beginsElsewhere(timeline, forkOf(instance, timeline), ends);
+  return otherFork(timeline, forkOf(instance, timeline), ends);
 }
 
 export async function compare(
@@ -75,11 +79,9 @@ export async function compare(
     return { finding: 'refused', detail };
   }
   const end = masterEndOf(position.history, log);
-  if (
-    end === undefined ||
-    position.offset > end ||
-    isOtherTimeline(instance, position.history, log)
-  )
+  // The history files alone prove nothing: an archive can give a healthy standby that of another server.
+  const start = otherForkOf(instance, position.history, log)?.offset ?? 0n;
+  if (end === undefined || position.offset > end || position.offset < start)
     return { finding: 'diverged' };
   const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);
   return { finding: needed < log.oldest ? 'removed' : 'follows' };

@@ -17,7 +17,7 @@ import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { numberFrom, type PrimaryLog, whether } from '../server/questions.ts';
 import { unarchivedFiles } from './archive.ts';
-import { askMaster, isOtherTimeline, masterEndOf } from './compare.ts';
+import { askMaster, masterEndOf, otherForkOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { runWithProgress } from './tool-progress.ts';
@@ -55,7 +55,7 @@ export async function findTimelineFacts(
       control?.minimum !== undefined && control.minimum.history !== control.checkpoint.history,
     isTimelineReused: isByHand
       ? masterEndOf(timeline, log) !== undefined
-      : isOtherTimeline(instance, timeline, log),
+      : otherForkOf(instance, timeline, log) !== undefined,
   };
 }
 
