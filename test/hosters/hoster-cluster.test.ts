@@ -81,11 +81,13 @@ async function untilReady() {
 
 test('the time of a slow API becomes a part of the time that READY names', async (t) => {
   const { master } = await untilReady();
-  const [target = ''] = cluster.others(master);
   project.change({ delay: SLOW });
-  await cluster.admin.of(target).promoteRunner({ runner: target });
-  await cluster.untilSettled(target);
-  await untilReady();
+  // The quicker one of the last two moves counts.
+  for (const target of cluster.others(master)) {
+    await cluster.admin.of(target).promoteRunner({ runner: target });
+    await cluster.untilSettled(target);
+    await untilReady();
+  }
   project.change({ delay: 0 });
   const { blocked } = await cluster.until('a longer takeover', ({ takeover }) => {
     return takeover !== undefined && durationMs(takeover) > SLOW + 2_000;
