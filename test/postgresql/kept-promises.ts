@@ -221,13 +221,15 @@ test("a standby that has followed a promotion by hand is copied if koi reuses th
   await trial.untilFollows(a);
   await trial.untilInStep(a, b);
   // The next timeline must begin after the end of c's WAL.
-  trial.sql(b, 'select pg_switch_wal()');
+  trial.sql(b, "select pg_logical_emit_message(false, '', repeat('x', 100000))");
   trial.write(b, 'second');
   trial.run(b, 'demote', { KOI_REASON: 'planned' });
   trial.mustPromote(a);
   t.is(timelineOf(a), timelineOf(c));
+  const before = trial.said(c).length;
   trial.files.write(file, correct);
   trial.sql(c, 'select pg_reload_conf()');
   await trial.untilFollows(b, c);
   await trial.untilAnswers(c, "select string_agg(text, ' ') from deed", 'first second');
+  t.regex(trial.said(c).slice(before), /copy-a-reused-timeline/);
 });
