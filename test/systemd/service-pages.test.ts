@@ -66,6 +66,13 @@ withValkey('Valkey is installed, configured, switched over and handed back', asy
   }
 });
 
+here("a unit's alias is refused before the unit is disabled", async (t) => {
+  t.timeout(120_000);
+  const said = await desk.type('! koi-setup add-service systemd-unit unit=sshd --yes 2>&1');
+  t.regex(said, /sshd.service is an alias.*unit=ssh.service/s);
+  for (const host of PAIR) t.is(await desk.host(host).property('ssh', 'UnitFileState'), 'enabled');
+});
+
 here('a unit runs on the master alone, and elsewhere when it has failed', async (t) => {
   t.timeout(600_000);
   await desk.typeLines(units.lines('add'));

@@ -101,18 +101,24 @@ function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   const missing = [unit, textIn(settings, 'base-unit')].find(
     (one) => one !== '' && property(one, 'LoadState') !== 'loaded',
   );
-  return {
-    // A package alone would serve with its default settings, and koi would take that for a standby.
-    obstacle:
-      missing && `${missing} is missing or masked: install and configure it on each host first`,
-    unit: {
-      isActive: property(unit, 'ActiveState') === 'active',
-      // An init script is enabled by a target alone.
-      isEnabled:
-        property(unit, 'UnitFileState').startsWith('enabled') ||
-        /\.target\b/.test(property(unit, 'WantedBy')),
-    },
-  };
+  // A package alone would serve with its default settings, and koi would take that for a standby.
+  if (missing !== undefined) {
+    return {
+      obstacle: `${missing} is missing or masked: install and configure it on each host first`,
+    };
+  }
+  // An init script is enabled by a target alone.
+  const isEnabled =
+    property(unit, 'UnitFileState').startsWith('enabled') ||
+    /\.target\b/.test(property(unit, 'WantedBy'));
+  const id = property(unit, 'Id');
+  // An alias that a package has put below /usr stays.
+  if (isEnabled && id !== unit && existsSync(join('/etc/systemd/system', unit))) {
+    return {
+      obstacle: `${unit} is an alias, which is removed when koi disables the unit: write unit=${id}`,
+    };
+  }
+  return { unit: { isActive: property(unit, 'ActiveState') === 'active', isEnabled } };
 }
 
 function commandFindings({ settings }: InventoryQuestion): AgentInventory {
