@@ -11,7 +11,7 @@ description: |
   If `unit` already runs on the master, it gets the drop-in without a restart, unless its status has a limit below 10 s.
   The check `unit-under-control` warns if it lacks the drop-in. It also warns if a later one sets `Restart=`: no host with
   such a file can take over. A `base-unit` that already runs gets the drop-in only when koi next starts the service.
-  On the master, koi watches only `unit`, so give that `BindsTo=` on the base unit if it cannot work alone.
+  On the master, koi watches only `unit`.
 
   A start and a planned demotion may take as long as the unit's TimeoutStartSec and TimeoutStopSec allow, and up to 6
   minutes if these are infinity. `promote: { timeout: 20s }` in koi-service.yaml sets another limit. If the lease is
