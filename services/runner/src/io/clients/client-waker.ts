@@ -15,8 +15,11 @@ import { ClientWatch, type Holding } from '../../core/client-watch.ts';
 import type { ClientKeeper, Listing } from './client-keeper.ts';
 import { acceptedConnections, clientsOf, isAmong } from './connection-table.ts';
 
-/** On a host with very many sockets, reading the tables takes at most this share of the time. */
-const READING_SHARE = 0.05;
+/**
+ * A host with very many sockets reads the tables less often. How long a reading took is no measure of that, since a
+ * busy host holds it up.
+ */
+const PAUSE_PER_SOCKET: Duration = 0.5;
 
 const WAKE_MAX: Duration = 5_000;
 
@@ -26,10 +29,13 @@ interface AddressService {
   readonly addresses: readonly string[];
 }
 
+type Keeper = Pick<ClientKeeper, 'keep' | 'listBefore' | 'close'>;
+type Log = Pick<SentenceLog, 'info' | 'warn'>;
+
 export class ClientWaker {
-  readonly #keepers: readonly ClientKeeper[];
+  readonly #keepers: readonly Keeper[];
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #log: SentenceLog;
+  readonly #log: Log;
   readonly #watch = new ClientWatch();
   #services: readonly AddressService[] = [];
   #listing: Listing | undefined;
@@ -41,7 +47,7 @@ export class ClientWaker {
   /** The last epoch whose first round was logged. */
   #wokenIn = 0;
 
-  constructor(keepers: readonly ClientKeeper[], clock: Pick<Clock, 'now'>, log: SentenceLog) {
+  constructor(keepers: readonly Keeper[], clock: Pick<Clock, 'now'>, log: Log) {
     this.#keepers = keepers;
     this.#clock = clock;
     this.#log = log;
@@ -84,9 +90,10 @@ export class ClientWaker {
     const listed = `${epoch} ${addresses} ${acceptedConnections()}`;
     if (listed !== this.#listed && began >= this.#readsAt) {
       this.#readsAt = Number.POSITIVE_INFINITY;
-      const { clients, isCut } = await clientsOf(addresses).finally(() => {
-        this.#readsAt = began + (this.#clock.now() - began) / READING_SHARE;
+      const { clients, isCut, sockets } = await clientsOf(addresses).finally(() => {
+        this.#readsAt = began;
       });
+      this.#readsAt += sockets * PAUSE_PER_SOCKET;
       this.#listed = listed;
       if (isCut) this.#log.warn('there are so many clients that the next master will not wake all');
       if (!deepEqual({ epoch, clients }, this.#listing)) this.#listing = { epoch, clients };

@@ -17,13 +17,20 @@ export function acceptedConnections(): string {
   return /^Tcp:(?: -?\d+){5} (\d+)/m.exec(readText('/proc/net/snmp'))?.[1] ?? '';
 }
 
+interface Reading extends Pick<ClientList, 'clients' | 'isCut'> {
+  /** All rows of the tables, also those of other addresses and of closed connections. */
+  readonly sockets: number;
+}
+
 /** The tables may have a million rows, so they are read in pieces, between which the lease is renewed. */
-export async function clientsOf(addresses: readonly string[]): Promise<ClientList> {
+export async function clientsOf(addresses: readonly string[]): Promise<Reading> {
   const isOwn = isAmong(addresses);
   const list = new ClientList();
+  let sockets = 0;
   for (const table of TABLES.filter((file) => existsSync(file))) {
     const input = createReadStream(table, { highWaterMark: 16_384 });
     for await (const row of createInterface({ input })) {
+      sockets += 1;
       const { address, port, remoteAddress, remotePort, state } = socketIn(row);
       // A client on this host ends with it.
       if (state !== ESTABLISHED || address === remoteAddress) continue;
@@ -33,7 +40,7 @@ export async function clientsOf(addresses: readonly string[]): Promise<ClientLis
       list.add({ serverAddress, serverPort: port, ...client });
     }
   }
-  return list;
+  return { clients: list.clients, isCut: list.isCut, sockets };
 }
 
 function textOf(hex: string): string {
