@@ -18,6 +18,15 @@ const ERRORS_WITHIN: Duration = 300;
 /** A client that waits longer counts with this time. */
 const patience: Duration = 30_000;
 
+/**
+ * Unlike a real host, a network namespace keeps its closing sockets through a power cut. When it is master again, they
+ * would answer a new connection from the same port, instead of a reset.
+ */
+function useFreshPorts({ network }: ApplicationSite, round: number): void {
+  const first = 10_000 + (round % 25) * 2_000;
+  network.run(CLIENT_HOST, 'sysctl', `net.ipv4.ip_local_port_range=${first} ${first + 1_999}`);
+}
+
 /** From the next master's first confirmed row to the last client's error. */
 async function playRound(site: ApplicationSite): Promise<Duration> {
   const { master } = await site.untilSettled();
@@ -66,6 +75,7 @@ export const wokenClientsFigure: Figure = {
       );
       const delays: Duration[] = [];
       for (let round = 0; round < rounds; round += 1) {
+        useFreshPorts(site, round);
         delays.push(await playRound(site));
         note(`${delays.at(-1)?.toFixed(0)} ms`);
       }

@@ -41,14 +41,14 @@ export interface Outage {
 export class Trial {
   readonly #network: TestNetwork;
   readonly #servers: ManagedPostgres;
-  readonly #cycle: Duration;
+  readonly cycle: Duration;
   readonly #writer: Writer;
   readonly #applications: Writer[] = [];
   /** The size of the database once it is filled. */
   #size: string | undefined;
 
   private constructor(network: TestNetwork, servers: ManagedPostgres, cycle: Duration) {
-    this.#cycle = cycle;
+    this.cycle = cycle;
     this.#network = network;
     this.#servers = servers;
     this.#writer = new Writer(...SERVER_HOSTS.map((host) => psqlOn(network, host, [host], ROWS)));
@@ -101,7 +101,7 @@ export class Trial {
    * spreads the rounds evenly over the cycle.
    */
   delayOf(round: number, rounds: number): Duration {
-    return (this.#cycle * (round + 0.5)) / rounds;
+    return (this.cycle * (round + 0.5)) / rounds;
   }
 
   /** Causes a fault, `delay` after the cluster and its clients are ready. */

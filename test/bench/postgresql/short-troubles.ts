@@ -36,6 +36,8 @@ async function stopSwitch(trial: Trial, length: Duration, delay: Duration) {
     restore();
     // A client on another host also waits for its own next retransmission.
     const { at } = await writer.untilRow(() => true, returnedAt, patience);
+    // A renewal that began in the outage may still fail, and Patroni then stops a primary that looked ready.
+    await sleep(trial.cycle);
     await trial.untilCalm();
     const isDecided = () => ended === 1 || (session.confirmed.at(-1)?.at ?? 0) > at + watchedFor;
     await until(isDecided, { what: 'the session continues or ends', limit: patience });
