@@ -15,11 +15,11 @@ import { ClientWatch, type Holding } from '../../core/client-watch.ts';
 import type { ClientKeeper, Listing } from './client-keeper.ts';
 import { acceptedConnections, clientsOf, isAmong } from './connection-table.ts';
 
-/**
- * A host with very many sockets reads the tables less often. How long a reading took is no measure of that, since a
- * busy host holds it up.
- */
-const PAUSE_PER_SOCKET: Duration = 0.5;
+/** On a host with very many sockets, reading the tables takes this share of the time. */
+const READING_SHARE = 0.05;
+
+/** A reading of few sockets is slow only if a busy host holds it up. That must not put off the next one. */
+const PAUSE_PER_SOCKET_MAX: Duration = 0.5;
 
 const WAKE_MAX: Duration = 5_000;
 
@@ -91,9 +91,9 @@ export class ClientWaker {
     if (listed !== this.#listed && began >= this.#readsAt) {
       this.#readsAt = Number.POSITIVE_INFINITY;
       const { clients, isCut, sockets } = await clientsOf(addresses).finally(() => {
-        this.#readsAt = began;
+        this.#readsAt = began + (this.#clock.now() - began) / READING_SHARE;
       });
-      this.#readsAt += sockets * PAUSE_PER_SOCKET;
+      this.#readsAt = Math.min(this.#readsAt, began + sockets * PAUSE_PER_SOCKET_MAX);
       this.#listed = listed;
       if (isCut) this.#log.warn('there are so many clients that the next master will not wake all');
       if (!deepEqual({ epoch, clients }, this.#listing)) this.#listing = { epoch, clients };
