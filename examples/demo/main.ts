@@ -55,7 +55,10 @@ function watchEvents(): void {
   watcher = spawn(admin, words, { stdio: ['ignore', 'pipe', 'ignore'] });
   watcher.once('exit', () => setTimeout(watchEvents, retryAfter));
   if (watcher.stdout === null) return;
-  createInterface({ input: watcher.stdout }).on('line', (line) => say(JSON.parse(line).text));
+  createInterface({ input: watcher.stdout }).on('line', (line) => {
+    const { rule, text } = JSON.parse(line);
+    say(rule === 'service-restarted' ? `${text}: koi restarts it in place` : text);
+  });
 }
 
 /** Reports each time another host answers at the address of the web service. */

@@ -25,6 +25,7 @@ test('F4: each restart is an event, and none is a failover', (t) => {
   cluster.run(6_000, hosts(SHOP));
   const { length } = eventsOf(cluster);
   cluster.run(500, hosts(DOWN, STANDBY, [CRASH]));
+  t.regex(eventsOf(cluster)[length] ?? '', /^service-restarted/, 'it waits for no other commit');
   cluster.run(500, hosts({ ...DOWN, restarts: 2 }, STANDBY, [CRASH]));
   cluster.run(6_000, hosts({ ...SHOP, restarts: 2 }, STANDBY, [CRASH]));
   t.deepEqual(eventsOf(cluster).slice(length), [

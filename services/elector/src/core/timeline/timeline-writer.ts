@@ -20,8 +20,11 @@ import { CHANGE } from '../facts/rule-names.ts';
 import type { ElectorView } from '../facts/view.ts';
 import { surplusOf } from './repeated-events.ts';
 
-/** How long a change waits for another commit before it gets its own. `promoted` does not wait. */
+/** How long a change waits for another commit before it gets its own. */
 export const EVENTS_LATEST: Duration = 5_000;
+
+/** These changes do not wait: administrators watch for them, and no decision is due that they could join. */
+const AWAITED: readonly EventNote['rule'][] = [CHANGE.promoted, CHANGE.serviceRestarted];
 
 /** If a decision is due within this time, changes wait for it. */
 export const EVENTS_ASIDE: Duration = 1_000;
@@ -31,6 +34,7 @@ export interface MastershipDependencies {
   readonly options: ElectorOptions;
   readonly outputs: Outputs;
   readonly roster: Roster;
+  readonly peers: { hearsMajority(now: Instant): boolean };
   readonly replication: CharterBook;
   /** The group of services. Absent for the services in no group. */
   readonly group?: string;
@@ -68,9 +72,7 @@ export class TimelineWriter {
   /** Keeps a change until the next version is written. */
   note(note: EventNote, now: Instant): void {
     this.waiting = [...this.waiting, this.#eventOf('change', note, now)];
-    // `promoted` ends a failover or a switchover. Administrators wait for it, and no decision is due that it could
-    // join.
-    const patience = note.rule === CHANGE.promoted ? 0 : EVENTS_LATEST;
+    const patience = AWAITED.includes(note.rule) ? 0 : EVENTS_LATEST;
     this.deadline = Math.min(this.deadline, now + patience);
   }
 
