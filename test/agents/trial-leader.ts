@@ -65,6 +65,7 @@ export class TrialLeader {
         },
       },
       timeline: { propose, note: () => {} },
+      peers: { hearsMajority: () => true },
     });
   }
 

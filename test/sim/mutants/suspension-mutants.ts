@@ -127,6 +127,13 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     promise: { mustHold: 'the report on r-a runs at the end' },
   },
   {
+    name: 'a leader that is cut off shrinks the set',
+    rule: 'S6',
+    edits: [keeper(' || !peers.hearsMajority(now)', '')],
+    story: 'a-cut-off-leader-keeps-the-set',
+    promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
     name: 'a standby stops while commits wait for it',
     rule: 'D14',
     edits: [scheduler('this.#leaving.isWaiting', 'false')],

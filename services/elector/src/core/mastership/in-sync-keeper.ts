@@ -21,6 +21,7 @@ interface KeeperDependencies {
   readonly roster: Pick<MastershipDependencies['roster'], 'get' | 'heard'>;
   readonly replication: Pick<MastershipDependencies['replication'], 'draft' | 'committed'>;
   readonly timeline: Pick<MastershipDependencies['timeline'], 'propose' | 'note'>;
+  readonly peers: MastershipDependencies['peers'];
 }
 
 export class InSyncKeeper {
@@ -36,15 +37,15 @@ export class InSyncKeeper {
   }
 
   review(now: Instant): void {
-    const { replication, roster, timeline } = this.#dependencies;
+    const { replication, roster, timeline, peers } = this.#dependencies;
     const { draft, committed } = replication;
     const holder = roster.get(draft.master);
     if (this.#isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
     if (!roster.heard(holder, now) || !mayHold(holder, committed)) return;
     const { epoch, promoted, services, values = [] } = holder.report;
     if (epoch !== draft.epoch || !promoted) return;
-    // S6: the time without a master is not the standbys' fault.
-    if (epoch !== this.#epoch) this.#away.clear();
+    // S6: the time without a master is not the standbys' fault, nor is the time in which this leader is cut off.
+    if (epoch !== this.#epoch || !peers.hearsMajority(now)) this.#away.clear();
     this.#epoch = epoch;
     // Before it has read its services directory, it has none.
     const isKept = ({ service }: InSyncSet) =>
