@@ -39,34 +39,6 @@ test('an archive_command that does not exist gets a warning, although the server
   await trial.untilCheck('a', 'archives', 'passed');
 });
 
-test('after a failover the new primary archives what the dead one has not, and names a cut file', async (t) => {
-  const { trial, archive, away } = await archivingTrial(t);
-  trial.files.write(away, '');
-  const segments = ['1', '2', '3'].map((row) => {
-    trial.write('a', row);
-    return trial.sql('a', 'select pg_walfile_name(pg_switch_wal())');
-  });
-  trial.write('a', '4');
-  t.regex(await trial.untilCheck('a', 'archives', 'warning'), /cannot archive \w{24}/);
-  trial.kill('a');
-  trial.mustPromote('b');
-  trial.run('b', 'status');
-  const [refused = '', cut = ''] = segments.map((name) => join(archive, name));
-  for (const file of [refused, cut]) trial.files.write(file, 'the first bytes');
-  rmSync(away);
-  const isNamed = () =>
-    trial.health('b').checks.some(({ text }) => text.includes(`${segments[1]} incomplete`));
-  await trial.until('b names the cut file', isNamed, ['b']);
-  rmSync(cut);
-  await trial.until('b archives it again', () => existsSync(cut), ['b']);
-  rmSync(refused);
-  await trial.untilCheck('b', 'archives', 'passed');
-  t.deepEqual(
-    segments.filter((name) => !existsSync(join(archive, name))),
-    [],
-  );
-});
-
 test('a new primary takes no timeline that another server has put into the archive', async (t) => {
   const { trial, archive } = await archivingTrial(t);
   const foreign = '1\t0/1500000\tbefore a moment in the past\n';
@@ -106,26 +78,6 @@ test('I11: a woken promotion takes no timeline above that of its successor', asy
   for (const name of histories)
     asPostgres('mv', join(archive, name), trial.fileOf('b', 'data/pg_wal'));
   t.regex(resumed(), /^94 .*a later epoch has passed over timeline 2/s);
-});
-
-test('a primary that is replaced before the archive is back names the gap, and archives its own WAL', async (t) => {
-  const { trial, archive, away } = await archivingTrial(t);
-  trial.files.write(away, '');
-  trial.write('a', '1');
-  trial.sql('a', 'select pg_switch_wal()');
-  trial.write('a', '2');
-  trial.kill('a');
-  trial.mustPromote('b');
-  await trial.untilFollows('c');
-  await trial.untilInStep('b', 'c');
-  trial.write('b', '3');
-  const segment = trial.sql('b', 'select pg_walfile_name(pg_switch_wal())');
-  trial.run('b', 'demote', { KOI_REASON: 'planned' });
-  trial.mustPromote('c');
-  await trial.until('b names the gap', () => trial.said('b').includes('has a gap now'), ['b']);
-  rmSync(away);
-  await trial.until('b archives', () => existsSync(join(archive, segment)), ['b']);
-  t.regex(trial.said('b'), /cannot archive .* for the old primary/);
 });
 
 test('an old primary that stops at once archives its last WAL, or says that it could not', async (t) => {

@@ -25,10 +25,9 @@ export const PROGRAMS = process.env['KOI_TEST_POSTGRESQL'] ?? '';
 export const BIN = PROGRAMS === '' ? `${INSTALLED}/${newestVersion()}/bin` : PROGRAMS;
 export const VERSION = versionOf(BIN);
 
-/** Small and fast. `fsync` is off because tests kill only processes, never a machine. */
+/** Small, so that many servers fit into one machine. */
 const CONFIGURATION = `shared_buffers = 16MB
 max_connections = 40
-fsync = off
 log_line_prefix = '%m [%p] '
 `;
 

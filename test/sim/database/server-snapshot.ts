@@ -124,6 +124,7 @@ function checksOf(server: SimServer, commits: CommitPolicy, now: number): readon
     settings: [],
     ruleError: null,
     unarchived: null,
+    gap: null,
     hasty: null,
     hastySubscriptions: [],
   };

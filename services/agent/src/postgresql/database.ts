@@ -137,6 +137,8 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
         await Promise.all([instance.repair.end(), instance.archiving.end()]);
         return;
       case 'make-first':
+        // The data may be a restored backup.
+        instance.run.forgetData();
         return await makeFirst(instance, look, task);
       case 'promote':
         return await promoteServer(instance, facts, step.history, task);

@@ -348,7 +348,7 @@ export class PostgresObserver {
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readRolePassword(instance).fault,
-      refusedFile: instance.archiving.state && instance.refusedFile,
+      refusedFile: look.isStandby ? instance.archiving.state && instance.refusedFile : undefined,
       unlogged: this.#probes.unlogged,
       failoverSlots: this.#failoverSlots({ look, details }),
     };

@@ -10,6 +10,7 @@ import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
 import { type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
 import { now } from '../io/waiting.ts';
 import { PostgresComparison } from './comparison.ts';
+import { notesAfterLogin } from './core/archive-backlog.ts';
 import type { Unlogged } from './core/checks.ts';
 import { segmentBytesOf } from './core/configuration-facts.ts';
 import type { Instance } from './server/instance.ts';
@@ -82,8 +83,9 @@ export class PostgresProbes {
     );
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
     this.#slots = new RepeatedProbe(async () => {
-      const { look } = this.#facts;
-      return look === undefined ? [] : await keepWal(instance, look, this.#receivers);
+      const { look, details } = this.#facts;
+      const segmentBytes = segmentBytesOf(details?.configuration);
+      return look === undefined ? [] : await keepWal(instance, look, this.#receivers, segmentBytes);
     });
     this.#comparison = new PostgresComparison(instance);
   }
@@ -205,7 +207,8 @@ export class PostgresProbes {
       });
     if (!peer.hasRights)
       throw new Refusal("the role koi lacks rights there. The master's agent grants them again");
-    if (peer.unarchived !== null) run.setFlags({ unarchived: peer.unarchived });
+    const told = { ...peer, host, isMaster: host === this.#instance.invocation.master?.name };
+    run.setFlags(notesAfterLogin(run.flags, told, Date.now()));
     return peer;
   }
 }

@@ -20,7 +20,7 @@ const KEPT: readonly (readonly [LeavingRole, boolean, Texts, Texts, Texts])[] = 
   [
     'primary',
     true,
-    { wal_keep_size: '1024', max_slot_wal_keep_size: '900' },
+    { wal_keep_size: '128', max_slot_wal_keep_size: '900' },
     {},
     { wal_keep_size: '1024' },
   ],

@@ -21,6 +21,8 @@ const FOR_FOLLOWING = [
 
 const FOR_STANDBYS = ['wal_keep_size', 'max_slot_wal_keep_size', 'synchronized_standby_slots'];
 
+const WAL_MEGABYTES = 1024;
+
 /** The settings that `keptSettings` looks at. */
 export const COMPARED = [...FOR_CLIENTS, ...FOR_FOLLOWING, ...FOR_STANDBYS, ...MIRRORED];
 
@@ -45,6 +47,10 @@ export function keptSettings(
   ];
   return {
     ...Object.fromEntries(kept.map((name) => [name, underKoi.get(name) ?? ''])),
+    // koi's slots go with it, and its own default relies on them.
+    ...(kept.includes('wal_keep_size') && {
+      wal_keep_size: `${Math.max(WAL_MEGABYTES, Number(underKoi.get('wal_keep_size')))}`,
+    }),
     // The clients of logical slots would wait for these standbys.
     ...(hasSlots && own.get('synchronized_standby_slots') && { synchronized_standby_slots: '' }),
   };

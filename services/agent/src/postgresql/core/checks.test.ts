@@ -13,6 +13,7 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
     hasty: null,
     hastySubscriptions: [],
     unarchived: null,
+    gap: null,
     ...settings,
   };
   const facts: CheckedFacts = {
@@ -51,4 +52,18 @@ test('unlogged tables get a warning, and so does a search for them that fails', 
   );
   t.regex(unpassed({}, { unlogged: { failure: 'EIO' } }), /^has-safe-tables warning: .*EIO/);
   t.is(unpassed({}, { unlogged: undefined }), '');
+});
+
+test('fsync = off gets a warning, on a standby too', (t) => {
+  const fsync = { name: 'fsync', setting: 'on', source: 'configuration file', isPending: false };
+  t.is(unpassed({ settings: [fsync] }), '');
+  t.regex(
+    unpassed({ settings: [{ ...fsync, setting: 'off' }] }, { isStandby: true }),
+    /^syncs-to-disk warning: with fsync = off/,
+  );
+});
+
+test('a primary names a gap with its remedy, although its archiver works', (t) => {
+  t.regex(unpassed({ gap: 'X' }), /^archive-has-no-gap warning: .* at X. Take a new base backup/);
+  t.is(unpassed({ gap: 'X' }, { isStandby: true }), '');
 });

@@ -39,9 +39,17 @@ export interface CheckedFacts {
   readonly refusedFile?: string | undefined;
 }
 
-/** Most commands never replace a file in the archive. */
-export function cutFileRemedy(name: string): string {
-  return `If a crash has left ${name} incomplete in the archive, remove it there`;
+/** The setting of the role koi that names a gap in the archive. */
+export const GAP_SETTING = 'koi.archive_gap';
+
+export function gapWarning(files: string): string {
+  const remedy = `Take a new base backup, then type ALTER ROLE koi RESET ${GAP_SETTING}`;
+  return `the archive may have a gap at ${files}. ${remedy}`;
+}
+
+/** Returns the advice for a file that a crash may have cut short. Most commands never replace a file in the archive. */
+function cutFileRemedy(name: string): string {
+  return `Only if the archive has ${name} incomplete, move that copy away`;
 }
 
 function mistakeIn(configuration: Configuration): string | undefined {
@@ -142,6 +150,14 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       return 'with default_transaction_read_only = on, clients cannot write here, also after a takeover: remove that';
     },
   },
+  {
+    name: 'syncs-to-disk',
+    isWarning: true,
+    failure: ({ configuration }) => {
+      if (serverValue(configuration, 'fsync') !== 'off') return undefined;
+      return 'with fsync = off, a power cut can lose confirmed commits and damage the database: set it to on, and reload';
+    },
+  },
   { name: 'passfile', failure: ({ passfileFault }) => passfileFault },
   {
     name: 'has-failover-slots',
@@ -154,6 +170,13 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       const remedy = `PostgreSQL copies a slot while its client reads changes. If it does not, ${log} says why`;
       return `has no usable copy of the logical slot ${missing.join(', ')}, which a takeover would lose. ${remedy}`;
     },
+  },
+  {
+    name: 'archive-has-no-gap',
+    isWarning: true,
+    prevents: 'restore',
+    applies: ({ isStandby, configuration }) => !isStandby && configuration.gap !== null,
+    failure: ({ configuration }) => gapWarning(configuration.gap ?? ''),
   },
   {
     name: 'archives',

@@ -24,7 +24,7 @@ const STANDBY: ChoreFacts = {
   usesSlot: false,
   formerSlot: undefined,
   usesArchive: false,
-  unarchived: { own: false, inherited: false },
+  unarchived: { own: false, inherited: false, refused: false },
   isArchiving: false,
   keepsUnarchived: false,
 };
@@ -37,7 +37,8 @@ const MASTER = {
   hasStandbySignal: false,
   standing: [],
 } as const;
-const REST = { unarchived: { own: true, inherited: true } };
+const REST = { unarchived: { own: true, inherited: false, refused: true } };
+const HEIR = { unarchived: { own: false, inherited: true, refused: true } };
 
 const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreOrders>])[] = [
   [{}, {}],
@@ -69,7 +70,10 @@ const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreOrders>])[] = 
   [{ server: 'consistent' }, { 'uses-the-archive': true }],
   [{ server: 'consistent', source: undefined }, {}],
   [REST, { 'archives-the-rest': 'own' }],
-  [{ ...MASTER, ...REST }, { 'archives-the-rest': 'inherited' }],
+  [{ ...MASTER, ...REST }, { 'archives-the-rest': 'refused' }],
+  [{ ...MASTER, ...HEIR }, { 'archives-the-rest': 'inherited' }],
+  [HEIR, { 'archives-the-rest': 'inherited' }],
+  [{ ...HEIR, receiver: undefined }, {}],
   [{ ...REST, isArchiving: true, keepsUnarchived: true }, {}],
   [{ keepsUnarchived: true }, { 'releases-archived-wal': true }],
   [{ keepsUnarchived: true, unarchived: undefined }, {}],

@@ -30,8 +30,11 @@ export interface ChoreFacts {
   readonly usesSlot: boolean;
   readonly formerSlot: string | undefined;
   readonly usesArchive: boolean;
-  /** The WAL that is left for koi to archive; undefined if the server has not told its settings. */
-  readonly unarchived: { readonly own: boolean; readonly inherited: boolean } | undefined;
+  /**
+   * The WAL that needs koi: an old primary's `own`, a predecessor's that is `inherited` now, and such that the archiver
+   * has `refused`. Undefined if the server has not told its settings.
+   */
+  readonly unarchived: Readonly<Record<'own' | 'inherited' | 'refused', boolean>> | undefined;
   readonly isArchiving: boolean;
   readonly keepsUnarchived: boolean;
 }
@@ -98,8 +101,12 @@ export const CHORE_RULES = {
     return server === 'silent' || (server === 'consistent' && follows);
   },
   'archives-the-rest': (facts) => {
-    const which = isMaster(facts) ? 'inherited' : 'own';
-    return !facts.isArchiving && facts.unarchived?.[which] && which;
+    const { isArchiving, unarchived } = facts;
+    if (isArchiving) return undefined;
+    // During a promotion the server has no history yet. After a very short one, it may follow again already.
+    if (unarchived?.inherited && (isMaster(facts) || followedMaster(facts))) return 'inherited';
+    const which = isMaster(facts) ? 'refused' : 'own';
+    return unarchived?.[which] && which;
   },
   'releases-archived-wal': ({ keepsUnarchived, unarchived }) =>
     keepsUnarchived && unarchived?.own === false,

@@ -33,6 +33,8 @@ export interface Configuration {
   readonly hastySubscriptions: readonly string[];
   /** The file that the archiver has last failed for, if it has not succeeded since. */
   readonly unarchived: string | null;
+  /** The WAL that a new primary could not archive for its predecessor, until an administrator clears that note. */
+  readonly gap: string | null;
 }
 
 export function runningValue({ settings }: Configuration, name: string): string | undefined {

@@ -52,7 +52,11 @@ test('a timeline that the archive has is left to it, and so are those of the nex
 
 test('the segments before a fork continue over the end of 4 GB', (t) => {
   t.deepEqual(
-    segmentsBefore({ history: 2, offset: 0x1_0100_0028n }, '0000000100000000000000FF', 0x100_0000n),
+    segmentsBefore(
+      [{ history: 2, offset: 0x1_0100_0028n }],
+      '0000000100000000000000FF',
+      0x100_0000n,
+    ),
     ['0000000200000000000000FF', '000000020000000100000000'],
   );
 });

@@ -13,7 +13,7 @@ const IN_THE_WAL = `(${[
   WAL_FILE,
   `archive_status(/${WAL_FILE}\\.(ready|done))?`,
   `summaries(/(${HEX}+|temp)\\.summary)?`,
-  'xlogtemp\\.\\d+|RECOVERYXLOG|RECOVERYHISTORY|koi\\.fetched',
+  'xlogtemp\\.\\d+|RECOVERYXLOG|RECOVERYHISTORY|koi\\.(fetched|compared)',
   TEMPORARY,
 ].join('|')})`;
 

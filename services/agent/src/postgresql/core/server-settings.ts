@@ -60,7 +60,8 @@ export function delaySettings(delay: Duration): ServerSettings {
 /** The host's own configuration may change these. */
 export const DEFAULTS: ServerSettings = new Map([
   ['listen_addresses', '*'],
-  ['wal_keep_size', '1GB'],
+  // A reserve until the slots exist. It is small, since pg_rewind fetches all WAL of the primary.
+  ['wal_keep_size', '128MB'],
 ]);
 
 export function quoted(value: string): string {

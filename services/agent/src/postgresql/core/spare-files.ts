@@ -6,8 +6,8 @@ import { listed } from '../../core/rules/differences.ts';
 import { isDataName, isWalName, MADE_IN } from './own-names.ts';
 import { forksIn } from './wal-names.ts';
 
-/** The directories in which koi makes a copy, places it, and rewinds. */
-export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind'] as const;
+/** The directories in which koi makes a copy, places it, rewinds, and saves unarchived WAL meanwhile. */
+export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind', 'koi.wal'] as const;
 
 /** They belong to the host, and not to its data. */
 const CONFIGURATION_NAMES: readonly string[] = [
@@ -104,6 +104,8 @@ export function isOwnWork({ name, names, sharesWal, hasData, state }: WorkDirect
       return hasData ? names.length === 0 : names.includes('PG_VERSION');
     case 'koi.rewind':
       return names.length === 0 || sharesWal;
+    case 'koi.wal':
+      return names.every(isWalName);
   }
 }
 

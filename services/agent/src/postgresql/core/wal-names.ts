@@ -30,7 +30,7 @@ export function newestTimeline(names: readonly string[]): number | undefined {
     (most, name) => (SEGMENT_NAME.test(name) && name > most ? name : most),
     '',
   );
-  return last === '' ? undefined : Number.parseInt(last.slice(0, 8), 16);
+  return last === '' ? undefined : timelineOf(last);
 }
 
 /** Where each earlier timeline ends, as a history file lists them: the oldest first. */
@@ -89,18 +89,28 @@ export function forkSegments(history: string, segmentBytes: bigint): readonly st
   );
 }
 
-/** The names of the segments of a timeline from the one named `first` on, before the one that has `end`. */
+/** The timeline in the name of a segment or a history file. */
+export function timelineOf(name: string): number {
+  return Number.parseInt(name.slice(0, 8), 16);
+}
+
+export function segmentNumber(name: string, segmentBytes: bigint): bigint {
+  const perFile = 0x100000000n / segmentBytes;
+  return BigInt(`0x${name.slice(8, 16)}`) * perFile + BigInt(`0x${name.slice(16, 24)}`);
+}
+
+/** The complete segments of the earlier timelines, from `first` on. A segment with a fork belongs to the later timeline. */
 export function segmentsBefore(
-  end: Position,
+  forks: readonly Position[],
   first: string,
   segmentBytes: bigint,
 ): readonly string[] {
-  const perFile = 0x100000000n / segmentBytes;
-  const start = BigInt(`0x${first.slice(8, 16)}`) * perFile + BigInt(`0x${first.slice(16, 24)}`);
-  const count = Math.max(0, Number(end.offset / segmentBytes - start));
-  return Array.from({ length: count }, (_, index) =>
-    segmentName(end.history, start + BigInt(index), segmentBytes),
-  );
+  const names: string[] = [];
+  let number = segmentNumber(first, segmentBytes);
+  for (const { history, offset } of forks)
+    for (; number < offset / segmentBytes; number += 1n)
+      names.push(segmentName(history, number, segmentBytes));
+  return names;
 }
 
 /** The segments of a timeline that follow each other without a gap, from the one that has `start` on. */

@@ -13,11 +13,16 @@ const USUAL = {
   hosts: [HOST],
   slots: [SLOT],
   end: 10n * GB,
+  checkpoint: { redo: 9n * GB - 2n, record: 9n * GB - 1n },
+  unarchived: undefined,
   freeBytes: 5n * GB,
   spareSlots: 1,
 };
 
+const BEHIND = { slots: [{ ...SLOT, start: GB }] };
+
 const NOTHING = /^$/;
+const advancesTo = (position: bigint) => new RegExp(`^advance \\S+ ${position}$`);
 
 const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
   ['a host that follows gets a slot', { slots: [] }, /^create koi__wal_db_1$/],
@@ -27,11 +32,31 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
     /^create/,
   ],
   ['a host that is away gets none', { slots: [], hosts: [AWAY] }, NOTHING],
-  ['a slot follows its host', { slots: [{ ...SLOT, start: GB }] }, /^advance \S+ 9663676416$/],
+  ['a slot follows its host to their last checkpoint', BEHIND, advancesTo(9n * GB - 2n)],
+  [
+    'but keeps at most 1 GB for a rewind',
+    { ...BEHIND, checkpoint: { redo: GB, record: GB } },
+    advancesTo(8n * GB),
+  ],
+  [
+    'a checkpoint that the host lacks is of no use for a rewind',
+    { ...BEHIND, checkpoint: { redo: 9n * GB, record: 9n * GB } },
+    advancesTo(8n * GB),
+  ],
+  [
+    'a slot keeps what the archive lacks',
+    { ...BEHIND, unarchived: 3n * GB, freeBytes: 50n * GB },
+    advancesTo(3n * GB),
+  ],
+  [
+    'as far as the disk allows',
+    { ...BEHIND, unarchived: 3n * GB, freeBytes: 6n * GB },
+    advancesTo(7n * GB),
+  ],
   [
     'a slot does not pass the replay',
-    { slots: [{ ...SLOT, start: GB }], end: 2n * GB },
-    /^advance \S+ 2147483648$/,
+    { ...BEHIND, end: 2n * GB, freeBytes: 0n },
+    advancesTo(2n * GB),
   ],
   ['a slot never goes back', { hosts: [{ ...HOST, flushed: 8n * GB }] }, NOTHING],
   ['a slot waits for its host', { hosts: [AWAY] }, NOTHING],

@@ -11,7 +11,7 @@ const NAME_MAX = 63;
 /** The server removes only whole segments, which usually have this size. */
 const STEP = 16n << 20n;
 
-/** By default the server keeps as much anyway. */
+/** PostgreSQL's default for max_wal_size. */
 const UNREMARKABLE = 1n << 30n;
 
 export function walSlotOf(host: string): string {
@@ -41,6 +41,10 @@ export interface WalFacts {
   }[];
   /** No slot advances further: on a standby it is the position of the replay. */
   readonly end: bigint;
+  /** The last checkpoint: where its replay begins, and its own record. */
+  readonly checkpoint: { readonly redo: bigint; readonly record: bigint };
+  /** From here on, the archive may lack the WAL of other hosts. */
+  readonly unarchived: bigint | undefined;
   readonly freeBytes: bigint;
   /** How many further slots koi may take. Negative if it has to give some back. */
   readonly spareSlots: number;
@@ -50,6 +54,21 @@ export type SlotChange =
   | { readonly kind: 'create'; readonly slot: string }
   | { readonly kind: 'advance'; readonly slot: string; readonly to: bigint }
   | { readonly kind: 'drop'; readonly slot: string; readonly why: string };
+
+function least(...positions: readonly bigint[]): bigint {
+  return positions.reduce((one, other) => (one < other ? one : other));
+}
+
+/**
+ * Returns how far a slot may advance whose host has reached `reached`. A rewind begins at the last checkpoint that both
+ * hosts have, and a new primary archives what the old one has left. Both give way before the disk fills.
+ */
+function neededFrom(reached: bigint, { checkpoint, unarchived, end, freeBytes }: WalFacts): bigint {
+  const shared = reached > checkpoint.record ? checkpoint.redo : 0n;
+  const forRewind = reached - least(reached - shared, UNREMARKABLE);
+  const wanted = least(forRewind, unarchived ?? forRewind);
+  return least(reached, end - least(end - wanted, freeBytes / 2n));
+}
 
 export function planWalSlots(facts: WalFacts) {
   const { keepsWal, hosts, slots, end, freeBytes, spareSlots } = facts;
@@ -75,11 +94,13 @@ export function planWalSlots(facts: WalFacts) {
   const own = idle.filter(({ name }) => isWalSlot(name));
   for (const { name: slot, start } of own.toSorted((one, other) => isAway(one) - isAway(other))) {
     const flushed = flushedFor(slot) ?? start ?? end;
-    const to = flushed < end ? flushed : end;
+    const reached = least(flushed, end);
+    const to = neededFrom(reached, facts);
     if (!keepsWal || slot === walSlotOf(facts.host))
       drop(slot, 'this server keeps no WAL for that host');
     else if (start === null) drop(slot, 'PostgreSQL has invalidated it');
-    else if (end - to > freeBytes) drop(slot, 'its WAL takes more room than the disk has left');
+    else if (end - reached > freeBytes)
+      drop(slot, 'its WAL takes more room than the disk has left');
     else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');
     else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
     else if (flushedFor(slot) === undefined && end - start > UNREMARKABLE)

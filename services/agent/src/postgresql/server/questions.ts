@@ -1,6 +1,7 @@
 // What the agent asks PostgreSQL servers regularly.
 
 import * as v from 'valibot';
+import { GAP_SETTING } from '../core/checks.ts';
 import type { Configuration } from '../core/configuration-facts.ts';
 import { MIRRORED, WAITING_VALUES } from '../core/server-settings.ts';
 import { Offset, type Question } from './session.ts';
@@ -111,6 +112,7 @@ const WATCHED = [
   'archive_command',
   'restore_command',
   'wal_segment_size',
+  'fsync',
   'ssl',
   'ssl_cert_file',
   'ssl_key_file',
@@ -169,6 +171,7 @@ const State = v.object({
     v.object({ name: v.string(), setting: v.string(), source: v.string(), isPending: v.boolean() }),
   ),
   unarchived: Text,
+  gap: Text,
   hasty: Text,
   hastySubscriptions: list(v.string()),
   role: v.nullable(v.object({ verifier: Text, hasRights: v.boolean() })),
@@ -207,6 +210,8 @@ export const STATE: Question<State> = {
       'settings', (select json_agg(json_build_object('name', name, 'setting', setting, 'source', source,
         'isPending', pending_restart)) from pg_settings where pending_restart or name in (${WATCHED_LIST})),
       'unarchived', (${UNARCHIVED}),
+      'gap', (select min(split_part(line, '=', 2)) from pg_roles, unnest(rolconfig) as line
+        where rolname = 'koi' and starts_with(line, '${GAP_SETTING}=')),
       'hasty', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole, 'the database ' || datname)
         from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
         where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1),
@@ -243,8 +248,9 @@ const Peer = v.object({
   isPaused: v.boolean(),
   replayed: v.nullable(Offset),
   hasRights: v.boolean(),
-  /** Of a primary: the first segment that it has not archived. */
+  /** The first segment that it has not archived, and such history files. */
   unarchived: v.nullable(v.pipe(v.string(), v.regex(/^[0-9A-F]{24}$/))),
+  histories: list(v.pipe(v.string(), v.regex(/^[0-9A-F]{8}\.history$/))),
   failoverSlots: list(v.string()),
 });
 
@@ -258,9 +264,11 @@ export const PEER: Question<Peer> = {
       'isPaused', case when standby then pg_is_wal_replay_paused() else false end,
       'replayed', (pg_last_wal_replay_lsn() - '0/0')::text,
       'hasRights', (select ${HAS_RIGHTS} from pg_roles where rolname = 'koi'),
-      'unarchived', case when not standby and current_setting('archive_mode') <> 'off' then
-        least(pg_walfile_name(pg_current_wal_lsn()),
+      'unarchived', case when current_setting('archive_mode') <> 'off' then
+        least(case when not standby then pg_walfile_name(pg_current_wal_lsn()) end,
           (select min(left(name, 24)) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{24}[.]ready$')) end,
+      'histories', case when current_setting('archive_mode') <> 'off' then
+        (select json_agg(left(name, 16)) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{8}[.]history[.]ready$') end,
       'failoverSlots', (select json_agg(slot_name) from pg_replication_slots as slot
         where to_jsonb(slot) ->> 'failover' = 'true' and to_jsonb(slot) ->> 'invalidation_reason' is null))
     from pg_is_in_recovery() as standby`,
@@ -279,6 +287,7 @@ export const RECEIVERS: Question<Receivers> = {
 
 const Slots = v.object({
   most: v.number(),
+  checkpoint: v.object({ redo: Offset, record: Offset }),
   slots: list(
     v.object({
       name: v.string(),
@@ -296,6 +305,8 @@ export const SLOTS: Question<v.InferOutput<typeof Slots>> = {
   name: 'slots',
   answer: Slots,
   text: `select json_build_object('most', current_setting('max_replication_slots')::int,
+      'checkpoint', (select json_build_object('redo', (redo_lsn - '0/0')::text,
+        'record', (checkpoint_lsn - '0/0')::text) from pg_control_checkpoint()),
       'slots', json_agg(json_build_object('name', slot_name, 'isIdlePhysical', slot_type = 'physical' and not active,
         'isLogical', slot_type = 'logical', 'holdsRows', xmin is not null,
         'mayFollow', to_jsonb(slot) ->> 'failover' is not distinct from 'true',

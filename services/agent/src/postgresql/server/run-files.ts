@@ -43,10 +43,12 @@ const Flags = v.object({
   copyError: v.optional(v.string()),
   /** The slot that this standby used before koi. */
   formerSlot: v.optional(v.string()),
-  /** The first segment that the primary may not have archived. */
+  // The next five are the `BacklogNotes` of archive-backlog.ts.
+  toldBy: v.optional(v.string()),
   unarchived: v.optional(v.string()),
-  /** After a failover: the segment from which this primary has to archive its predecessor's WAL. Empty: all. */
+  histories: v.optional(v.array(v.string())),
   inherited: v.optional(v.string()),
+  awaited: v.optional(v.object({ host: v.string(), since: v.number() })),
   /** The promotion of this epoch restarts the server, which had this command line. */
   lowering: v.optional(v.object({ epoch: v.number(), before: v.record(v.string(), v.string()) })),
   /** The main process that koi promotes. Without `isSignalled` it may or may not know that. */
@@ -101,6 +103,12 @@ export class RunFiles extends BootFiles<RunFile | FlagFile> {
     this.remove('copies');
     const { copyError, unarchived, inherited } = this.flags;
     if ((copyError ?? unarchived ?? inherited) !== undefined)
-      this.setFlags({ copyError: undefined, unarchived: undefined, inherited: undefined });
+      this.setFlags({
+        copyError: undefined,
+        unarchived: undefined,
+        histories: undefined,
+        inherited: undefined,
+        awaited: undefined,
+      });
   }
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
 import type { Chore, Task } from '../../io/database.ts';
 import { createDurably, writtenAt } from '../../io/owned-files.ts';
+import { isInheritanceDue } from '../core/archive-backlog.ts';
 import {
   CHORE_RULES,
   type ChoreFacts,
@@ -10,17 +11,15 @@ import {
   type ChoreOrders,
 } from '../core/chore-rules.ts';
 import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
+import { timelineOf } from '../core/wal-names.ts';
+import { unarchivedFiles } from '../server/archive-marks.ts';
 import type { Instance } from '../server/instance.ts';
 import type { ServerFacts } from '../server/questions.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
-import {
-  archiveAsStandby,
-  archiveInherited,
-  keepUnarchivedWal,
-  unarchivedFiles,
-} from './archive.ts';
+import { archiveAsStandby, keepUnarchivedWal } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
+import { inheritWal, skipDuplicates } from './inherit-wal.ts';
 import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
 import { isStandInSpare, setConfirmers } from './set-confirmers.ts';
 import {
@@ -43,9 +42,11 @@ function unarchivedOf(instance: Instance, { look, details }: Seen): ChoreFacts['
   if (look === undefined || details === undefined) return undefined;
   const isOn = runningValue(details.configuration, 'archive_mode') === 'on';
   const hasCommand = isOn && runningValue(details.configuration, 'archive_command') !== '';
+  const failing = details.configuration.unarchived;
   return {
     own: look.isStandby && hasCommand && unarchivedFiles(instance).length > 0,
-    inherited: isOn && instance.run.flags.inherited !== undefined,
+    inherited: isInheritanceDue(instance.run.flags, Date.now()),
+    refused: hasCommand && failing !== null && timelineOf(failing) < look.timeline,
   };
 }
 
@@ -101,9 +102,16 @@ type Work = { [Name in ChoreName]: (task: Task, order: ChoreOrders[Name]) => Pro
 
 function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Work {
   const nobody = { confirmers: { needed: 0, hosts: [] }, patience: reloadMax };
-  const wal = {
+  const heir = {
     timeline: look?.timeline ?? 0,
     segmentBytes: segmentBytesOf(details?.configuration),
+    isStandby: look?.isStandby === true,
+    isModeOn: details !== undefined && runningValue(details.configuration, 'archive_mode') === 'on',
+  };
+  const archiving = {
+    own: (job: Task) => archiveAsStandby(instance, job),
+    inherited: (job: Task) => inheritWal(instance, heir, job),
+    refused: (job: Task) => skipDuplicates(instance, heir, job),
   };
   return {
     'admits-peers': (task) => admitPeers(instance, task, look?.isStandby === false),
@@ -125,9 +133,7 @@ function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Wor
     'drops-former-slot': (task, { host, slot }) => dropFormerSlot(instance, host, slot, task),
     'uses-the-archive': async () => instance.run.write(USES_ARCHIVE),
     'archives-the-rest': async (_, which) =>
-      instance.archiving.begin('archives WAL', (job) =>
-        which === 'own' ? archiveAsStandby(instance, job) : archiveInherited(instance, wal, job),
-      ),
+      instance.archiving.begin('archives WAL', archiving[which]),
     'releases-archived-wal': async () => keepUnarchivedWal(instance, false),
   };
 }

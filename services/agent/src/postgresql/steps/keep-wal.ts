@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { inSyncOf } from '../../core/earlier/stored-value.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
+import { archiveNeedsFrom } from '../core/archive-backlog.ts';
 import { slotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
@@ -27,11 +28,12 @@ export async function keepWal(
   instance: Instance,
   look: Look,
   heard: Receivers,
+  segmentBytes: number,
 ): Promise<readonly string[]> {
   const { invocation, run, agent } = instance;
   // koi-runner has not heard of the hosts, or there has been no primary yet.
   if (invocation.members.length === 0 || invocation.value === '') return [];
-  const { slots, most } = await instance.local.ask(SLOTS);
+  const { slots, most, checkpoint } = await instance.local.ask(SLOTS);
   const end = (look.isStandby ? look.replayed : look.flushed) ?? 0n;
   const receivers = look.isStandby
     ? [...heard, { name: invocation.master?.name, flushed: end }]
@@ -54,6 +56,8 @@ export async function keepWal(
     hosts,
     slots,
     end,
+    checkpoint,
+    unarchived: archiveNeedsFrom(run.flags, look.isStandby, BigInt(segmentBytes)),
     freeBytes,
     spareSlots,
   });

@@ -10,6 +10,7 @@ import { namesIn, textOf } from '../../io/owned-files.ts';
 import { signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { refusesStandbys } from '../core/access-rules.ts';
+import { notesAfterPromotion } from '../core/archive-backlog.ts';
 import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
 import { freeTimeline, historyName, newestTimeline, SKIPPED_HISTORY } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
@@ -17,9 +18,9 @@ import type { Details, Look, ServerFacts } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
 import { partOf } from '../server/server-parts.ts';
 import { admitPeers } from './admit.ts';
-import { archivedTimelines, archiveSettingsOf } from './archive.ts';
+import { archivedTimelines, archiveSettingsOf } from './archive-commands.ts';
 import { valueAfterReload } from './configure.ts';
-import { listStandingSlots } from './slots.ts';
+import { listStandingSlots, STANDING_SLOTS } from './slots.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
@@ -147,13 +148,15 @@ async function checkpointSoon(instance: Instance): Promise<void> {
 /** T2: no commit depends on these notes, so the promotion continues without them. */
 async function keepBooks(instance: Instance, task: Task): Promise<void> {
   const { run, invocation } = instance;
+  const promotion = {
+    isPlanned: invocation.needed?.isLast === true,
+    wasPrimary: existsSync(instance.inData(STANDING_SLOTS)),
+  };
   await listStandingSlots(instance).catch((error) =>
     task.say(`cannot note the slots of this standby, and may drop them later: ${messageOf(error)}`),
   );
-  // A primary that has shut down in order archives its own WAL.
-  if (invocation.needed?.isLast === true) return;
   try {
-    run.setFlags({ inherited: run.flags.unarchived ?? '' });
+    run.setFlags(notesAfterPromotion(run.flags, promotion, Date.now()));
   } catch (error) {
     task.say(`cannot note which WAL the old primary has not archived: ${messageOf(error)}`);
   }

@@ -6,20 +6,24 @@ import type { Master } from '../../core/facts/invocation.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { isHalfPlaced, requireMounted } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
+import { namesIn } from '../../io/owned-files.ts';
 import { tellRule } from '../../io/rule-log.ts';
 import { now, pause } from '../../io/waiting.ts';
-import { cutFileRemedy } from '../core/checks.ts';
+import { filesOnHistory } from '../core/archive-backlog.ts';
 import { decideRepair, type RepairFacts } from '../core/repair-rules.ts';
+import { forksIn, newestTimeline, SEGMENT_NAME } from '../core/wal-names.ts';
+import { unarchivedFiles } from '../server/archive-marks.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import type { PrimaryLog } from '../server/questions.ts';
 import { admitPeers } from './admit.ts';
-import { archiveRest, GAP } from './archive.ts';
-import { askMaster } from './compare.ts';
+import { archiveRest, keepUnarchivedWal } from './archive.ts';
+import { askMaster, historyOf } from './compare.ts';
 import { writeConfiguration } from './configure.ts';
 import { copyData, placeData } from './copy-data.ts';
 import { findTimelineFacts, rewind, tryRewind } from './rewind.ts';
 import { unstageData } from './rewind-stage.ts';
+import { saveWal } from './saved-wal.ts';
 import { stopForRepair } from './stop-server.ts';
 import { takeFromDebian } from './take-over.ts';
 
@@ -55,6 +59,8 @@ async function rewindOrCopy(
     tellRule(task, rule, move.kind);
     switch (move.kind) {
       case 'try-rewind':
+        // pg_rewind first runs crash recovery, whose checkpoint would remove the WAL that it reads next.
+        keepUnarchivedWal(instance, true);
         facts = { ...facts, trial: await tryRewind(instance, master, log, task) };
         break;
       case 'rewind':
@@ -69,6 +75,24 @@ async function rewindOrCopy(
         throw new Error(move.why);
     }
   }
+}
+
+/** Saves the unarchived WAL that belongs to the master's history. What only this host has is archived at once. */
+async function rescueWal(
+  instance: Instance,
+  log: PrimaryLog,
+  { isTimelineReused }: RepairFacts,
+  task: JobTask,
+): Promise<void> {
+  const reused = isTimelineReused && newestTimeline(namesIn(instance.inData('pg_wal')));
+  const forks = forksIn(historyOf(log)).filter(({ history }) => history !== reused);
+  const needed = () =>
+    filesOnHistory(unarchivedFiles(instance), { forks, segmentBytes: log.segmentBytes });
+  const onlyHere = needed().filter((name) => SEGMENT_NAME.test(name) && name.slice(8) < log.oldest);
+  const failed = await archiveRest(instance, task, onlyHere);
+  if (failed !== undefined)
+    task.say(`archive_command fails for ${failed}: koi keeps that WAL through the repair`);
+  await saveWal(instance, needed(), task);
 }
 
 export async function repairData(instance: Instance, task: JobTask): Promise<void> {
@@ -92,13 +116,8 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
   if (state !== 'none') {
     await instance.archiving.end();
     await stopForRepair(instance, task);
-    // A rewind and a copy remove the WAL that an old primary has not archived yet.
-    const failed = await archiveRest(instance, task);
-    if (failed !== undefined)
-      task.say(
-        `archive_command fails for ${failed}, which has to be removed: ${GAP}. ${cutFileRemedy(failed)}`,
-      );
   }
   const facts = { state, ...(await findTimelineFacts(instance, log)) };
+  if (state !== 'none') await rescueWal(instance, log, facts, task);
   await rewindOrCopy(instance, { master, log }, facts, task);
 }

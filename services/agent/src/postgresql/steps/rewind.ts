@@ -11,12 +11,12 @@ import { unlessAborted } from '../../io/waiting.ts';
 import { rewindMessagesIn } from '../core/harmless-text.ts';
 import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
 import { newestTimeline } from '../core/wal-names.ts';
+import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { readControl } from '../server/control-data.ts';
 import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { numberFrom, type PrimaryLog, whether } from '../server/questions.ts';
-import { unarchivedFiles } from './archive.ts';
 import { askMaster, masterEndOf, otherForkOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
 import { STANDING_SLOTS } from './slots.ts';
@@ -128,7 +128,6 @@ export async function rewind(
     return runWithProgress(instance, { program: 'pg_rewind', words, activity }, task);
   });
   // pg_rewind copies these, too, but the primary archives its own WAL.
-  for (const name of unarchivedFiles(instance))
-    await rm(instance.inData('pg_wal/archive_status', `${name}.ready`));
+  for (const name of unarchivedFiles(instance)) await unmarkFile(instance, name);
   return { succeeded, errors: rewindMessagesIn(errors) };
 }

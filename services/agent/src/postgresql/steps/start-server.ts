@@ -25,6 +25,7 @@ import {
   storedCommand,
 } from '../core/server-settings.ts';
 import { spareHistories } from '../core/spare-files.ts';
+import { unarchivedFiles } from '../server/archive-marks.ts';
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
 import { readControl } from '../server/control-data.ts';
 import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
@@ -32,8 +33,9 @@ import { askSetting, type Places } from '../server/places.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { socketOf } from '../server/settings.ts';
 import { admitPeers } from './admit.ts';
-import { keepUnarchivedWal, unarchivedFiles } from './archive.ts';
+import { keepUnarchivedWal } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
+import { returnSavedWal } from './saved-wal.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
@@ -250,6 +252,7 @@ export async function startStandby(
 ): Promise<void> {
   await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
+  await returnSavedWal(instance, task);
   // A chore releases it, also if koi cannot archive it.
   keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);

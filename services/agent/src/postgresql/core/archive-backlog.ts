@@ -1,0 +1,139 @@
+// Follows the WAL that the archive lacks from one primary to the next. PostgreSQL archives only what a primary has
+// written itself, and only while it is one. A restore could not pass the rest.
+import type { Duration, WallTime } from '@koi/lib/base/time';
+import type { Position } from '../../core/facts/position.ts';
+import { SEGMENT_NAME, segmentNumber, segmentsBefore, timelineOf } from './wal-names.ts';
+
+/** After a switchover the old primary archives its own rest, unless it makes no progress for so long. */
+const progressMax: Duration = 60_000;
+
+/** What a host remembers of the other hosts' archiving. */
+export interface BacklogNotes {
+  /** The master that has last told its backlog. */
+  readonly toldBy?: string | undefined;
+  /** The first segment that this master may not have archived. */
+  readonly unarchived?: string | undefined;
+  /** The history files that it has not archived. */
+  readonly histories?: string[] | undefined;
+  /** After a promotion: the first segment of earlier primaries that this server has to archive. Empty: all. */
+  readonly inherited?: string | undefined;
+  /** The old primary that still archives these itself, and when it has last made progress. */
+  readonly awaited?: { readonly host: string; readonly since: WallTime } | undefined;
+}
+
+export interface ToldBacklog {
+  readonly host: string;
+  readonly isMaster: boolean;
+  readonly isStandby: boolean;
+  readonly unarchived: string | null;
+  readonly histories: string[];
+}
+
+function notesAboutMaster(notes: BacklogNotes, told: ToldBacklog): BacklogNotes {
+  const { host, unarchived, histories } = told;
+  if (unarchived === null) return { toldBy: host, unarchived: undefined, histories };
+  // A new primary archives its history first. Until then, it may not have taken over its predecessor's backlog.
+  if (histories.length === 0) return { toldBy: host, unarchived, histories };
+  return {
+    toldBy: host,
+    unarchived: [unarchived, notes.unarchived ?? unarchived].toSorted()[0],
+    histories: [...new Set([...(notes.histories ?? []), ...histories])],
+  };
+}
+
+function notesAboutPredecessor(notes: BacklogNotes, told: ToldBacklog, now: WallTime) {
+  const { host, isStandby, unarchived } = told;
+  if (!isStandby || unarchived === null) return { inherited: undefined, awaited: undefined };
+  if (unarchived === notes.inherited) return {};
+  return { inherited: unarchived, awaited: { host, since: now } };
+}
+
+/** Returns the notes that change when another host has told its backlog. */
+export function notesAfterLogin(
+  notes: BacklogNotes,
+  told: ToldBacklog,
+  now: WallTime,
+): BacklogNotes {
+  return {
+    ...(told.isMaster && !told.isStandby && notesAboutMaster(notes, told)),
+    ...(notes.awaited?.host === told.host && notesAboutPredecessor(notes, told, now)),
+  };
+}
+
+export interface Promotion {
+  /** The last primary has shut down in order. */
+  readonly isPlanned: boolean;
+  /** This server has followed nobody since it was the primary, so its own marks are right. */
+  readonly wasPrimary: boolean;
+}
+
+/** Returns the notes with which a standby becomes the primary. */
+export function notesAfterPromotion(
+  { toldBy, unarchived, inherited }: BacklogNotes,
+  { isPlanned, wasPrimary }: Promotion,
+  now: WallTime,
+): BacklogNotes {
+  // A boot has removed the notes.
+  const isUnknown = toldBy === undefined && !isPlanned && !wasPrimary;
+  const isAwaited = isPlanned && toldBy && unarchived && inherited === undefined;
+  return {
+    toldBy: undefined,
+    unarchived: undefined,
+    inherited: inherited ?? unarchived ?? (isUnknown ? '' : undefined),
+    awaited: isAwaited ? { host: toldBy, since: now } : undefined,
+  };
+}
+
+/** Whether this server has to take over its predecessor's backlog now. */
+export function isInheritanceDue({ inherited, awaited }: BacklogNotes, now: WallTime): boolean {
+  if (inherited === undefined) return false;
+  return awaited === undefined || Math.abs(now - awaited.since) > progressMax;
+}
+
+/** Returns the position from which a server keeps other hosts' WAL for the archive. 0 if it does not know that yet. */
+export function archiveNeedsFrom(
+  { toldBy, unarchived, inherited }: BacklogNotes,
+  isStandby: boolean,
+  segmentBytes: bigint,
+): bigint | undefined {
+  if (isStandby && toldBy === undefined) return 0n;
+  const first = inherited ?? (isStandby ? unarchived : undefined);
+  if (first === undefined) return undefined;
+  return first && segmentBytes ? segmentNumber(first, segmentBytes) * segmentBytes : 0n;
+}
+
+export interface WalHistory {
+  /** Where each earlier timeline ends, the oldest first. */
+  readonly forks: readonly Position[];
+  readonly segmentBytes: bigint;
+}
+
+/** Sorts the inherited files into those that are among `names`, and the segments that are gone. */
+export function inheritedFiles(
+  { inherited, histories = [] }: BacklogNotes,
+  names: readonly string[],
+  { forks, segmentBytes }: WalHistory,
+): { readonly present: readonly string[]; readonly missing: readonly string[] } {
+  const first = inherited || names.filter((name) => SEGMENT_NAME.test(name)).toSorted()[0];
+  const segments = first === undefined ? [] : segmentsBefore(forks, first, segmentBytes);
+  const here = new Set(names);
+  return {
+    present: [...histories, ...segments].filter((name) => here.has(name)),
+    missing: inherited ? segments.filter((name) => !here.has(name)) : [],
+  };
+}
+
+/** Returns those of an old primary's files that a restore of the master's history needs. */
+export function filesOnHistory(
+  names: readonly string[],
+  { forks, segmentBytes }: WalHistory,
+): readonly string[] {
+  const segments = names.filter((name) => {
+    const end = forks.find(({ history }) => history === timelineOf(name));
+    if (end === undefined || !SEGMENT_NAME.test(name)) return false;
+    return segmentNumber(name, segmentBytes) < end.offset / segmentBytes;
+  });
+  const newest = timelineOf(segments.toSorted().at(-1) ?? '0');
+  const histories = names.filter((name) => name.endsWith('.history') && timelineOf(name) <= newest);
+  return [...histories, ...segments];
+}

@@ -1,0 +1,43 @@
+// The marks in pg_wal/archive_status. The server's archiver goes by them, and so do pgBackRest and WAL-G.
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { hasCode } from '@koi/lib/base/caught-error';
+import { namesIn, syncPath } from '../../io/owned-files.ts';
+import { signalQuietly } from '../../io/server-processes.ts';
+import type { Instance } from './instance.ts';
+import { partOf } from './server-parts.ts';
+
+const MARKS = 'pg_wal/archive_status';
+
+/** The files that this server has not archived, the oldest first. PostgreSQL archives no other names either. */
+export function unarchivedFiles(instance: Instance): readonly string[] {
+  const names = namesIn(instance.inData(MARKS)).map((name) => /^([\w.]+)\.ready$/.exec(name)?.[1]);
+  return names.filter((name) => name !== undefined).toSorted();
+}
+
+/** Gives files this mark instead of the other one. A renamed mark keeps its age, by which koi sees a hanging archiver. */
+export async function markFiles(
+  instance: Instance,
+  names: readonly string[],
+  mark: 'ready' | 'done',
+): Promise<void> {
+  const other = mark === 'ready' ? 'done' : 'ready';
+  for (const name of names) {
+    const path = instance.inData(MARKS, name);
+    await rename(`${path}.${other}`, `${path}.${mark}`).catch(async (error) => {
+      if (!hasCode(error, 'ENOENT')) throw error;
+      await writeFile(`${path}.${mark}`, '');
+    });
+  }
+  await syncPath(instance.inData(MARKS));
+}
+
+/** Takes a file from the archiver. A primary marks it as ready again before it would remove it. */
+export async function unmarkFile(instance: Instance, name: string): Promise<void> {
+  await rm(instance.inData(MARKS, `${name}.ready`), { force: true });
+}
+
+/** Makes the archiver read the marks. By itself it does so once a minute. */
+export function wakeArchiver({ postmaster }: Instance): void {
+  const archiver = postmaster && partOf(postmaster.id, 'archiver');
+  if (archiver) signalQuietly(archiver.id, 'SIGUSR1');
+}

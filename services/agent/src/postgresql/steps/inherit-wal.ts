@@ -1,0 +1,141 @@
+// Lets a new primary's archiver store the WAL that its predecessor has left, since that may never come back.
+import type { Duration } from '@koi/lib/base/time';
+import type { Task } from '../../io/database.ts';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { becomesTrue, pause } from '../../io/waiting.ts';
+import { inheritedFiles } from '../core/archive-backlog.ts';
+import { GAP_SETTING, gapWarning } from '../core/checks.ts';
+import { quoted } from '../core/server-settings.ts';
+import { forksIn, historyName, timelineOf } from '../core/wal-names.ts';
+import { markFiles, unarchivedFiles, unmarkFile, wakeArchiver } from '../server/archive-marks.ts';
+import type { Instance } from '../server/instance.ts';
+import { textsFrom } from '../server/questions.ts';
+import { archiveCommand, archiveFile, equalsArchived, isRestorable } from './archive-commands.ts';
+
+const retryAfter: Duration = 15_000;
+
+/** Barman refuses a second copy of a file until its cron job has filed the first, which it does each minute. */
+const refusalMax: Duration = 90_000;
+
+const FAILING_FILE = textsFrom(`select last_failed_wal from pg_stat_archiver
+  where last_failed_time > coalesce(last_archived_time, '-infinity')`);
+
+export interface Heir {
+  readonly timeline: number;
+  readonly segmentBytes: number;
+  readonly isStandby: boolean;
+  /** With archive_mode = always, a standby has archived all WAL itself. */
+  readonly isModeOn: boolean;
+}
+
+/** Notes a gap in the database itself, so that every later primary warns of it. */
+async function noteGap(instance: Instance, files: string, task: Task): Promise<void> {
+  task.say(gapWarning(files));
+  await instance.withServer(5_000, (session) =>
+    session.run(`set synchronous_commit = local;
+      alter role koi set ${GAP_SETTING} = ${quoted(files)}`),
+  );
+}
+
+/** Marks the inherited files as ready for the archiver, and notes those that this server does not have. */
+export async function inheritWal(instance: Instance, heir: Heir, task: Task): Promise<void> {
+  const { run } = instance;
+  if (heir.isModeOn) {
+    const { present, missing } = inheritedFiles(run.flags, namesIn(instance.inData('pg_wal')), {
+      forks: forksIn(textOf(instance.inData('pg_wal', historyName(heir.timeline))) ?? ''),
+      segmentBytes: BigInt(heir.segmentBytes),
+    });
+    await markFiles(instance, present, 'ready');
+    wakeArchiver(instance);
+    if (present.length > 0)
+      task.say(`lets the server archive the last WAL of the old primary, from ${present[0]} on`);
+    const last = missing.at(-1);
+    if (last !== undefined && !heir.isStandby && !(await isRestorable(instance, last, task)))
+      await noteGap(instance, [...new Set([missing[0], last])].join(' to '), task);
+  }
+  run.setFlags({ inherited: undefined, awaited: undefined, histories: undefined });
+}
+
+/**
+ * Returns the first of the waiting files if the command refuses them only because the archive has their names: it
+ * stores a later segment, but not twice.
+ */
+async function refusedAsDuplicates(
+  instance: Instance,
+  command: string,
+  inherited: readonly string[],
+  task: Task,
+): Promise<readonly string[]> {
+  const stores = async (name: string) => {
+    const isStored = await archiveFile(instance, command, name, task);
+    const isRepeatable = isStored && (await archiveFile(instance, command, name, task));
+    if (isStored) await markFiles(instance, [name], 'done');
+    return { isStored, isRepeatable };
+  };
+  const own = unarchivedFiles(instance).find((name) => !inherited.includes(name));
+  for (const [index, name] of [...inherited, ...(own ? [own] : [])].entries()) {
+    const { isStored, isRepeatable } = await stores(name);
+    if (isRepeatable) return [];
+    if (!isStored) continue;
+    // The archive may have been away until now.
+    const refused: string[] = [];
+    for (const one of inherited.slice(0, index))
+      if (!(await stores(one)).isStored) refused.push(one);
+    return refused;
+  }
+  return [];
+}
+
+/** Lets the archiver continue behind files that the archive has. The old primary may have died within the last one. */
+async function skipUnseen(
+  instance: Instance,
+  command: string,
+  refused: readonly string[],
+  task: Task,
+): Promise<void> {
+  const last = refused.at(-1);
+  if (last === undefined) return;
+  task.say(`archive_command takes no file twice, so koi skips the old primary's up to ${last}`);
+  await markFiles(instance, refused.slice(0, -1), 'done');
+  await unmarkFile(instance, last);
+  wakeArchiver(instance);
+  const isAccepted = await becomesTrue(() => archiveFile(instance, command, last, task), {
+    limit: refusalMax,
+    every: retryAfter,
+    signal: task.signal,
+  });
+  if (!isAccepted) await noteGap(instance, `the end of ${last}`, task);
+  await markFiles(instance, [last], 'done');
+}
+
+/**
+ * Frees an archiver that fails for an inherited file which the old primary has stored already. Many commands refuse
+ * such a file, like the example in PostgreSQL's manual. A file that differs in the archive stays in the way.
+ */
+export async function skipDuplicates(
+  instance: Instance,
+  { timeline }: Heir,
+  task: Task,
+): Promise<void> {
+  const command = await archiveCommand(instance);
+  const [failing] = await instance.local.ask(FAILING_FILE);
+  // The archiver takes history files first, and repeats a file until it is stored.
+  const waiting = unarchivedFiles(instance).filter((name) => timelineOf(name) < timeline);
+  const inherited = [...new Set([...waiting.filter((name) => name === failing), ...waiting])];
+  if (command && failing !== undefined && inherited[0] === failing) {
+    const equal: string[] = [];
+    let isEqual: boolean | undefined;
+    for (const name of inherited) {
+      isEqual = await equalsArchived(instance, command, name, task);
+      if (!isEqual) break;
+      equal.push(name);
+    }
+    await markFiles(instance, equal, 'done');
+    if (equal.length === 0 && isEqual === undefined) {
+      const refused = await refusedAsDuplicates(instance, command, inherited, task);
+      await skipUnseen(instance, command, refused, task);
+    }
+    wakeArchiver(instance);
+  }
+  await pause(retryAfter, task.signal);
+}
