@@ -74,6 +74,7 @@ test('a file that the dead primary has cut short is named, and archived when it 
   const { trial, archive, segments, mend, untilStored } = await clusterWithBacklog(t, 'comparing');
   trial.kill('a');
   trial.mustPromote('b');
+  await trial.untilFollows('c');
   await trial.untilSaid('b', /lets the server archive/);
   trial.files.write(join(archive, segments[1]), 'the first bytes');
   mend('b');
@@ -93,6 +94,7 @@ for (const command of ['refusing', 'opaque'] as const)
     store(segments[1]);
     trial.kill('a');
     trial.mustPromote('b');
+    await trial.untilFollows('c');
     await trial.untilSaid('b', /lets the server archive/);
     await untilStored([...segments, mend('b')], 'b');
     await trial.untilCheck('b', 'archives', 'passed');

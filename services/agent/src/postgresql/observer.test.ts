@@ -125,15 +125,15 @@ test('a mistake in the configuration is named with its line', async (t, version)
   const complaints = async (name: string) => complaintsIn(await observe(t, { version, name }, B));
   t.regex(
     await complaints('unknown setting'),
-    /^configuration-loads failed: .*postgresql\.conf:5: wal_keep_segments: .* ignores every reload.*$/,
+    /^configuration-loads failed: .*postgresql\.conf:4: wal_keep_segments: .* ignores every reload.*$/,
   );
   t.regex(
     await complaints('syntax error'),
-    /^configuration-loads failed: .*postgresql\.conf:5: syntax error.*$/,
+    /^configuration-loads failed: .*postgresql\.conf:4: syntax error.*$/,
   );
   t.regex(
     await complaints('wrong value'),
-    /^configuration-starts warning: .*postgresql\.conf:5: work_mem: .* will not start again.*$/,
+    /^configuration-starts warning: .*postgresql\.conf:4: work_mem: .* will not start again.*$/,
   );
 });
 
