@@ -119,6 +119,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
       'test/databases/postgresql',
     ),
   ),
+  part(
+    'restores',
+    'restores by each backup tool after switchovers and power cuts',
+    lane('waiting', 'test/restores/*'),
+  ),
   part('mariadb', 'real MariaDB servers', lane('waiting', 'test/mysql-family/mariadb-*')),
   part(
     'mysql',

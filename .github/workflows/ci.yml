@@ -26,6 +26,7 @@ jobs:
           - timed
           - postgresql
           - postgresql-newest
+          - restores
           - mariadb
           - mysql
           - redis

@@ -4,15 +4,15 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import { until } from '@koi/lib/base/until.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../agents/replicated-trial.ts';
 import { missingNetwork } from '../cluster/test-network.ts';
+import { askRestored } from '../restores/restored-server.ts';
 import { asPostgres, BIN, PROGRAMS } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
-import { runSql } from './run-sql.ts';
 
 const PLANNED = { KOI_REASON: 'planned' };
+const ROWS = "select string_agg(text, ' ' order by text) from deed";
 
 // pgBackRest refuses a version that is newer than itself.
 const missingVersion = PROGRAMS === '' ? undefined : "Debian's PostgreSQL";
@@ -77,7 +77,7 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   barman('recover', 'shop', 'latest', place('restored/barman'), '--target-tli', timeline);
   backRest('restore', `--pg1-path=${place('restored/pgbackrest')}`);
   for (const tool of ['barman', 'pgbackrest']) {
-    t.is(await rowsOf(trial, place(`restored/${tool}`)), '1 2', tool);
+    t.is(await askRestored(place(`restored/${tool}`), ROWS), '1 2', tool);
   }
 
   // The backup is older than the present primary, which has removed the WAL that follows it.
@@ -133,19 +133,4 @@ immediate_checkpoint = true
 function hasUnarchived(trial: PostgresTrial): boolean {
   const names = readdirSync(join(trial.files.folder, 'a/data/pg_wal/archive_status'));
   return names.some((name) => name.endsWith('.ready'));
-}
-
-/** The rows of a restored database. */
-async function rowsOf(trial: PostgresTrial, data: string): Promise<string> {
-  const sockets = join(trial.files.folder, 'restored');
-  const settings = ['archive_mode=off', 'listen_addresses=', `unix_socket_directories=${sockets}`];
-  const options = settings.map((setting) => `-c ${setting}`).join(' ');
-  asPostgres(`${BIN}/pg_ctl`, '-w', '-D', data, '-l', `${data}.log`, '-o', options, 'start');
-  try {
-    const hasRecovered = () => runSql(sockets, 'select pg_is_in_recovery()') !== 't';
-    await until(hasRecovered, { every: 100 });
-    return runSql(sockets, "select string_agg(text, ' ' order by text) from deed");
-  } finally {
-    asPostgres(`${BIN}/pg_ctl`, '-w', '-m', 'immediate', '-D', data, 'stop');
-  }
 }
