@@ -31,6 +31,8 @@ test('a host that misses much WAL and a switchover needs no copy, and then the W
   t.is(await trial.replayedRows('c'), 'a a a b b b');
   t.notRegex(trial.said('c'), /copies all data/);
 
+  // Each server keeps the WAL since its own last checkpoint.
+  for (const host of ['b', 'a', 'c'] as const) trial.sql(host, 'checkpoint');
   const recent = trial.sql('b', 'select pg_current_wal_lsn() - 17e6');
   const isReleased = (host: Host) =>
     trial.sql(host, `${count} and restart_lsn > '${recent}'`) === '2';

@@ -48,6 +48,8 @@ export class ArchivedCluster {
     // Barman refuses a backup before it has filed some WAL.
     await this.untilArchived();
     this.tool.backUp();
+    // Barman removes the WAL from before its first backup.
+    this.#segments.length = 0;
   }
 
   connectArchive(...hosts: readonly string[]): void {
@@ -90,7 +92,7 @@ export class ArchivedCluster {
       return this.unarchived().length === 0;
     };
     const explain = () => `it lacks ${this.unarchived().join(', ')}`;
-    await until(isArchived, { what: 'the archive is complete', every: 2_000, explain });
+    await until(isArchived, { what: 'the archive is complete', every: 6_000, explain });
   }
 
   async restoredRows(): Promise<readonly string[]> {
