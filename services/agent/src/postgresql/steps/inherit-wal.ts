@@ -81,7 +81,8 @@ async function refusedAsDuplicates(
     const refused: string[] = [];
     for (const one of inherited.slice(0, index))
       if (!(await stores(one)).isStored) refused.push(one);
-    return refused;
+    // The archiver may have stored some of them meanwhile.
+    return refused.filter((one) => unarchivedFiles(instance).includes(one));
   }
   return [];
 }
