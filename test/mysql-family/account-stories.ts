@@ -27,6 +27,46 @@ export function testAccounts(kind: ServerKind): void {
     t.is(trial.rows(a), 'confirmed');
   });
 
+  test("koi drops a former host's account, and spares the owner's accounts with the same prefix", async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const owned = ["'koi-monitor'", "'koi-feed'"];
+    trial.sql(
+      a,
+      `create user 'koi-monitor'; grant process on *.* to 'koi-monitor';
+      create user 'koi-feed' identified by 'another' password expire never;
+      grant replication slave on *.* to 'koi-feed'; create user 'koi-local'@localhost`,
+    );
+    const shown = owned
+      .map((name) => `show create user ${name}; show grants for ${name}`)
+      .join(';');
+    const before = trial.sql(a, shown);
+    trial.beginAs(t, a, 'koi-local', 'do sleep(300)');
+    const sessions = "select count(*) from information_schema.processlist where user = 'koi-local'";
+    await trial.untilAnswer(a, sessions, '1');
+    trial.sql(
+      a,
+      `set sql_log_bin = 0; alter user 'koi-${b}' identified by 'older';
+      rename user 'koi-${b}' to 'koi-former'`,
+    );
+    // As c33d94e made it.
+    if (kind.agent === 'mariadb')
+      trial.sql(
+        a,
+        `set sql_log_bin = 0;
+        grant replication slave on *.* to 'koi-former2' identified by ${literal(PASSWORD)}`,
+      );
+    const former = "select count(*) from mysql.user where user like 'koi-former%'";
+    await trial.until('it is dropped', () => trial.sql(a, former) === '0');
+    await trial.untilSettled();
+    t.is(trial.sql(a, sessions), '1');
+    t.is(trial.sql(a, shown), before);
+    trial.kill(a);
+    trial.mustPromote(b);
+    await trial.untilSettled();
+    for (const host of [a, b]) t.is(trial.sql(host, shown), before);
+    trial.sql(b, `drop user ${owned}, 'koi-local'@localhost`);
+  });
+
   // That may happen at a standby's first start, since MySQL creates an account before it grants the rights.
   test('a primary whose login to a standby has no rights says so, and logs in again', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);

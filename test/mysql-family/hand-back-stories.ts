@@ -80,13 +80,14 @@ export function testHandBack(kind: ServerKind): void {
 
   test('a primary leaves alone, although its password file has a line end of Windows', async (t) => {
     const { trial, folder, a, b, stop } = await openPair(t, kind, false);
+    trial.sql('a', "create user 'koi-monitor'");
     writeFileSync(join(folder, 'password'), `${PASSWORD}\r\n`);
     for (const host of [b, a]) t.deepEqual(host.withdraw(), []);
     t.is(trial.sql('a', `select @@rpl_semi_sync_${kind.source}_enabled`), '0');
     stop();
     for (const host of [a, a, b]) host.take('release');
     trial.write('a', 'after');
-    t.is(trial.sql('a', ACCOUNTS), '');
+    t.is(trial.sql('a', ACCOUNTS), 'koi-monitor\t%');
     for (const host of PAIR) t.false(existsSync(join(folder, host, 'data/koi.role')));
     const stopParked = await trial.startByHand('b');
     t.throws(() => trial.write('b', 'astray'), { message: /read-only/ });

@@ -84,6 +84,16 @@ export class MysqlTrial extends ReplicatedTrial<MysqlFiles> {
     return client;
   }
 
+  /** The same without a time limit, and as any user who has no password. */
+  beginAs(t: ExecutionContext, host: Host, user: string, statement: string): ChildProcess {
+    const [command = '', ...words] = this.files.sessionOf(host);
+    const client = spawn(command, [...words, `--user=${user}`, '-e', statement], {
+      stdio: 'ignore',
+    });
+    t.teardown(() => client.kill());
+    return client;
+  }
+
   /** Starts a statement on the primary whose commit no standby confirms. `answer` is the client's exit code. */
   async beginAlone(statement: string): Promise<{ readonly answer: Promise<number | null> }> {
     const [command = '', ...words] = this.files.clientOf(this.primary, statement);

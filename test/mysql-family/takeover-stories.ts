@@ -141,6 +141,52 @@ export function testMariadbTakeovers(): void {
     t.is(trial.filesOf(c), before);
   });
 
+  test('a standby that has lost a temporary table is copied only when that session has ended', async (t) => {
+    const { trial, a, c } = await settledTrial(t, MARIADB);
+    trial.sql(a, 'create table shop.result (text text)');
+    const use = 'insert into shop.result select text from shop.work; do sleep(1);';
+    const job = `create temporary table shop.work (text text); insert into shop.work values ('sum');`;
+    const client = trial.beginAs(t, a, 'root', job + use.repeat(300));
+    await trial.untilCheck(c, 'survives-a-restart', 'warning');
+    const before = trial.filesOf(c);
+    trial.kill(c);
+    await trial.until('the copy waits', () => /temporary table of connection/.test(trial.said(c)));
+    t.is(trial.filesOf(c), before);
+    client.kill();
+    await trial.untilSettled();
+    t.not(trial.filesOf(c), before);
+  });
+
+  test("a standby's planned stop waits for a short-lived temporary table", async (t) => {
+    const { trial, a, c } = await settledTrial(t, MARIADB);
+    const before = trial.filesOf(c);
+    trial.begin(
+      t,
+      a,
+      `create temporary table shop.work (text text); insert into shop.work values ('sum');
+      do sleep(2); insert into shop.deed select text from shop.work`,
+    );
+    await trial.untilAnswer(c, "show global status like 'slave_open_temp_tables'", /\t1$/);
+    t.is(trial.run(c, 'stop', { KOI_REASON: 'planned' }).code, 0);
+    await trial.untilSettled();
+    t.is(trial.rows(c), 'sum');
+    t.is(trial.filesOf(c), before);
+  });
+
+  test("a dead primary's temporary table prevents no restart", async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, MARIADB);
+    trial.begin(t, a, 'create temporary table shop.work (text text); do sleep(300)');
+    await trial.untilCheck(c, 'survives-a-restart', 'warning');
+    trial.kill(a);
+    trial.mustPromote(b);
+    await trial.untilSettled();
+    const open = "show global status like 'slave_open_temp_tables'";
+    t.deepEqual(
+      [b, c].map((host) => trial.sql(host, open).split('\t')[1]),
+      ['0', '0'],
+    );
+  });
+
   test("binlog_format is the owner's choice, and koi takes back only the ROW of a00140ec", async (t) => {
     const { trial, a } = await settledTrial(t, MARIADB);
     t.is(trial.sql(a, FORMAT), 'MIXED');

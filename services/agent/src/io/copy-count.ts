@@ -1,8 +1,14 @@
 // Counts the copies since the server last followed its primary: a line for each in the file `copies`. A copy may take
-// hours. So after two that did not help, an administrator has to order the next.
+// hours. So after two that did not help, koi makes ever longer pauses before the next.
+import { statSync } from 'node:fs';
+import type { Duration } from '@koi/lib/base/time';
 import type { BootFiles } from './boot-files.ts';
 
-const COPIES_MAX = 2;
+const MINUTE: Duration = 60_000;
+
+/** The pause in minutes by the number of copies so far, and the pause after all further ones. */
+const PAUSES = [0, 0, 10, 60, 360];
+const LAST_PAUSE = 1_440;
 
 type Files = BootFiles<'copies'>;
 
@@ -18,14 +24,22 @@ export function forgetCopies(run: Files): void {
   run.remove('copies');
 }
 
-/** Throws if no further copy is allowed. `cause`: why the last one did not help. */
+/** The time since a file was written. It is never negative, so a clock that is set far back ends a wait. */
+export function ageOf(file: string): Duration {
+  return Math.abs(Date.now() - statSync(file).mtimeMs);
+}
+
+/** Throws if no further copy is allowed yet. `cause`: why the last one did not help. */
 export function checkCopyCount(
   run: Files,
   { host, master, cause }: Readonly<Record<'host' | 'master' | 'cause', string>>,
 ): void {
-  if (run.lines('copies').length < COPIES_MAX) return;
+  const count = run.lines('copies').length;
+  const minutes = PAUSES[count] ?? LAST_PAUSE;
+  if (minutes === 0 || ageOf(run.pathOf('copies')) >= minutes * MINUTE) return;
   const remedy = `order another copy: koi-admin stop ${host}, koi-admin start ${host}`;
   throw new Error(
-    `two copies of ${master} did not help: ${cause}\nWhen the cause is repaired, ${remedy}`,
+    `${count === 2 ? 'two' : count} copies of ${master} did not help: ${cause}\n` +
+      `koi pauses for ${minutes} minutes. If the cause is repaired sooner, ${remedy}`,
   );
 }

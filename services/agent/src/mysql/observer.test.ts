@@ -184,6 +184,10 @@ test('a look that waits for a standby does not undo a demotion that has begun me
 test("MariaDB: a standby names the temporary tables of the primary's sessions", async (t) => {
   const snapshot = await snapshotOf(t, { dialect: MARIADB, name: 'temporary table', host: 'b' });
   t.deepEqual(faultsIn(snapshot), ['survives-a-restart warning']);
+  t.like(
+    snapshot.checks.find(({ name }) => name === 'survives-a-restart'),
+    { prevents: 'restart' },
+  );
   t.regex(textOf(snapshot, 'survives-a-restart'), /binlog_format = ROW/);
 });
 

@@ -37,13 +37,13 @@ import { MysqlProbes } from './probes.ts';
 import { ownDatabases, wasReplica } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { LocalWrites } from './server/local-writes.ts';
-import { accountsOf, filtersOf, type Look, replicationOf, variableOf } from './server/questions.ts';
+import { filtersOf, type Look, replicationOf, variableOf } from './server/questions.ts';
 import { isPaused } from './server/replay-pause.ts';
 import { isAnswer, type MysqlSession } from './server/session.ts';
 import { StandbyWatch } from './standby-watch.ts';
-import { CONFIRMER_ACCOUNTS } from './steps/accounts.ts';
+import { presentConfirmers } from './steps/accounts.ts';
 import { allowWrites } from './steps/change-role.ts';
-import { confirmersInForce } from './steps/confirming-accounts.ts';
+import { confirmersInForce, withOwnUsers } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import { sourceOf } from './steps/follow-source.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
@@ -280,11 +280,12 @@ export class MysqlObserver {
     const running = await this.#imports.find(look, session);
     // No copy is complete before the import is, so this host alone has all commits.
     const followers = running === undefined ? this.#standbys.followersOf(look) : [];
-    const replication = await this.#unlessRefused(replicationOf(session, instance.dialect));
-    if (replication === undefined) return { server: { ...server, followers }, look };
+    const seen = await this.#unlessRefused(replicationOf(session, instance.dialect));
+    if (seen === undefined) return { server: { ...server, followers }, look };
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variableOf(session, name)) === '1';
     await this.#readAccounts(session);
+    const replication = withOwnUsers(instance, seen, this.#accounts.users);
     this.#presumedConfirmers = confirmersInForce(this.#accounts.users, isEnabled, replication);
     const users = confirmingUsers(this.#accounts, now());
     await this.#tend(look, {
@@ -312,8 +313,8 @@ export class MysqlObserver {
   async #readAccounts(session: MysqlSession): Promise<void> {
     try {
       const { impatient } = this.#instance.dialect;
-      const accounts = await accountsOf(session, CONFIRMER_ACCOUNTS, impatient);
-      this.#accounts = { users: accounts.map(({ user }) => user), readAt: now(), fault: undefined };
+      const users = await presentConfirmers(this.#instance, session, impatient);
+      this.#accounts = { users, readAt: now(), fault: undefined };
     } catch (error) {
       this.#accounts = afterFailure(this.#accounts, messageOf(error), now());
     }

@@ -5,10 +5,10 @@ import type { AccountReading } from './core/account-reading.ts';
 import type { ChoreName, PrimaryChoreFacts } from './core/chore-rules.ts';
 import type { Unseen } from './core/unseen-standbys.ts';
 import type { Import } from './import-watch.ts';
-import { isReplica, isStalled, type Look, type Replication } from './server/questions.ts';
+import { isReplica, isStalled, type Look } from './server/questions.ts';
 import { literal } from './server/session.ts';
 import { confirmerUser } from './steps/accounts.ts';
-import { shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
+import { type OwnReplication, shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import type { LoggedWrites } from './steps/logged-writes.ts';
 import { releaseReceived } from './steps/waiting-commits.ts';
@@ -17,7 +17,7 @@ import { releaseReceived } from './steps/waiting-commits.ts';
 const RESET_MARGIN = 1_000_000n;
 
 /** What a look at a primary has shown. */
-export interface PrimaryFacts extends Replication {
+export interface PrimaryFacts extends OwnReplication {
   readonly followers: readonly Follower[];
   readonly running: Import | undefined;
   /** The accounts of hosts that follow it, but can never get all its transactions. */

@@ -30,7 +30,7 @@ import {
   Text,
 } from './server/session.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
-import { accountName, CONFIRMER_ACCOUNTS, dropStatement } from './steps/accounts.ts';
+import { accountName, confirmerCondition, confirmerUser, dropStatement } from './steps/accounts.ts';
 import { whileUnlocked } from './steps/unlocked-standby.ts';
 
 const DENIALS: readonly unknown[] = [
@@ -171,13 +171,14 @@ export class MysqlRelease implements ReleasedServer {
   }
 
   async #tidy(): Promise<void> {
-    const { role, keepsStandbys } = this.#request;
+    const { role, keepsStandbys, hosts } = this.#request;
     const session = await this.#kept.get();
     // On a standby that right would let root and its events write.
     const returnsRight = role === 'primary' && this.#dialect === MARIADB;
     for (const account of returnsRight ? await accountsOf(session, ADMINISTRATORS) : [])
       await this.#execute(`grant read_only admin on *.* to ${accountName(account)}`);
-    await this.#execute(...(await accountsOf(session, CONFIRMER_ACCOUNTS)).map(dropStatement));
+    const confirmers = confirmerCondition(this.#dialect, hosts.map(confirmerUser));
+    await this.#execute(...(await accountsOf(session, confirmers)).map(dropStatement));
     if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
     if (role === 'primary')
       await this.#execute(

@@ -9,8 +9,8 @@ import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
 import { type Failures, type Unseen, unseenAmong, withFailure } from './core/unseen-standbys.ts';
 import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { type Connection, isConfirmer, isReplica, type Look } from './server/questions.ts';
-import { confirmerUser } from './steps/accounts.ts';
+import { type Connection, isReplica, type Look } from './server/questions.ts';
+import { confirmerUser, reservedUsers } from './steps/accounts.ts';
 
 /** A look waits so long for hosts that have answered before. */
 const waitMax: Duration = 200;
@@ -101,9 +101,8 @@ export class StandbyWatch {
       isReadReplica: readReplicas.includes(host),
       isReceiving: answer?.look.channel?.receives === 'yes',
     }));
-    const own = connections.filter(
-      (one) => isReplica(one) && (one.user === 'koi' || isConfirmer(one)),
-    );
+    const users = ['koi', ...reservedUsers(this.#instance.invocation)];
+    const own = connections.filter((one) => isReplica(one) && users.includes(one.user));
     return unseenAmong(peers, own.length, now());
   }
 

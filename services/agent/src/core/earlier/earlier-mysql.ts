@@ -1,4 +1,4 @@
-// What MariaDB and MySQL do for hosts that still run the scripts of 05514e2, and for their running servers.
+// What MariaDB and MySQL do for hosts that still run the scripts of 05514e2, and for servers of earlier releases.
 import type { Duration } from '@koi/lib/base/time';
 
 /** The first lines of the file `places`, in their order. That release wrote only the first five. */
@@ -18,3 +18,8 @@ export const EARLIER_PEER_GRANT =
 
 /** As the receiver of a copy, it looks for the last file twice a second, and gives up when its request ends. */
 export const earlierReceiverNeeds: Duration = 1_000;
+
+/** c33d94e set no options on MariaDB's accounts koi-HOST. They have koi's password, and only REPLICATION SLAVE. */
+export const EARLIER_CONFIRMER = `json_value(priv, '$.access') = 1 << 19
+  and json_value(priv, '$.authentication_string') = (select json_value(priv, '$.authentication_string')
+    from mysql.global_priv where host = 'localhost' and user = 'koi')`;

@@ -69,10 +69,11 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   {
     name: 'survives-a-restart',
     isWarning: true,
+    prevents: 'restart',
     failure: ({ hasTemporaryTables }) =>
       hasTemporaryTables
-        ? "a restart would lose the temporary tables that the primary's statements use. " +
-          'binlog_format = ROW avoids that, but needs a primary key in each large table'
+        ? "a restart would lose temporary tables of the primary's sessions, and cost a copy. Let those sessions end. " +
+          'binlog_format = ROW avoids that, but large tables need a primary key'
         : undefined,
   },
   {

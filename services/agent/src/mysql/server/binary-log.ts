@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { isHarmless } from '../core/harmless-statements.ts';
+import type { SessionStatement } from '../core/lost-table.ts';
 import { type Gtid, gtidText } from '../core/mariadb-gtids.ts';
 
 const MAGIC = 0xfe_62_69_6e;
@@ -108,6 +109,29 @@ function gtidIn({ type, writer, body }: LogEvent): Gtid | undefined {
   if (type === MARIADB_GTID)
     return { domain: body.readUInt32LE(8), writer, number: body.readBigUInt64LE(0) };
   return type === MYSQL_GTID ? { domain: 0, writer, number: body.readBigUInt64LE(17) } : undefined;
+}
+
+/** A status waits for this search. */
+const SEARCHED_EVENTS_MAX = 20_000;
+
+/**
+ * The statements that depend on their session, from the transaction at `from` on. Empty if that transaction has none.
+ * Rejects with `Unreadable`.
+ */
+export async function sessionStatementsIn(
+  file: string,
+  from: number,
+): Promise<readonly SessionStatement[]> {
+  const found: SessionStatement[] = [];
+  let [events, transactions] = [0, 0];
+  for await (const event of eventsIn(file, { from })) {
+    events += 1;
+    if (gtidIn(event) !== undefined) transactions += 1;
+    if (events > SEARCHED_EVENTS_MAX || (transactions > 1 && found.length === 0)) break;
+    const text = event.flags & OF_ITS_SESSION ? statementIn(event) : undefined;
+    if (text !== undefined) found.push({ connection: event.body.readUInt32LE(0), text });
+  }
+  return found;
 }
 
 /** The GTID of each transaction that begins in these files, as a list has it. Rejects with `Unreadable`. */

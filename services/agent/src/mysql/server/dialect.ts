@@ -1,4 +1,5 @@
 // The words in which MariaDB and MySQL differ. The steps that differ are in `steps/flavor.ts`.
+import { EARLIER_CONFIRMER } from '../../core/earlier/earlier-mysql.ts';
 import type { GtidForm } from '../core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../core/mysql-gtids.ts';
@@ -32,6 +33,8 @@ export interface Dialect {
   readonly peerRights: string;
   /** Has the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
+  /** The condition that an account has the right and the explicit options of `confirmerStatements`. */
+  readonly confirmerOptions: string;
   /** Administrators can write to a standby while koi changes an account there. So koi does that only if it must. */
   readonly opensForAccounts: boolean;
   /** Makes a SELECT fail within a moment if a table is locked. */
@@ -98,6 +101,11 @@ export const MARIADB: Dialect = {
   ],
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   accountTable: 'mysql.global_priv',
+  // Bit 19 is REPLICATION SLAVE. An option that nobody has set has no key.
+  confirmerOptions: `user in (select user from mysql.global_priv
+    where host = '%' and user like 'koi-%' and json_value(priv, '$.access') & 1 << 19
+    and (json_contains(priv, '{"password_lifetime":0,"ssl_type":0,"max_questions":0,"max_connections":0}')
+      and not json_exists(priv, '$.max_updates') or ${EARLIER_CONFIRMER}))`,
   opensForAccounts: false,
   impatient: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [
@@ -130,6 +138,8 @@ export const MYSQL: Dialect = {
   // The last one shows the engines of all tables.
   peerRights: 'replication slave, replication client, process, backup_admin, references',
   accountTable: 'mysql.user',
+  confirmerOptions: `repl_slave_priv = 'Y' and password_lifetime = 0
+    and password_reuse_history = 0 and password_reuse_time = 0`,
   opensForAccounts: true,
   // Its shortest lock_wait_timeout is a second.
   impatient: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),

@@ -36,6 +36,8 @@ type RunFile =
   | 'init.sql'
   /** A line for each copy since the server last followed. */
   | 'copies'
+  /** The primary and its connection whose temporary table this standby lacks. */
+  | 'lost-table'
   /** The messages of the last mariadb-backup that has failed. */
   | 'backup.log';
 

@@ -237,11 +237,6 @@ export function waitsForStandby({ state }: Connection): boolean {
   return state.startsWith('Waiting for semi');
 }
 
-/** Only koi's standbys in sync have such accounts. */
-export function isConfirmer({ user }: Pick<Connection, 'user'>): boolean {
-  return user.startsWith('koi-');
-}
-
 /** The open transactions that have changed rows, or wait for the lock of one. */
 export function writersOf(session: MysqlSession) {
   const query = `select trx_mysql_thread_id id, trx_rows_modified \`rows\`, trx_state \`state\`

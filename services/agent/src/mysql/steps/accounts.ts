@@ -3,11 +3,12 @@
 
 import * as v from 'valibot';
 import { EARLIER_PEER_GRANT } from '../../core/earlier/earlier-mysql.ts';
-import { otherMembers } from '../../core/facts/invocation.ts';
+import { type Invocation, otherMembers } from '../../core/facts/invocation.ts';
 import type { Task } from '../../io/database.ts';
+import type { Dialect } from '../server/dialect.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { type Account, accountsOf } from '../server/questions.ts';
-import { literal, type Statement, Text } from '../server/session.ts';
+import { literal, type MysqlSession, type Statement, Text } from '../server/session.ts';
 import type { MysqlServer } from './flavor.ts';
 
 /** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
@@ -18,13 +19,37 @@ export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boo
   return user === '' && !HARMLESS_HOSTS.includes(host);
 }
 
-export const CONFIRMER_ACCOUNTS = "user like 'koi-%' and host = '%'";
-
 /** MySQL allows 32 characters in the name of a user. */
 export const HOST_NAME_MAX = 28;
 
 export function confirmerUser(host: string): string {
   return `koi-${host}`;
+}
+
+/** The names that koi reserves for the cluster's hosts, whether or not their accounts exist. */
+export function reservedUsers({ host, members, inSync }: Invocation): readonly string[] {
+  const inSet = inSync ? [...inSync.members, ...inSync.next] : [];
+  const hosts = new Set([host, ...members.map(({ name }) => name), ...inSet]);
+  return [...hosts].toSorted().map(confirmerUser);
+}
+
+/**
+ * The condition for koi's accounts koi-HOST. The owner may have accounts with that prefix too, so the account of a
+ * host that has left the cluster counts only if it has the options that koi sets.
+ */
+export function confirmerCondition(dialect: Dialect, reserved: readonly string[]): string {
+  const signs = [...reserved.map((user) => `user = ${literal(user)}`), dialect.confirmerOptions];
+  return `user like 'koi-%' and host = '%' and (${signs.join(' or ')})`;
+}
+
+/** The users of koi's accounts koi-HOST that exist. */
+export async function presentConfirmers(
+  { dialect, invocation }: MysqlInstance,
+  session: MysqlSession,
+  form?: (query: string) => string,
+): Promise<readonly string[]> {
+  const condition = confirmerCondition(dialect, reservedUsers(invocation));
+  return (await accountsOf(session, condition, form)).map(({ user }) => user);
 }
 
 export function accountName({ user, host }: Pick<Account, 'user' | 'host'>): string {
@@ -45,6 +70,7 @@ export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
   return `drop user if exists ${accountName(account)}`;
 }
 
+/** `Dialect.confirmerOptions` recognises the result, so change both together. */
 export function confirmerStatements(
   { dialect, settings }: MysqlInstance,
   user: string,
@@ -70,9 +96,9 @@ export function accountStatementsAtStart(instance: MysqlInstance): readonly Stat
 }
 
 /** By name. A state changes with the password in its file, and with anything that somebody does to the account. */
-async function accountStates({ looks, dialect, settings }: MysqlInstance) {
+async function accountStates({ looks, dialect, settings, invocation }: MysqlInstance) {
   const query = `select * from ${dialect.accountTable}
-    where user = 'koi' or ${CONFIRMER_ACCOUNTS} or ${LOCKS_OUT}`;
+    where user = 'koi' or ${confirmerCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
   const rows = await (await looks.get()).rows(query, v.looseObject({ User: Text, Host: Text }));
   return new Map(
     rows.map((row) => [`${row.User}@${row.Host}`, JSON.stringify([settings.password, row])]),
@@ -105,13 +131,13 @@ export async function setAccounts(server: MysqlServer, task: Task): Promise<void
       task.say(`removes the anonymous account for ${account.host}, which would lock koi out`);
       await instance.execute([dropStatement(account)]);
     }
-    const confirmers = await accountsOf(session, CONFIRMER_ACCOUNTS);
+    const confirmers = await presentConfirmers(instance, session);
     const present = (await accountsOf(session, "user = 'koi'")).map(({ host }) => host);
     const missing = ['localhost', '%'].filter((host) => !present.includes(host));
     await instance.execute([
       ...missing.map((host) => dropStatement({ user: 'koi', host })),
       ...ownAccountStatements(instance),
-      ...confirmers.flatMap(({ user }) => confirmerStatements(instance, user)),
+      ...confirmers.flatMap((user) => confirmerStatements(instance, user)),
     ]);
   });
   await noteAccounts(instance);

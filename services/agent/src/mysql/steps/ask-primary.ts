@@ -13,6 +13,7 @@ import type { Look } from '../server/questions.ts';
 import { isPaused } from '../server/replay-pause.ts';
 import type { MysqlServer } from './flavor.ts';
 import { needsRelayLog } from './follow-as-replica.ts';
+import { noteLostTable } from './postpone-copy.ts';
 import { hasExecutedAll } from './relay-log.ts';
 
 /** `primary`: the look at it, if it accepts writes. A new one does so in a moment. */
@@ -69,6 +70,8 @@ export async function compare(
     lacksLog: channel?.receiveError?.number === instance.dialect.lacksLog,
     hasBacklog: !isReplica && !hasExecutedAll(instance, look),
   });
-  if (move.finding !== 'follows') tellRule(task, rule, 'copy');
+  if (move.finding === 'follows') return move;
+  tellRule(task, rule, 'copy');
+  await noteLostTable(instance, look, master);
   return move;
 }

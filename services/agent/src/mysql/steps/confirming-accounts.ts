@@ -8,7 +8,6 @@ import type { MysqlInstance } from '../server/instance.ts';
 import {
   accountsOf,
   connectionsOf,
-  isConfirmer,
   isReplica,
   isStalled,
   type Replication,
@@ -18,11 +17,12 @@ import {
 import type { MysqlSession } from '../server/session.ts';
 import {
   accountName,
-  CONFIRMER_ACCOUNTS,
   confirmerStatements,
   confirmerUser,
   dropStatement,
   noteAccounts,
+  presentConfirmers,
+  reservedUsers,
 } from './accounts.ts';
 import { endLateConfirmers } from './late-confirmers.ts';
 import { endBackups, withRightOfWay } from './right-of-way.ts';
@@ -30,14 +30,27 @@ import { endBackups, withRightOfWay } from './right-of-way.ts';
 /** A replica that connects or leaves is not counted everywhere at once. */
 const settlesWithin: Duration = 100;
 
+export interface OwnReplication extends Replication {
+  /** The users koi-HOST that are koi's: the reserved ones, and those of former hosts that still have an account. */
+  readonly ownUsers: readonly string[];
+}
+
+export function withOwnUsers(
+  { invocation }: MysqlInstance,
+  replication: Replication,
+  present: readonly string[],
+): OwnReplication {
+  return { ...replication, ownUsers: [...reservedUsers(invocation), ...present] };
+}
+
 /** `users`: the accounts that exist, if they are known. Undefined if the server does not do what they stand for. */
 export function confirmersInForce(
   users: readonly string[] | undefined,
   isEnabled: boolean,
-  { connections, waits }: Replication,
+  { connections, waits, ownUsers }: OwnReplication,
 ): Confirmers | undefined {
   if (users === undefined) return undefined;
-  const hasStray = connections.some((one) => isConfirmer(one) && !users.includes(one.user));
+  const hasStray = connections.some(({ user }) => ownUsers.includes(user) && !users.includes(user));
   const shallWait = users.length > 0;
   if (hasStray || isEnabled !== shallWait || waits !== shallWait) return undefined;
   return {
@@ -57,10 +70,15 @@ export async function setWaiting(instance: MysqlInstance, shallWait: boolean): P
 }
 
 /** The users that lack an account, and those that must not confirm, but have an account or a connection. */
-async function wrongUsers(session: MysqlSession, hosts: readonly string[]) {
+async function wrongUsers(
+  instance: MysqlInstance,
+  session: MysqlSession,
+  hosts: readonly string[],
+) {
   const wanted = hosts.map(confirmerUser);
-  const present = (await accountsOf(session, CONFIRMER_ACCOUNTS)).map(({ user }) => user);
-  const connected = (await connectionsOf(session)).filter(isConfirmer);
+  const present = await presentConfirmers(instance, session);
+  const reserved = reservedUsers(instance.invocation);
+  const connected = (await connectionsOf(session)).filter(({ user }) => reserved.includes(user));
   const known = new Set([...present, ...connected.map(({ user }) => user)]);
   return {
     missing: wanted.filter((user) => !present.includes(user)),
@@ -72,7 +90,7 @@ export async function admitsExactly(
   instance: MysqlInstance,
   hosts: readonly string[],
 ): Promise<boolean> {
-  const { missing, others } = await wrongUsers(await instance.looks.get(), hosts);
+  const { missing, others } = await wrongUsers(instance, await instance.looks.get(), hosts);
   return missing.length + others.length === 0;
 }
 
@@ -82,12 +100,13 @@ export async function dismissOthers(
   hosts: readonly string[],
 ): Promise<void> {
   const session = await instance.steps.get();
-  const { others } = await wrongUsers(session, hosts);
+  const { others } = await wrongUsers(instance, session, hosts);
   if (others.length === 0) return;
   await instance.execute(others.map((user) => dropStatement({ user, host: '%' })));
+  const wanted = hosts.map(confirmerUser);
   await endLateConfirmers(
     { connections: () => connectionsOf(session), kill: (id) => session.kill(`${id}`) },
-    hosts.map(confirmerUser),
+    [...others, ...reservedUsers(instance.invocation)].filter((user) => !wanted.includes(user)),
   );
 }
 
@@ -95,7 +114,7 @@ export async function admitMissing(
   instance: MysqlInstance,
   hosts: readonly string[],
 ): Promise<void> {
-  const { missing } = await wrongUsers(await instance.steps.get(), hosts);
+  const { missing } = await wrongUsers(instance, await instance.steps.get(), hosts);
   for (const user of missing) {
     await instance.execute([
       dropStatement({ user, host: '%' }),
@@ -140,9 +159,9 @@ export async function setConfirmers(
 }
 
 /** The foreign replicas, if more replicas confirm than koi has. The server does not tell which ones do. */
-export function suspectsIn({ connections, clients, waits }: Replication) {
+export function suspectsIn({ connections, clients, waits, ownUsers }: OwnReplication) {
   const replicas = connections.filter(isReplica);
-  const foreign = replicas.filter((one) => !isConfirmer(one));
+  const foreign = replicas.filter(({ user }) => !ownUsers.includes(user));
   const excess = clients - (replicas.length - foreign.length);
   if (!waits || excess <= 0 || foreign.length === 0) return undefined;
   const strangers = foreign.filter(({ user }) => user !== 'koi');
@@ -157,7 +176,9 @@ export async function shutOutStrangers(instance: MysqlInstance, task: Task): Pro
   const { flags, dialect } = instance;
   const session = await instance.steps.get();
   await pause(settlesWithin, task.signal);
-  for (const { id, user } of suspectsIn(await replicationOf(session, dialect))?.culprits ?? []) {
+  const present = await presentConfirmers(instance, session);
+  const replication = withOwnUsers(instance, await replicationOf(session, dialect), present);
+  for (const { id, user } of suspectsIn(replication)?.culprits ?? []) {
     const accounts = await accountsOf(session, "repl_slave_priv = 'Y'");
     for (const account of accounts.filter((one) => one.user === user)) {
       task.say(

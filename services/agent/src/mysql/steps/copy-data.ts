@@ -8,6 +8,7 @@ import { writeSynced } from '../../io/owned-files.ts';
 import { askPrimary } from './ask-primary.ts';
 import type { MysqlServer } from './flavor.ts';
 import { checkEngines } from './mysql-clone.ts';
+import { checkLostTable } from './postpone-copy.ts';
 import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';
 
 /** No server with these data may run. */
@@ -21,6 +22,7 @@ export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<v
   if (isNew) {
     const { primary, detail = 'koi waits for that' } = await askPrimary(instance, 3_000, task);
     if (primary === undefined) throw new Error(`${name} does not accept writes yet: ${detail}`);
+    await checkLostTable(instance, name);
     checkCopyCount(run, { host, master: name, cause: `${places.log} may say why` });
     const copy = newCopyIn(data);
     await removeTree(copy);

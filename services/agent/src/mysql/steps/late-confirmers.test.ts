@@ -18,7 +18,7 @@ async function isEnded(host: string, ...users: readonly string[]): Promise<boole
       hasEnded = true;
     },
   };
-  await endLateConfirmers(server, ['koi-b']);
+  await endLateConfirmers(server, ['koi-c']);
   return hasEnded;
 }
 
@@ -28,6 +28,7 @@ test('D1: another confirmer is ended, and so is a login over TCP', async (t) => 
   t.true(await isEnded('localhost:40000', UNKNOWN, 'app'));
   t.false(await isEnded('192.0.2.2:40000', 'koi-b'));
   t.false(await isEnded('192.0.2.9:40000', 'app'));
+  t.false(await isEnded('192.0.2.9:40000', 'koi-monitor'));
 });
 
 test('a backup that is just logging in through the socket goes on', async (t) => {

@@ -2,7 +2,7 @@
 // read its account succeeds, and until then the server does not show whose it is.
 import type { Duration } from '@koi/lib/base/time';
 import { becomesTrue } from '../../io/waiting.ts';
-import { type Connection, isConfirmer } from '../server/questions.ts';
+import type { Connection } from '../server/questions.ts';
 
 /** A login through the socket needs no network, so it takes milliseconds. */
 const localLoginMax: Duration = 500;
@@ -24,14 +24,13 @@ function isLocalLogin(one: Login): boolean {
 }
 
 /**
- * `users`: those that may go on confirming. A local login gets time to show its user: it may be mariadb-backup, which
+ * `users`: those that must not confirm. A local login gets time to show its user: it may be mariadb-backup, which
  * sends a copy to the very host that is dismissed.
  */
 export async function endLateConfirmers(server: Server, users: readonly string[]): Promise<void> {
   const endAmong = async (logins: readonly Login[]) => {
     for (const one of logins)
-      if (isLoggingIn(one) || (isConfirmer(one) && !users.includes(one.user)))
-        await server.kill(one.id);
+      if (isLoggingIn(one) || users.includes(one.user)) await server.kill(one.id);
   };
   const all = await server.connections();
   await endAmong(all.filter((one) => !isLocalLogin(one)));

@@ -143,7 +143,11 @@ async function passWaitingCommits(instance: MysqlInstance, task: JobTask): Promi
   const isHeldUp = connections.some(
     ({ user, state }) => user === 'koi' && state.endsWith('backup lock'),
   );
-  if (isHeldUp && instance.invocation.commits === 'strict' && waitsWithoutConfirmer(connections))
+  if (
+    isHeldUp &&
+    instance.invocation.commits === 'strict' &&
+    waitsWithoutConfirmer(instance, connections)
+  )
     await withoutWriters(instance, () => pause(100, task.signal), task);
 }
 

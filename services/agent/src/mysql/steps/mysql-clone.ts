@@ -13,13 +13,12 @@ import { askValues } from '../server/places.ts';
 import {
   type Connection,
   connectionsOf,
-  isConfirmer,
   variablesOf,
   waitsForStandby,
 } from '../server/questions.ts';
 import { Count, ERRORS, literal, MysqlSession, numberOf } from '../server/session.ts';
 import { unclonedTablesOf } from '../server/table-survey.ts';
-import { withoutWriters } from './waiting-commits.ts';
+import { hasConfirmer, withoutWriters } from './waiting-commits.ts';
 
 /** The plugin insists on the primary's values. */
 const MIRRORED = [
@@ -188,7 +187,7 @@ export async function letClonesPass(instance: MysqlInstance, task: JobTask): Pro
     await releaseCommits(instance, session, task);
     const isOver = async () => {
       const connections = await connectionsOf(session);
-      return !connections.some(isClone) || connections.some(isConfirmer);
+      return !connections.some(isClone) || hasConfirmer(instance, connections);
     };
     await becomesTrue(isOver, { limit: WEEK, signal: task.signal, every: 200 });
   };

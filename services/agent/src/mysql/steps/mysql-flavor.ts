@@ -288,7 +288,7 @@ export class MysqlFlavor implements MysqlServer {
     const isHeldUp =
       instance.invocation.commits === 'strict' &&
       connections.some(isClone) &&
-      waitsWithoutConfirmer(connections);
+      waitsWithoutConfirmer(instance, connections);
     return isHeldUp ? (job: JobTask) => letClonesPass(instance, job) : undefined;
   }
 }

@@ -5,11 +5,13 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { isSameFile } from '../../io/owned-files.ts';
 import { isDoomed, killMax, processText, signalQuietly } from '../../io/server-processes.ts';
-import { becomesTrue } from '../../io/waiting.ts';
+import { becomesTrue, now, within } from '../../io/waiting.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { askPlaces, placesIn } from '../server/places.ts';
+import { hasTemporaryTables } from '../server/questions.ts';
 
 const HOUR: Duration = 3_600_000;
+const temporaryTablesMax: Duration = 10_000;
 
 /** Its other threads keep its files and its port until they have ended, too. */
 function hasEnded(id: number): boolean {
@@ -32,6 +34,19 @@ export async function killServer(instance: MysqlInstance, task: Task): Promise<v
   task.say(`the server hangs in the kernel, and ends when its disk answers: process ${id}`);
 }
 
+/** Waits for a moment at which the standby has no temporary table of the primary's sessions: a stop loses them. */
+async function outwaitTemporaryTables(
+  instance: MysqlInstance,
+  limit: Duration,
+  task: Task,
+): Promise<void> {
+  const ask = async () => await hasTemporaryTables(await instance.looks.get(), instance.dialect);
+  // A server that does not answer is stopped at once.
+  const hasNone = async () => !(await within(1_000, ask()).catch(() => false));
+  if (!(await becomesTrue(hasNone, { limit, signal: task.signal, every: 20 })))
+    task.say("this stop loses temporary tables of the primary's sessions, which may cost a copy");
+}
+
 /** A primary is killed: while it shuts down, it may confirm commits that no standby has. */
 export async function stopServer(
   instance: MysqlInstance,
@@ -45,11 +60,14 @@ export async function stopServer(
       () => false,
     );
   if (id !== undefined && instance.invocation.reason !== 'failure' && (await isStandby())) {
+    const end = now() + patience;
+    if (instance.invocation.action === 'stop')
+      await outwaitTemporaryTables(instance, Math.min(patience / 3, temporaryTablesMax), task);
     instance.flags.set('isStarted', false);
     instance.disconnect();
     signalQuietly(id, 'SIGTERM');
     const hasStopped = await becomesTrue(() => hasEnded(id), {
-      limit: patience,
+      limit: Math.max(0, end - now()),
       signal: task.signal,
       every: 20,
     });

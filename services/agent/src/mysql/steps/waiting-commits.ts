@@ -8,19 +8,30 @@ import type { MysqlInstance } from '../server/instance.ts';
 import {
   type Connection,
   connectionsOf,
-  isConfirmer,
   isStalled,
   type Look,
   waitsForStandby,
 } from '../server/questions.ts';
 import type { MysqlSession } from '../server/session.ts';
+import { reservedUsers } from './accounts.ts';
 import { endClients } from './clients.ts';
 
 const closeMax: Duration = 2_000;
 const DAY: Duration = 86_400_000;
 
-export function waitsWithoutConfirmer(connections: readonly Connection[]): boolean {
-  return !connections.some(isConfirmer) && connections.some(isStalled);
+export function hasConfirmer(
+  { invocation }: MysqlInstance,
+  connections: readonly Connection[],
+): boolean {
+  const reserved = reservedUsers(invocation);
+  return connections.some(({ user }) => reserved.includes(user));
+}
+
+export function waitsWithoutConfirmer(
+  instance: MysqlInstance,
+  connections: readonly Connection[],
+): boolean {
+  return !hasConfirmer(instance, connections) && connections.some(isStalled);
 }
 
 interface WaitingServer {
