@@ -40,6 +40,6 @@ export async function checkLostTable(instance: MysqlInstance, master: string): P
   });
   if (!waits) return run.remove('lost-table');
   throw new Error(
-    `a copy would lack a temporary table of connection ${id} on ${master}: let that session end, or type KILL ${id} there`,
+    `a copy would lack a temporary table of connection ${id} on ${master}: let it end, or type KILL ${id} there`,
   );
 }
