@@ -92,6 +92,11 @@ const FoundServer = v.object({
   hasOnlyAccounts: v.optional(v.boolean()),
   /** Sentences about each login that would stop working under koi. */
   losses: v.optional(Names),
+  /** The names of the variables and limits that the administrator has given it, and that koi carries over. */
+  variables: v.optional(Names),
+  limits: v.optional(Names),
+  /** The other parts of its own start, for people: "Nice= of mariadb.service". */
+  leftBehind: v.optional(Names),
   /** Redis: the entries of its directory that have data. The others may be anybody's. */
   dataNames: v.optional(Names),
   /** Whether koi has managed these data. */

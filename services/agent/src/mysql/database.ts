@@ -10,6 +10,7 @@ import type { CallSettings } from '../io/call-settings.ts';
 import { forgetCopies } from '../io/copy-count.ts';
 import { futureRealPathOf, makeDirectory } from '../io/data-directory.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { readUnit } from '../io/server-unit.ts';
 import type { MysqlStep } from './core/rules.ts';
 import { MysqlObserver } from './observer.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
@@ -129,7 +130,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
       case 'inspect-host':
         await checkHost(server, task);
         if (instance.invocation.value !== '') planJoining(instance);
-        return;
+        return await readUnit(task);
       case 'check-takeover':
         return await takeOverReplica(server, task);
       case 'mark':

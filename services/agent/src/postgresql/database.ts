@@ -7,6 +7,7 @@ import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import { forgetCopies } from '../io/copy-count.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { writeMark } from '../io/mark-file.ts';
+import { readUnit } from '../io/server-unit.ts';
 import { now } from '../io/waiting.ts';
 import type { PostgresSnapshot, PostgresStep } from './core/situation.ts';
 import { dryRun } from './dry-run.ts';
@@ -97,7 +98,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
         await checkHost(instance);
         const manager = otherManager(instance);
         if (manager !== undefined) throw new Error(manager);
-        return;
+        return await readUnit(task);
       }
       case 'check-takeover':
         return await checkTakeover(instance, task);

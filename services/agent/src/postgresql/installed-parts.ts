@@ -14,6 +14,7 @@ import type { LocalAddress } from './server/local-session.ts';
 import type { Places } from './server/places.ts';
 import { postmasterOf } from './server/postmaster.ts';
 import { TABLESPACES, textsFrom } from './server/questions.ts';
+import { serverVariables } from './server/server-variables.ts';
 
 const DATABASES = textsFrom(
   'select datname from pg_database where datallowconn and datconnlimit > -2',
@@ -112,12 +113,19 @@ export async function missingForStart(
   ];
 }
 
-async function missingPrograms(tree: Tree, differs: readonly string[]): Promise<readonly string[]> {
+async function missingPrograms(
+  places: Places,
+  tree: Tree,
+  differs: readonly string[],
+): Promise<readonly string[]> {
+  const environment = serverVariables({ places });
   const faults: string[] = [];
   for (const name of COMMANDS.filter((one) => !isDeclared(one, differs))) {
     const [, program] = /^\s*([\w/.+-]+)(\s|$)/.exec(lastValue(tree, name) ?? '') ?? [];
     if (program === undefined) continue;
-    if (!(await runProgram('sh', ['-c', 'command -v "$0"', program])).succeeded)
+    if (
+      !(await runProgram('/bin/sh', ['-c', 'command -v "$0"', program], { environment })).succeeded
+    )
       faults.push(`this host lacks the program ${program}, which ${name} runs: install it`);
   }
   return faults;
@@ -141,5 +149,5 @@ export async function missingForClients(
     if (hasOwnPath || existsSync(files.extension(name))) return [];
     return lackOf(need, `this host lacks the extension ${name}, which ${user} uses`);
   });
-  return [...faults, ...(await missingPrograms(tree, differs))];
+  return [...faults, ...(await missingPrograms(places, tree, differs))];
 }

@@ -39,6 +39,7 @@ import {
   versionIn,
 } from './server/places.ts';
 import { listenerOf } from './server/postmaster.ts';
+import { filedVariables } from './server/server-variables.ts';
 import type { Question } from './server/session.ts';
 import { storedRoles } from './server/stored-roles.ts';
 
@@ -179,6 +180,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
       ...(sockets.startsWith('/') && !USUAL_SOCKETS.includes(sockets) && { sockets }),
     },
     isPgdg,
+    variables: Object.keys(filedVariables(configuration)),
     isParked: found.data === 'standby' && (await setting('primary_conninfo')) === '',
     archives: found.data === 'own' && ['on', 'always'].includes(await setting('archive_mode')),
     isLocalOnly: found.data === 'own' && (await setting('listen_addresses')) === 'localhost',

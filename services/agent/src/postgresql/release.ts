@@ -31,6 +31,7 @@ import { signalServer } from './server/postmaster.ts';
 import { PROFILE_FILE } from './server/profile-questions.ts';
 import { textsFrom, whether } from './server/questions.ts';
 import { RunFiles } from './server/run-files.ts';
+import { conninfoPrefix, serverVariables } from './server/server-variables.ts';
 import { CANNOT_CONNECT_NOW, codeOf, type Session } from './server/session.ts';
 import { STANDING_SLOTS } from './steps/slots.ts';
 
@@ -224,7 +225,8 @@ export class PostgresRelease implements ReleasedServer {
       passfile: await this.#keepCopy(passfile, 'standby.pgpass'),
       tlsCa: tlsCa.startsWith(OF_KOI) ? await this.#keepCopy(tlsCa, 'standby-ca.pem') : tlsCa,
     };
-    return `${conninfoOf(settings, [{ name: primary, address }])} application_name=${host}`;
+    const prefix = conninfoPrefix(serverVariables({ places: this.#places }));
+    return `${prefix}${conninfoOf(settings, [{ name: primary, address }])} application_name=${host}`;
   }
 
   /** Copies a file that would go with koi. Resolves with the path of the copy. */

@@ -12,6 +12,7 @@ import { isOn } from './core/configuration-facts.ts';
 import { FIXED, type ServerSettings } from './core/server-settings.ts';
 import { trialMistakesIn } from './core/trial-verdict.ts';
 import type { Places } from './server/places.ts';
+import { untranslatedVariables } from './server/server-variables.ts';
 import { argumentsOf } from './steps/start-server.ts';
 
 const trialMax: Duration = 60_000;
@@ -110,7 +111,7 @@ export async function tryConfiguration(
     runProgram(
       join(places.bin, 'postgres'),
       [...first, ...argumentsOf(data, new Map([...settings, ...more]))],
-      { limit: trialMax },
+      { limit: trialMax, environment: untranslatedVariables({ places: { ...places, data } }) },
     );
   const small = { shared_buffers: '16MB', huge_pages: 'off', max_worker_processes: '0' };
   const mistakes = trialMistakesIn((await start([], new Map(Object.entries(small)))).errors);

@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
 import type { CallSettings } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { readUnit } from '../io/server-unit.ts';
 import { inspectDisk, inspectHost } from './check-host.ts';
 import {
   demote,
@@ -82,7 +83,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'inspect-host':
         return inspectHost(instance, task);
       case 'take-from-systemd':
-        if (await task.asRoot('take-from-systemd')) return;
+        if (await task.asRoot('take-from-systemd')) return await readUnit(task);
         throw new Error("koi cannot stop and disable the package's systemd unit");
       case 'start-server':
         return await startServer(instance, step.writesAof, task);

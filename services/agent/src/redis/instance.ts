@@ -28,6 +28,8 @@ import { type DriverFor, type Login, RedisConnection, socketDriverFor } from './
  * - errors: its error output, in which it quotes a line of its configuration that it refuses.
  */
 type RunFile =
+  /** The variables and limits of the server's unit: io/server-unit.ts. */
+  | 'unit'
   | 'server'
   | 'loaded'
   | 'password'

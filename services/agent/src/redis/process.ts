@@ -8,6 +8,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../io/database.ts';
 import { signalQuietly } from '../io/server-processes.ts';
+import { limitedCommand, variablesOfUnit } from '../io/server-unit.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import { configurationIn, configurationText, hasOwnLog } from './configuration.ts';
 import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
@@ -36,7 +37,9 @@ export async function startServer(
     ? [LAUNCH, settings.program]
     : [FILTERED_LAUNCH, settings.program, FILTER];
   // With a socket as its input, bash would read the user's start file.
-  const server = spawn('/bin/bash', ['--norc', '-c', ...words], {
+  const server = spawn(...limitedCommand(run, ['/bin/bash', '--norc', '-c', ...words], task), {
+    // The unit's PATH could lead to another server than the one that koi has checked.
+    env: { ...process.env, ...variablesOfUnit(run), PATH: process.env['PATH'] },
     detached: true,
     stdio: ['pipe', 'inherit', errors.fd],
   });

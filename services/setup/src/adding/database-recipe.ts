@@ -35,6 +35,7 @@ import {
   type Situation,
   type Target,
 } from './service-recipe.ts';
+import { startRemarks } from './start-remarks.ts';
 import { textInForce } from './typed-settings.ts';
 
 /** The settings by which a second service of the same agent gets a server of its own. */
@@ -254,9 +255,11 @@ export function databaseRecipe(
   const newcomers = newcomersOf(situation);
   requireUsable(goal, situation);
   for (const host of newcomers) requireSameFamily(host, goal);
+  const startOn = (host: Target) => ({ name: host.name, server: serverOn(host, goal) });
   const warnings = [
     ...(obstacles.try(() => judgeManagers(goal, situation)) ?? []),
     ...newcomers.flatMap((host) => judgeHost(host, goal, obstacles)),
+    ...newcomers.flatMap((host) => startRemarks(startOn(host), startOn(first))),
   ];
   const listeners = listenersAmong(
     newcomers.filter((host) => canBeMaster(host, draft)),

@@ -16,6 +16,7 @@ import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 import { findProgram } from '../own-host/local-programs.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import { readGuarded } from './guarded-file.ts';
+import { withStart } from './start-inventory.ts';
 import { textInForce } from './typed-settings.ts';
 
 /** A process may end while it is read, and a kernel without IPv6 has no table for it. */
@@ -119,10 +120,11 @@ export async function databaseInventory(
   const [service, second] = installed ?? [withSetting('cluster', textIn(settings, 'cluster'))];
   if (second !== undefined)
     return { obstacle: `both ${programs?.join(' and ')} are installed: name one with program=` };
+  const found = service && (await foundFor('find', service));
   return {
-    servers: [],
     versions: [],
-    ...(service && (await foundFor('find', service))),
+    ...found,
+    servers: (service && found?.servers?.map((server) => withStart(service, server))) ?? [],
     packages: tools.filter((tool) => findProgram(tool) === undefined),
     manager: runningAmong(managers),
   };

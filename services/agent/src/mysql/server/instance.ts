@@ -30,6 +30,8 @@ import { TableSurvey } from './table-survey.ts';
 
 /** The files beside the flags that last until the boot. */
 type RunFile =
+  /** The variables and limits of the server's unit: io/server-unit.ts. */
+  | 'unit'
   /** The text of `MysqlPlaces`. The kill after a lost lease reads the socket in its second line. */
   | 'places'
   /** The statements that the server executes when it starts. */

@@ -8,6 +8,8 @@ import type { Task } from '../../io/database.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
+import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
+import { becomesTrue } from '../../io/waiting.ts';
 import { harmlessLogLine } from '../core/server-errors.ts';
 import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
@@ -139,18 +141,24 @@ export async function launchServer(
   flags.set('logFormat', undefined);
   flags.set('isUnprepared', true);
   flags.set('isStarted', true);
+  // The server has to read the same options as koi.
+  const { MYSQL_HOME, MARIADB_HOME, MYSQL_GROUP_SUFFIX, ...variables } = variablesOfUnit(run);
   const output = openSync(places.log, 'a', 0o660);
-  const child = spawn(
-    instance.program(dialect.program),
-    [...configurationWords(settings), ...defaultOptions(configured, hasLog), ...options],
-    {
-      cwd: '/',
-      detached: true,
-      stdio: ['ignore', output, output],
-    },
-  );
+  const words = [
+    ...configurationWords(settings),
+    ...defaultOptions(configured, hasLog),
+    ...options,
+  ];
+  const child = spawn(...limitedCommand(run, [instance.program(dialect.program), ...words], task), {
+    env: { ...process.env, ...variables },
+    cwd: '/',
+    detached: true,
+    stdio: ['ignore', output, output],
+  });
   closeSync(output);
   child.once('exit', () => instance.agent.wake()).once('error', (error) => task.say(error.message));
+  // koi finds the server by its name.
+  await becomesTrue(() => !isSettingLimits(child.pid), { limit: 10_000, signal: task.signal });
   await untilAnswers(instance, task);
   run.remove('init.sql');
   instance.accounts.clear();

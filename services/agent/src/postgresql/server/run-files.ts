@@ -7,6 +7,10 @@ import { textOf } from '../../io/owned-files.ts';
 import type { ServerSettings } from '../core/server-settings.ts';
 
 type RunFile =
+  /** The variables and limits of the server's unit: io/server-unit.ts. */
+  | 'unit'
+  /** What primary_conninfo has to begin with, because of the running server's variables. */
+  | 'conninfo-prefix'
   /** The server's directories, one in each line. The kill after a lost lease reads the first. */
   | 'places'
   /** The server's command line. That kill leaves a server alone without this file. */

@@ -10,6 +10,7 @@ import { namesIn, replaceDurably, textOf, writtenAt } from '../../io/owned-files
 import { outputOf, runProgram } from '../../io/programs.ts';
 import { tellRule } from '../../io/rule-log.ts';
 import { childrenOf, killAllIn } from '../../io/server-processes.ts';
+import { limitedCommand } from '../../io/server-unit.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
 import { type BackupFacts, decideBackup } from '../core/backup-rules.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
@@ -22,6 +23,11 @@ import type { Places } from '../server/places.ts';
 import { PROCESS_NAMES, postmasterOf, signalServer } from '../server/postmaster.ts';
 import { LOOK, type PrimaryLog, textsFrom } from '../server/questions.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
+import {
+  conninfoPrefix,
+  serverVariables,
+  untranslatedVariables,
+} from '../server/server-variables.ts';
 import { historyOf } from './compare.ts';
 import { configurationText, walMax } from './configure.ts';
 import { argumentsOf, commandLineOf, raisedSettings } from './start-server.ts';
@@ -48,6 +54,7 @@ async function replayArguments(
 ): Promise<readonly string[]> {
   const { run, settings, invocation } = instance;
   const others = otherMembers(invocation);
+  const prefix = conninfoPrefix(serverVariables({ run, places }));
   run.write('restoring.conf', configurationText(instance, places, walMax(places.data), ''));
   run.write(USES_ARCHIVE);
   const all = new Map([
@@ -62,7 +69,7 @@ async function replayArguments(
     ['log_destination', 'stderr'],
     [
       'primary_conninfo',
-      `${conninfoOf(settings, others)} target_session_attrs=read-write application_name=koi.new`,
+      `${prefix}${conninfoOf(settings, others)} target_session_attrs=read-write application_name=koi.new`,
     ],
   ]);
   const restore = all.get('restore_command');
@@ -134,18 +141,18 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
   const inCopy = existsSync(instance.places.rules)
     ? {}
     : { rules: join(copy, 'pg_hba.conf'), configuration: copy };
-  const words = await replayArguments(
-    instance,
-    { ...instance.places, data: copy, ...inCopy },
-    task,
-  );
+  const { run } = instance;
+  const places = { ...instance.places, data: copy, ...inCopy };
+  const words = await replayArguments(instance, places, task);
+  const command = limitedCommand(run, [instance.program('postgres'), ...words], task);
+  const environment = untranslatedVariables({ run, places });
   let [hasEnded, hasForked] = [false, false];
   const missesEnd = watchForMissedEnd(copy);
   const takesLine = (line: string) => {
     hasForked ||= line.includes(' forked ') || missesEnd(line);
     return line.includes(' LOG: ');
   };
-  const running = runProgram(instance.program('postgres'), words, { takesLine }).finally(() => {
+  const running = runProgram(...command, { takesLine, environment }).finally(() => {
     hasEnded = true;
   });
   try {
@@ -173,7 +180,12 @@ export async function restoreBackup(
   task.progress('restores a backup');
   await makeDirectory(copy, task);
   const words = ['-c', `exec >&2; ${restore} "$0"`, copy];
-  const { succeeded, errors } = await runProgram('sh', words, { signal: task.signal });
+  // A tool that obeys PGDATA must not write over the old data.
+  const environment = { ...serverVariables(instance), PGDATA: copy };
+  const { succeeded, errors } = await runProgram('/bin/sh', words, {
+    signal: task.signal,
+    environment,
+  });
   if (!succeeded)
     throw await loggedFailure(instance, 'the command in the setting restore has failed', errors);
   if (wal !== undefined) {

@@ -5,12 +5,14 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import type { Variables } from '@koi/lib/services/unit-variables';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { fullAmong } from '../../io/disk-probe.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
+import { limitedCommand } from '../../io/server-unit.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
@@ -31,6 +33,7 @@ import { readControl } from '../server/control-data.ts';
 import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
 import { askSetting, type Places } from '../server/places.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
+import { conninfoPrefix, serverVariables } from '../server/server-variables.ts';
 import { socketOf } from '../server/settings.ts';
 import { admitPeers } from './admit.ts';
 import { keepUnarchivedWal } from './archive.ts';
@@ -137,6 +140,15 @@ export async function tellErrors(instance: Instance, task: Task): Promise<string
   return `${cause}: ${said}`;
 }
 
+/** The next server's variables. A later edit of them must not change its connection to the primary. */
+function takeVariables(instance: Instance): Variables {
+  const variables = serverVariables(instance);
+  const prefix = conninfoPrefix(variables);
+  if (prefix === '') instance.run.remove('conninfo-prefix');
+  else instance.run.write('conninfo-prefix', prefix);
+  return variables;
+}
+
 /** Everything that takes time before a start, so that it can happen while an old server still runs. */
 export async function prepareStart(
   instance: Instance,
@@ -144,6 +156,7 @@ export async function prepareStart(
   isPrimary = false,
 ): Promise<ServerSettings> {
   instance.run.forgetServer();
+  takeVariables(instance);
   writeConfiguration(instance);
   await admitPeers(instance, task, isPrimary);
   return await commandLineOf(
@@ -216,8 +229,15 @@ export async function launch(
   task.signal.throwIfAborted();
   run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
   const names = autoSetting(data, CONFIRMERS);
+  const command = limitedCommand(
+    run,
+    [instance.program('postgres'), ...argumentsOf(data, settings)],
+    task,
+  );
+  const env = { ...process.env, ...takeVariables(instance) };
   const output = openOutput(instance);
-  const server = spawn(instance.program('postgres'), argumentsOf(data, settings), {
+  const server = spawn(...command, {
+    env,
     detached: true,
     stdio: ['ignore', output, output],
   });

@@ -2,6 +2,7 @@
 import type { JobTask } from '../../io/background-job.ts';
 import { type ProgramEnd, runProgram } from '../../io/programs.ts';
 import type { Instance } from '../server/instance.ts';
+import { toolVariables } from '../server/server-variables.ts';
 import { sessionOptions } from '../server/session.ts';
 
 /** Both print lines such as " 1234/56789 kB (2%)". */
@@ -15,7 +16,8 @@ export function runWithProgress(
   task.progress(activity);
   return runProgram(instance.program(program), [...words, '--progress'], {
     signal: task.signal,
-    environment: { PGOPTIONS: sessionOptions(instance.places.version) },
+    // pg_rewind may run a server, and restore_command.
+    environment: { ...toolVariables(instance), PGOPTIONS: sessionOptions(instance.places.version) },
     takesLine: (line) => {
       const [, done, total] = PROGRESS.exec(line) ?? [];
       if (done !== undefined)

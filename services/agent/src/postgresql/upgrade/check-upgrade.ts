@@ -15,6 +15,7 @@ import { previewRemoval } from './old-files.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
 import { withPrivateServer } from './private-server.ts';
 import { restoreSchema } from './trial-schema.ts';
+import { dropInNotes } from './unit-drop-ins.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import { tablespacesOf } from './version-files.ts';
 
@@ -120,7 +121,11 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
   const copied = await claimNext(host);
   try {
     requireRoom(host, ROOM_LEAST);
-    const notes = [...copied, ...(await createNext(host))];
+    const notes = [
+      ...copied,
+      ...(await createNext(host)),
+      ...dropInNotes(host.run, host.next.version),
+    ];
     const isHeldBack = await host.withServer(old, answerMax, (one) => one.ask(IS_HELD_BACK));
     await withPrivateServer(
       host,

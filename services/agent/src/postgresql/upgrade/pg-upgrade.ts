@@ -6,6 +6,7 @@ import type { Layout } from '@koi/lib/services/major-upgrade';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { restoreErrorsIn } from '../core/upgrade-messages.ts';
+import { toolVariables } from '../server/server-variables.ts';
 import { PRIVATE_PORT, privateSettings, privateSockets, UNLIMITED } from './private-server.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
@@ -49,7 +50,7 @@ export async function runPgUpgrade(host: UpgradedHost, mode: 'check' | 'convert'
   ];
   const { succeeded, out, errors } = await runProgram(join(next.bin, 'pg_upgrade'), words, {
     directory: privateSockets(host),
-    environment: UNLIMITED,
+    environment: { ...toolVariables({ run: host.run, places: next }), ...UNLIMITED },
   });
   if (succeeded) return;
   const said = `${out}\n${errors}`.split('\n').filter((line) => !/^(|-+|.*\sok\s*)$/.test(line));

@@ -11,6 +11,7 @@ import { fatalMessagesIn } from '../core/harmless-text.ts';
 import { FIXED, type ServerSettings } from '../core/server-settings.ts';
 import type { LocalAddress } from '../server/local-session.ts';
 import { postmasterOf } from '../server/postmaster.ts';
+import { untranslatedVariables } from '../server/server-variables.ts';
 import { argumentsOf } from '../steps/start-server.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
@@ -89,7 +90,8 @@ export async function withPrivateServer<Value>(
   ]);
   let hasEnded = false;
   const words = ['-b', ...argumentsOf(next.data, settings)];
-  const running = runProgram(join(next.bin, 'postgres'), words).finally(() => {
+  const environment = untranslatedVariables({ run: host.run, places: next });
+  const running = runProgram(join(next.bin, 'postgres'), words, { environment }).finally(() => {
     hasEnded = true;
   });
   const isReady = () => postmasterOf(next.data)?.status === 'ready';

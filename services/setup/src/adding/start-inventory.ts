@@ -1,0 +1,73 @@
+// Finds what a server's own start gives it, and which parts of that koi does not carry over. It reports only names.
+import { globSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import type { CopiedService } from '@koi/lib/services/configuration-copy';
+import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
+import { propertiesIn, unitVariables } from '@koi/lib/services/unit-variables';
+import { ownerOf } from '../own-host/agent-program.ts';
+import { call } from '../own-host/local-programs.ts';
+import { guardedText } from './guarded-file.ts';
+import { judgeStart, type RunningStart, type UnitStart } from './start-remarks.ts';
+
+const SERVER_NAME = /^Name:\s+(postgres|postmaster|mariadbd|mysqld|(redis|valkey)-server)$/m;
+
+/** A remark is no reason to fail: a process may end, or a file may be out of reach. */
+function orNothing<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** As in the agents' root steps. */
+function usualUnits(service: CopiedService, { key, isPgdg }: FoundServer): readonly string[] {
+  if (service.agent === 'mariadb') return ['mariadb'];
+  if (service.agent === 'mysql') return ['mysql', 'mysqld'];
+  const { name } = ownerOf(service);
+  if (service.agent === 'redis') return [`${name}-server`, name];
+  if (/^\d+\/[\w.-]+$/.test(key)) return [`postgresql@${key.replace('/', '-')}`];
+  return [isPgdg ? `postgresql-${Number(key)}` : 'postgresql'];
+}
+
+function unitStart(unit: string): UnitStart | undefined {
+  const shown = call(['systemctl', 'show', '--', unit]).out;
+  const property = (name: string) => propertiesIn(shown, name)[0] ?? '';
+  if (property('LoadState') !== 'loaded') return undefined;
+  const files = propertiesIn(shown, 'EnvironmentFiles')
+    .flatMap((entry) => globSync(entry.replace(/ \(\S+\)$/, '')).toSorted())
+    .map((file) => orNothing(() => guardedText(file)) ?? '');
+  const common = call(['systemctl', 'show', '--property=Environment']).out;
+  const isCleared = unit.startsWith('postgresql') && property('User') !== 'postgres';
+  return {
+    name: property('Id'),
+    text: call(['systemctl', 'cat', '--', unit]).out,
+    variables: isCleared ? {} : unitVariables(`${common}\n${shown}`, files),
+  };
+}
+
+/** The directory is the word of the database's user, so only that user's processes count. */
+function runningStart(id: string, directory: string, user: number): RunningStart | undefined {
+  const read = (file: string, of = id) => readFileSync(`/proc/${of}/${file}`, 'utf8');
+  const status = read('status');
+  if (!SERVER_NAME.test(status) || !status.includes(`\nUid:\t${user}\t`)) return undefined;
+  if (readlinkSync(`/proc/${id}/cwd`) !== realpathSync(directory)) return undefined;
+  if (SERVER_NAME.test(read('status', /^PPid:\s+(\d+)/m.exec(status)?.[1]))) return undefined;
+  // Redis overwrites its variables with its title.
+  const entries = /^Name:.*-server$/m.test(status) ? [] : read('environ').split('\0');
+  return {
+    unit: /\/([^/\n]+\.service)$/m.exec(read('cgroup'))?.[1],
+    names: entries.flatMap((entry) => /^(\w+)=./s.exec(entry)?.[1] ?? []),
+  };
+}
+
+export function withStart(service: CopiedService, server: FoundServer): FoundServer {
+  const { uid } = ownerOf(service);
+  const ids = server.isRunning && !server.isMarked ? readdirSync('/proc').filter(Number) : [];
+  const [running] = ids.flatMap(
+    (id) => orNothing(() => runningStart(id, server.directory, uid)) ?? [],
+  );
+  const [unit] = usualUnits(service, server).flatMap((name) => unitStart(name) ?? []);
+  // With another configuration, the usual unit may belong to another server.
+  const isOwn = textIn(service.settings, 'configuration') === '' || running?.unit === unit?.name;
+  return { ...server, ...judgeStart(server.variables ?? [], isOwn ? unit : undefined, running) };
+}

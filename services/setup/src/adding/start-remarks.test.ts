@@ -1,0 +1,39 @@
+// Tests what add-service says about a server's variables and its unit.
+import test from 'ava';
+import { judgeStart, startRemarks } from './start-remarks.ts';
+
+const UNIT = {
+  name: 'mariadb.service',
+  text: [
+    '# /usr/lib/systemd/system/mariadb.service\n[Service]\nProtectHome=true\nLimitCORE=0',
+    '# /etc/systemd/system/mariadb.service.d/own.conf\n[Unit]\nAfter=x\n[Service]\nNice=1\nLimitNOFILE=9',
+    '# /run/systemd/system/mariadb.service.d/zz-koi-guard-db.conf\n[Service]\nExecStart=/bin/true',
+  ].join('\n\n'),
+  variables: { TZ: 'UTC', MYSQLD_OPTS: '--memlock' },
+};
+
+test("only the administrator's own additions are named", (t) => {
+  t.deepEqual(
+    judgeStart(['KEY'], UNIT, { unit: 'own.service', names: ['HOME', 'TZ', 'KEY', 'TYPED'] }),
+    {
+      variables: ['KEY', 'TZ'],
+      limits: ['LimitNOFILE='],
+      leftBehind: [
+        'the variables TYPED',
+        'Nice= of mariadb.service',
+        'the variables and limits of own.service',
+        'the options from MYSQLD_OPTS',
+      ],
+    },
+  );
+});
+
+test('a standby is told what it lacks, unless its release does not report that', (t) => {
+  const key = '17/main';
+  const first = { name: 'a', server: { key, variables: ['KEY', 'TZ'], limits: ['UMask='] } };
+  t.deepEqual(startRemarks({ name: 'b', server: { ...first.server, variables: ['TZ'] } }, first), [
+    'the server on b lacks KEY, unlike that on a: set the same in /etc/postgresql/17/main/environment',
+  ]);
+  t.is(startRemarks({ name: 'b', server: undefined }, first).length, 2);
+  t.deepEqual(startRemarks({ name: 'b', server: { key } }, first), []);
+});
