@@ -11,7 +11,7 @@ import { PostgresTrial } from './postgres-trial.ts';
 async function archivingTrial(t: ExecutionContext) {
   const trial = await PostgresTrial.openFor(t);
   const [archive, away] = [trial.fileOf('a', 'sockets'), trial.fileOf('a', 'away')];
-  const store = `if test -e ${archive}/%f; then cmp %p ${archive}/%f; else cp %p ${archive}/%f; fi`;
+  const store = `if test -e ${archive}/%f; then cmp %p ${archive}/%f; else cp $PGDATA/%p ${archive}/%f; fi`;
   const lines = `archive_mode = on
 archive_command = 'test ! -e ${away} && ${store}'
 restore_command = 'cp ${archive}/%f %p'

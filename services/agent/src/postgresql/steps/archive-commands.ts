@@ -11,6 +11,7 @@ import { type Configuration, fileValue, runningValue } from '../core/configurati
 import { commandFor, historyName } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
 import { askSetting } from '../server/places.ts';
+import { serverVariables } from '../server/server-variables.ts';
 import { valueAfterReload } from './configure.ts';
 
 /** A kill may cut a file short, so it is only for a command that hangs. A host under repair is no standby meanwhile. */
@@ -44,7 +45,11 @@ export async function archiveFile(
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
   const limit = instance.repair.state === undefined ? commandMax : commandMaxInRepair;
-  const running = runProgram('sh', words, { directory: instance.data, limit });
+  const running = runProgram('/bin/sh', words, {
+    directory: instance.data,
+    environment: serverVariables(instance),
+    limit,
+  });
   instance.lastArchiving = running.then(({ succeeded }) => (succeeded ? name : undefined));
   const { succeeded } = await unlessAborted(running, signal);
   return succeeded;
@@ -61,8 +66,9 @@ async function withFetched<Value>(
   const target = name.endsWith('.history') ? 'pg_wal/koi.fetched' : 'pg_wal/koi.compared';
   const words = ['-c', commandFor(command, name, target)];
   try {
-    const { succeeded } = await runProgram('sh', words, {
+    const { succeeded } = await runProgram('/bin/sh', words, {
       directory: instance.data,
+      environment: serverVariables(instance),
       limit,
       signal,
     });

@@ -111,7 +111,8 @@ function followLine(instance: Instance, source: Source | undefined): string {
   // Another manager may have left a primary in the host's own configuration.
   if (source === undefined) return "primary_conninfo = ''";
   const { settings, invocation } = instance;
-  const conninfo = `${conninfoOf(settings, [instance.memberOf(source.host)])} application_name=${invocation.host}`;
+  const prefix = instance.run.read('conninfo-prefix');
+  const conninfo = `${prefix}${conninfoOf(settings, [instance.memberOf(source.host)])} application_name=${invocation.host}`;
   return `primary_conninfo = ${quoted(`${conninfo}${SENDER_TIMEOUT}`)} # ${source.host} # epoch ${source.epoch ?? ''}`;
 }
 
