@@ -101,7 +101,7 @@ for (const command of ['refusing', 'opaque'] as const)
     if (command === 'refusing') return void t.is(complaintsOf(trial, 'b'), '');
     await runFor(trial, 80, 'b');
     const warning = await trial.untilCheck('b', 'archive-has-no-gap', 'warning');
-    t.true(warning.includes(`the end of ${segments[1]}`), warning);
+    t.true(warning.includes(` to ${segments[1]}`), warning);
   });
 
 test('the backlog outlasts checkpoints, a failover, and a switchover whose old primary dies', async (t) => {

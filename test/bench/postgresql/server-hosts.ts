@@ -17,7 +17,7 @@ import { OwnHost } from './own-host.ts';
  */
 export const PARAMETERS = {
   shared_buffers: '128MB',
-  // As under koi. With less, an old primary may lack the WAL for a rewind.
+  // With less, an old primary may lack the WAL for a rewind.
   wal_keep_size: '1GB',
   dynamic_shared_memory_type: 'sysv',
 } as const;

@@ -74,8 +74,9 @@ test('the inherited files lead through all timelines, without the incomplete seg
     missing: [segment(1, 3)],
   });
   t.deepEqual(inheritedFiles({ inherited: '' }, names, HISTORY), {
-    present: wanted.slice(1),
+    present: wanted,
     missing: [],
   });
   t.deepEqual(filesOnHistory([...names, `${segment(1, 4)}.partial`], HISTORY), wanted);
+  t.deepEqual(filesOnHistory(histories, HISTORY), histories, 'of a very short timeline');
 });

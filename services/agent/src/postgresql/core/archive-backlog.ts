@@ -108,6 +108,12 @@ export interface WalHistory {
   readonly segmentBytes: bigint;
 }
 
+/** Returns the history files of the earlier timelines. A restore finds no timeline behind a missing one. */
+function earlierHistories(names: readonly string[], forks: readonly Position[]): readonly string[] {
+  const last = forks.at(-1)?.history ?? 0;
+  return names.filter((name) => name.endsWith('.history') && timelineOf(name) <= last);
+}
+
 /** Sorts the inherited files into those that are among `names`, and the segments that are gone. */
 export function inheritedFiles(
   { inherited, histories = [] }: BacklogNotes,
@@ -117,8 +123,10 @@ export function inheritedFiles(
   const first = inherited || names.filter((name) => SEGMENT_NAME.test(name)).toSorted()[0];
   const segments = first === undefined ? [] : segmentsBefore(forks, first, segmentBytes);
   const here = new Set(names);
+  const recent = (name: string) => timelineOf(name) >= timelineOf(first ?? '');
+  const doubted = inherited ? histories : earlierHistories(names, forks).filter(recent);
   return {
-    present: [...histories, ...segments].filter((name) => here.has(name)),
+    present: [...doubted, ...segments].filter((name) => here.has(name)),
     missing: inherited ? segments.filter((name) => !here.has(name)) : [],
   };
 }
@@ -133,7 +141,5 @@ export function filesOnHistory(
     if (end === undefined || !SEGMENT_NAME.test(name)) return false;
     return segmentNumber(name, segmentBytes) < end.offset / segmentBytes;
   });
-  const newest = timelineOf(segments.toSorted().at(-1) ?? '0');
-  const histories = names.filter((name) => name.endsWith('.history') && timelineOf(name) <= newest);
-  return [...histories, ...segments];
+  return [...earlierHistories(names, forks), ...segments];
 }

@@ -155,7 +155,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     isWarning: true,
     failure: ({ configuration }) => {
       if (serverValue(configuration, 'fsync') !== 'off') return undefined;
-      return 'with fsync = off, a power cut can lose confirmed commits and damage the database: set it to on, and reload';
+      return 'with fsync = off, a power cut can lose confirmed commits and damage the data: turn it on, and reload';
     },
   },
   { name: 'passfile', failure: ({ passfileFault }) => passfileFault },

@@ -99,7 +99,7 @@ export function segmentNumber(name: string, segmentBytes: bigint): bigint {
   return BigInt(`0x${name.slice(8, 16)}`) * perFile + BigInt(`0x${name.slice(16, 24)}`);
 }
 
-/** The complete segments of the earlier timelines, from `first` on. A segment with a fork belongs to the later timeline. */
+/** The complete segments of the earlier timelines, from `first` on. One with a fork belongs to the later timeline. */
 export function segmentsBefore(
   forks: readonly Position[],
   first: string,

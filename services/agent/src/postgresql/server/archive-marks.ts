@@ -14,7 +14,7 @@ export function unarchivedFiles(instance: Instance): readonly string[] {
   return names.filter((name) => name !== undefined).toSorted();
 }
 
-/** Gives files this mark instead of the other one. A renamed mark keeps its age, by which koi sees a hanging archiver. */
+/** Gives files this mark instead of the other one. A renamed mark keeps its age, which shows a hanging archiver. */
 export async function markFiles(
   instance: Instance,
   names: readonly string[],

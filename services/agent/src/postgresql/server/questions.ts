@@ -268,7 +268,8 @@ export const PEER: Question<Peer> = {
         least(case when not standby then pg_walfile_name(pg_current_wal_lsn()) end,
           (select min(left(name, 24)) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{24}[.]ready$')) end,
       'histories', case when current_setting('archive_mode') <> 'off' then
-        (select json_agg(left(name, 16)) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{8}[.]history[.]ready$') end,
+        (select json_agg(left(name, 16)) from pg_ls_archive_statusdir()
+          where name ~ '^[0-9A-F]{8}[.]history[.]ready$') end,
       'failoverSlots', (select json_agg(slot_name) from pg_replication_slots as slot
         where to_jsonb(slot) ->> 'failover' = 'true' and to_jsonb(slot) ->> 'invalidation_reason' is null))
     from pg_is_in_recovery() as standby`,

@@ -93,7 +93,7 @@ async function digestOf(file: string): Promise<string> {
 }
 
 /**
- * Whether the archive's file equals this server's. Undefined if koi cannot read it: neither by restore_command, nor at
+ * Whether the archive has an equal file. Undefined if koi has no way to read it: neither by restore_command, nor at
  * the place to which `archiving` copies it, as the example in PostgreSQL's manual does.
  */
 export async function equalsArchived(
@@ -107,7 +107,8 @@ export async function equalsArchived(
   if (!command) return undefined;
   const compare = async (path: string) =>
     (await digestOf(path)) === (await digestOf(instance.inData('pg_wal', name)));
-  return await withFetched(instance, { command, name, limit: comparisonMax }, task, compare);
+  const fetch = { command, name, limit: comparisonMax };
+  return (await withFetched(instance, fetch, task, compare)) ?? false;
 }
 
 /** Whether the server archives, and its restore_command. Without a session, its files tell them. */

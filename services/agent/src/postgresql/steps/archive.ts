@@ -78,7 +78,7 @@ export async function archiveAtStop(
     );
 }
 
-/** Raises wal_keep_size, or ends that. A standby removes old WAL, also in its shutdown, even if the archive lacks it. */
+/** Raises wal_keep_size, or ends that. A standby removes even unarchived WAL, also in its shutdown. */
 export function keepUnarchivedWal(instance: Instance, keeps: boolean): void {
   const lines = keeps ? settingLines(new Map([['wal_keep_size', walMax(instance.data)]])) : '';
   instance.run.write('archive.conf', lines);
@@ -114,8 +114,9 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
 }
 
 /** Whether the master's archiver still works on the same segments. Two hosts should not write one file at once. */
-function isQueuedOnMaster({ run }: Instance, names: readonly string[]): boolean {
-  const { unarchived } = run.flags;
+function isQueuedOnMaster({ run, invocation }: Instance, names: readonly string[]): boolean {
+  const { toldBy, unarchived } = run.flags;
+  if (toldBy !== invocation.master?.name) return false;
   const last = names.findLast((name) => SEGMENT_NAME.test(name));
   return unarchived !== undefined && last !== undefined && unarchived <= last;
 }

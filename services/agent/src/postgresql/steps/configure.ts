@@ -112,7 +112,8 @@ function followLine(instance: Instance, source: Source | undefined): string {
   if (source === undefined) return "primary_conninfo = ''";
   const { settings, invocation } = instance;
   const prefix = instance.run.read('conninfo-prefix');
-  const conninfo = `${prefix}${conninfoOf(settings, [instance.memberOf(source.host)])} application_name=${invocation.host}`;
+  const target = conninfoOf(settings, [instance.memberOf(source.host)]);
+  const conninfo = `${prefix}${target} application_name=${invocation.host}`;
   return `primary_conninfo = ${quoted(`${conninfo}${SENDER_TIMEOUT}`)} # ${source.host} # epoch ${source.epoch ?? ''}`;
 }
 

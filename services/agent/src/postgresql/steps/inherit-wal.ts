@@ -29,7 +29,8 @@ export interface Heir {
 }
 
 /** Notes a gap in the database itself, so that every later primary warns of it. */
-async function noteGap(instance: Instance, files: string, task: Task): Promise<void> {
+async function noteGap(instance: Instance, names: readonly string[], task: Task): Promise<void> {
+  const files = [...new Set([names[0], names.at(-1)])].join(' to ');
   task.say(gapWarning(files));
   await instance.withServer(5_000, (session) =>
     session.run(`set synchronous_commit = local;
@@ -51,13 +52,13 @@ export async function inheritWal(instance: Instance, heir: Heir, task: Task): Pr
       task.say(`lets the server archive the last WAL of the old primary, from ${present[0]} on`);
     const last = missing.at(-1);
     if (last !== undefined && !heir.isStandby && !(await isRestorable(instance, last, task)))
-      await noteGap(instance, [...new Set([missing[0], last])].join(' to '), task);
+      await noteGap(instance, missing, task);
   }
   run.setFlags({ inherited: undefined, awaited: undefined, histories: undefined });
 }
 
 /**
- * Returns the first of the waiting files if the command refuses them only because the archive has their names: it
+ * Returns the first of the waiting files if the command seems to refuse them because the archive has their names: it
  * stores a later segment, but not twice.
  */
 async function refusedAsDuplicates(
@@ -87,26 +88,26 @@ async function refusedAsDuplicates(
   return [];
 }
 
-/** Lets the archiver continue behind files that the archive has. The old primary may have died within the last one. */
+/** Lets the archiver continue behind files that the archive seems to have. koi cannot see them, and notes a gap. */
 async function skipUnseen(
   instance: Instance,
   command: string,
   refused: readonly string[],
   task: Task,
 ): Promise<void> {
-  const last = refused.at(-1);
-  if (last === undefined) return;
-  task.say(`archive_command takes no file twice, so koi skips the old primary's up to ${last}`);
-  await markFiles(instance, refused.slice(0, -1), 'done');
-  await unmarkFile(instance, last);
+  if (refused.length === 0) return;
+  task.say(`archive_command takes no file twice, so koi skips the WAL up to ${refused.at(-1)}`);
+  for (const name of refused) await unmarkFile(instance, name);
   wakeArchiver(instance);
-  const isAccepted = await becomesTrue(() => archiveFile(instance, command, last, task), {
-    limit: refusalMax,
-    every: retryAfter,
-    signal: task.signal,
-  });
-  if (!isAccepted) await noteGap(instance, `the end of ${last}`, task);
-  await markFiles(instance, [last], 'done');
+  const left = new Set(refused);
+  const areAccepted = async () => {
+    for (const name of left)
+      if (await archiveFile(instance, command, name, task)) left.delete(name);
+    return left.size === 0;
+  };
+  const waiting = { limit: refusalMax, every: retryAfter, signal: task.signal };
+  if (!(await becomesTrue(areAccepted, waiting))) await noteGap(instance, [...left], task);
+  await markFiles(instance, refused, 'done');
 }
 
 /**

@@ -28,7 +28,8 @@ const ROOM_LEAST = 200 * MEGABYTE;
 /** Without koi's own: koi__wal_HOST, and koi_HOST for the same hosts. */
 const SLOTS = textsFrom(
   `select slot_name from pg_replication_slots where slot_type = $1 and not temporary and slot_name !~ '^koi__wal_'
-    and slot_name not in (select 'koi_' || substr(slot_name, 10) from pg_replication_slots where slot_name ~ '^koi__wal_')`,
+    and slot_name not in (select 'koi_' || substr(slot_name, 10) from pg_replication_slots
+      where slot_name ~ '^koi__wal_')`,
 );
 const SUBSCRIPTIONS = textsFrom('select subname from pg_subscription');
 const PREPARED = textsFrom(`select format('%L in %I', gid, database) from pg_prepared_xacts`);
