@@ -166,3 +166,13 @@ for (const repair of ['rewind', 'copy'])
     trial.sql('c', /ALTER ROLE .*/.exec(warning)?.[0] ?? '');
     await trial.until('the warning ends', () => complaintsOf(trial, 'c') === '', ['c']);
   });
+
+test('a new primary does not queue the segments that its copy has left unmarked', async (t) => {
+  const { trial, segments } = await clusterWithBacklog(t, 'comparing');
+  await trial.untilInStep('a', 'b', 'c');
+  const mark = trial.fileOf('b', `data/pg_wal/archive_status/${segments[0]}.done`);
+  rmSync(mark);
+  trial.run('a', 'demote', { KOI_REASON: 'planned' });
+  trial.mustPromote('b');
+  t.true(existsSync(mark));
+});

@@ -93,7 +93,8 @@ export function startRemarks({ name, server }: HostStart, first: HostStart): rea
     const names = wanted.filter((one) => !own?.includes(one)).join(', ');
     if (names === '') return [];
     return [
-      `the server on ${name} lacks ${names}, unlike that on ${first.name}: set the same in ${place}`,
+      `the server on ${name} lacks ${names}, unlike that on ${first.name}: set the same in ${place}. ` +
+        `If koi runs it by then, type \`koi-admin restart ${name}\``,
     ];
   };
   return [

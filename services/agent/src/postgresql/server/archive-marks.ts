@@ -3,6 +3,7 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { namesIn, syncPath } from '../../io/owned-files.ts';
 import { signalQuietly } from '../../io/server-processes.ts';
+import { SEGMENT_NAME, segmentNumber } from '../core/wal-names.ts';
 import type { Instance } from './instance.ts';
 import { partOf } from './server-parts.ts';
 
@@ -29,6 +30,25 @@ export async function markFiles(
     });
   }
   await syncPath(instance.inData(MARKS));
+}
+
+/**
+ * Marks a standby's unmarked segments before this position as done. Copies, rewinds and forks leave some, and as the
+ * primary it would queue them. Its standbys would then take all WAL since for unarchived.
+ */
+export async function markStraySegments(
+  instance: Instance,
+  position: bigint,
+  segmentBytes: bigint,
+): Promise<void> {
+  const marks = new Set(namesIn(instance.inData(MARKS)));
+  const strays = namesIn(instance.inData('pg_wal'))
+    .filter(
+      (name) =>
+        SEGMENT_NAME.test(name) && segmentNumber(name, segmentBytes) < position / segmentBytes,
+    )
+    .filter((name) => !marks.has(`${name}.ready`) && !marks.has(`${name}.done`));
+  if (strays.length > 0) await markFiles(instance, strays, 'done');
 }
 
 /** Takes a file from the archiver. A primary marks it as ready again before it would remove it. */

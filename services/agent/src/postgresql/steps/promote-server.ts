@@ -11,8 +11,10 @@ import { signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { refusesStandbys } from '../core/access-rules.ts';
 import { notesAfterPromotion } from '../core/archive-backlog.ts';
+import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
 import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
 import { freeTimeline, historyName, newestTimeline, SKIPPED_HISTORY } from '../core/wal-names.ts';
+import { markStraySegments } from '../server/archive-marks.ts';
 import type { Instance } from '../server/instance.ts';
 import type { Details, Look, ServerFacts } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
@@ -146,7 +148,11 @@ async function checkpointSoon(instance: Instance): Promise<void> {
 }
 
 /** T2: no commit depends on these notes, so the promotion continues without them. */
-async function keepBooks(instance: Instance, task: Task): Promise<void> {
+async function keepBooks(
+  instance: Instance,
+  { look, details }: ServerFacts,
+  task: Task,
+): Promise<void> {
   const { run, invocation } = instance;
   const promotion = {
     isPlanned: invocation.needed?.isLast === true,
@@ -157,6 +163,13 @@ async function keepBooks(instance: Instance, task: Task): Promise<void> {
   );
   try {
     run.setFlags(notesAfterPromotion(run.flags, promotion, Date.now()));
+    const isModeOn = details && runningValue(details.configuration, 'archive_mode') === 'on';
+    if (isModeOn && look?.replayed && !promotion.wasPrimary)
+      await markStraySegments(
+        instance,
+        look.replayed,
+        BigInt(segmentBytesOf(details.configuration)),
+      );
   } catch (error) {
     task.say(`cannot note which WAL the old primary has not archived: ${messageOf(error)}`);
   }
@@ -183,7 +196,7 @@ async function prepare(
     if (error instanceof Declined) throw error;
     throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
   }
-  await keepBooks(instance, task);
+  await keepBooks(instance, { look, details }, task);
   // The promotion waits until this process has ended, and that may wait for the dead primary.
   const slotCopier = instance.postmaster && partOf(instance.postmaster.id, 'slotsync worker');
   if (slotCopier) signalQuietly(slotCopier.id, 'SIGTERM');

@@ -12,7 +12,7 @@ import { now, pause } from '../../io/waiting.ts';
 import { filesOnHistory } from '../core/archive-backlog.ts';
 import { decideRepair, type RepairFacts } from '../core/repair-rules.ts';
 import { forksIn, newestTimeline, SEGMENT_NAME } from '../core/wal-names.ts';
-import { unarchivedFiles } from '../server/archive-marks.ts';
+import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import type { PrimaryLog } from '../server/questions.ts';
@@ -89,6 +89,12 @@ async function rescueWal(
   const needed = () =>
     filesOnHistory(unarchivedFiles(instance), { forks, segmentBytes: log.segmentBytes });
   const onlyHere = needed().filter((name) => SEGMENT_NAME.test(name) && name.slice(8) < log.oldest);
+  if (onlyHere.length > 0) {
+    // An asynchronous tool goes on with all marked files, also while pg_rewind writes into them.
+    const isShared = (name: string) => !onlyHere.includes(name);
+    await saveWal(instance, needed().filter(isShared), task);
+    for (const name of unarchivedFiles(instance).filter(isShared)) await unmarkFile(instance, name);
+  }
   const failed = await archiveRest(instance, task, onlyHere);
   if (failed !== undefined)
     task.say(`archive_command fails for ${failed}: koi keeps that WAL through the repair`);
