@@ -177,18 +177,24 @@ export function rightsTable(services: readonly KnownService[]): string {
   if (rowless !== undefined) {
     throw new Error(`lib/src/server/rights.ts has no row for ${rowless.name}: who may call it?`);
   }
-  const rows = RIGHTS.map(({ service, condition }) => {
+  const rows = RIGHTS.flatMap(({ service, condition }) => {
     const known = services.find(({ name }) => name === service);
     if (known === undefined) {
       throw new Error(`lib/src/server/rights.ts has a row for ${service}, which does not exist`);
     }
-    const roles = rolesFor(`/${service}/`);
-    const cells = ROLES.map((role) => (roles.includes(role) ? 'yes' : '–'));
+    const byCells = Map.groupBy(known.methods, (method) => {
+      const roles = rolesFor(`/${service}/${method}`);
+      return ROLES.map((role) => (roles.includes(role) ? 'yes' : '–')).join(' | ');
+    });
     const told = condition && ` (${condition})`;
-    return `| **${service}**: ${known.methods.join(', ')}${told} | ${cells.join(' | ')} |`;
+    return [...byCells].map(
+      ([cells, methods]) => `| **${service}**: ${methods.join(', ')}${told} | ${cells} |`,
+    );
   });
   const heads = ROLES.map((role) => (role === 'root' ? 'root, over the socket' : role));
-  return [`| RPC | ${heads.join(' | ')} |`, '|---|:-:|:-:|:-:|:-:|', ...rows].join('\n');
+  return [`| RPC | ${heads.join(' | ')} |`, `|---|${':-:|'.repeat(ROLES.length)}`, ...rows].join(
+    '\n',
+  );
 }
 
 /** The files that export limits: all of them are listed, or only the named one. */

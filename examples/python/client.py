@@ -1,5 +1,6 @@
 # Prints who is master and why, sends a request that is refused, and waits for the next event. Arguments: an elector's
-# address and, with certificates, its URI and the files ca.pem, host.pem and host.key. See docs/reference/api.md.
+# address and, with certificates, its URI and the files ca.pem, host.pem and host.key of a reader:
+# `koi-setup pki issue monitor --reader`. See docs/reference/api.md.
 import sys
 
 import grpc
@@ -25,7 +26,7 @@ with connect(*sys.argv[1:]) as channel:
 
     # An error has a status, a message, and a google.rpc.ErrorInfo with the reason.
     try:
-        client.PromoteRunner(admin.PromoteRunnerRequest(runner="nobody"), timeout=10)
+        client.ListFailures(admin.ListFailuresRequest(runner="nobody"), timeout=10)
     except grpc.RpcError as error:
         details = dict(error.trailing_metadata())["grpc-status-details-bin"]
         print("refused", error.code().name, b"RUNNER_UNKNOWN" in details, error.details())

@@ -136,7 +136,7 @@ test('the roles come from the options, or else from the elector list', async (t)
     t.deepEqual(identitiesIn(home.read(`pki/nodes/${name}/host.pem`)), identities);
   }
   rmSync(home.config);
-  t.regex((await home.pki('issue g')).err, /add --elector, --runner or --admin/);
+  t.regex((await home.pki('issue g')).err, /add --elector, --runner, --admin or --reader/);
   t.is((await home.pki('issue g --runner')).exit, 0);
   for (const name of ['../g', '.g', '-', 'a/b', 'é', 'x'.repeat(65)]) {
     const { exit, err } = await koiAdmin([...home.words('pki issue --admin'), '--', name], {

@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { TESTER } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { MarkedPage } from '../man/marked-page.ts';
 import { missingPythonGrpc, PYTHON } from './python-grpc.ts';
@@ -33,7 +32,7 @@ program('a Python client made by the documented commands does what the page says
 
   const cluster = await TestCluster.start({ web: false, times: { preset: 'patient' } });
   t.teardown(() => cluster.close());
-  const tls = cluster.pki?.tlsOf(TESTER);
+  const tls = await cluster.pki?.issue({ name: 'monitor', roles: ['reader'] });
   t.truthy(tls);
   if (tls === undefined) return;
   const client = (...args: readonly string[]) =>

@@ -10,6 +10,9 @@ import { inside } from './source-copy.ts';
 export const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
 export const LAST_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';
 
+/** It knows no certificates that can only read. */
+export const READERLESS_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';
+
 /** It does not guard the units of databases, and suspends no primary. */
 export const GUARDLESS_RELEASE = 'a00140ec784a11db3ef4a55ff498a246600e39fb';
 

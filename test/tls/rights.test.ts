@@ -5,6 +5,7 @@ import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { ElectionService } from '@koi/gen/koi/election/v1/election_service_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
+import { until } from '@koi/lib/base/until.fixture';
 import { PROTOCOL } from '@koi/lib/base/version';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
@@ -85,7 +86,7 @@ async function serveElector(
     tls.close();
     await listener.stop(0);
   });
-  return { inputs, lines, state, refusals, address: listener.address };
+  return { inputs, lines, state, refusals, relay, address: listener.address };
 }
 
 async function stage(t: ExecutionContext) {
@@ -94,6 +95,8 @@ async function stage(t: ExecutionContext) {
     { name: 'b', roles: ['elector', 'runner'] },
     { name: 'c', roles: ['runner'] },
     { name: 'alice', roles: ['admin'] },
+    { name: 'monitor', roles: ['reader'] },
+    { name: 'both', roles: ['elector', 'reader'] },
   );
   const addresses = new Map<string, string>();
   const leader = await serveElector(t, pki, 'a', addresses);
@@ -126,6 +129,21 @@ test('the leader knows an administrator by name, also if another elector relays 
   t.is((await adminOf('alice', follower.address).electMaster({})).revision, 7n);
   t.deepEqual(asked(leader.inputs), ['admin/alice', 'admin/alice']);
   t.deepEqual(asked(follower.inputs), []);
+});
+
+test("a reader gets the leader's answer from each elector, and no command of it arrives", async (t) => {
+  const { leader, follower, adminOf } = await stage(t);
+  const denied = /^PERMISSION_DENIED/;
+  for (const { address } of [leader, follower]) {
+    const reader = adminOf('monitor', address);
+    const isLeaders = async () => (await reader.getCluster({})).elector === 'a';
+    await until(isLeaders, { what: 'the leader answers' });
+    t.regex(await refusalOf(t, reader.electMaster({})), denied);
+    t.regex(await refusalOf(t, adminOf('both', address).electMaster({})), denied);
+  }
+  const call = { leader: 'a', orderedBy: 'reader/monitor', signal: AbortSignal.timeout(WAIT_MAX) };
+  t.regex(await refusalOf(t, follower.relay.call(call, 'electMaster', {}, 'order')), denied);
+  t.deepEqual(leader.inputs, []);
 });
 
 test('runners and electors cannot use the admin API', async (t) => {

@@ -1,6 +1,12 @@
 // Tests which identities a certificate gives: only exact URIs of koi count.
 import test from 'ava';
-import { certifiedNames, identityUri, readIdentity, writeIdentity } from './identity.ts';
+import {
+  certifiedNames,
+  identitiesOf,
+  identityUri,
+  readIdentity,
+  writeIdentity,
+} from './identity.ts';
 
 test('a certificate may contain several identities, each with a role and a name', (t) => {
   const names = 'URI:spiffe://shop/elector/a, DNS:a, URI:spiffe://shop/runner/a.b-c_d';
@@ -37,6 +43,21 @@ for (const names of [
     t.deepEqual(certifiedNames(names, 'shop').identities, []);
   });
 }
+
+test("only a bare name from the cluster's own CA is a reader without a URI", (t) => {
+  const bare = { issuer: 'CN=koi CA of shop', subject: 'CN=x', subjectAltName: 'DNS:x' };
+  t.deepEqual(identitiesOf(bare, 'shop').identities, [{ role: 'reader', name: 'x' }]);
+  for (const other of [
+    { issuer: 'CN=company CA' },
+    { issuer: 'CN=koi CA of other' },
+    { subject: 'CN=y' },
+    { subjectAltName: undefined },
+    { subjectAltName: 'DNS:x, DNS:y' },
+    { subjectAltName: 'URI:spiffe://shop/king/x, DNS:x' },
+  ]) {
+    t.deepEqual(identitiesOf({ ...bare, ...other }, 'shop').identities, [], JSON.stringify(other));
+  }
+});
 
 test('an identity is written and read alike', (t) => {
   const identity = { role: 'admin', name: 'alice' } as const;

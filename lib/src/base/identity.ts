@@ -2,7 +2,7 @@
 import { NAME_PATTERN } from './name-pattern.ts';
 
 /** The roles of a peer. `root` is a user who can open a daemon's own socket; no certificate grants it. */
-export const ROLES = ['elector', 'runner', 'admin', 'root'] as const;
+export const ROLES = ['elector', 'runner', 'admin', 'reader', 'root'] as const;
 
 export type IdentityRole = (typeof ROLES)[number];
 
@@ -10,6 +10,11 @@ export type IdentityRole = (typeof ROLES)[number];
 export interface Identity {
   readonly role: IdentityRole;
   readonly name: string;
+}
+
+/** Whether a certificate with these identities can only read. */
+export function onlyReads(identities: readonly Identity[]): boolean {
+  return identities.length > 0 && identities.every(({ role }) => role === 'reader');
 }
 
 /** The identity as a URI of a certificate: `spiffe://shop/elector/a`. */
@@ -46,6 +51,32 @@ export function certifiedNames(alternativeNames: string, cluster: string) {
     else strangers.add(owner);
   }
   return { identities, strangers: [...strangers] };
+}
+
+/** The name of a CA that koi-setup has made is this, and then the cluster's name. */
+export const AUTHORITY_NAME = 'koi CA of ';
+
+/** The names in a certificate, as Node formats them. */
+interface CertificateNames {
+  readonly issuer: string;
+  readonly subject: string;
+  readonly subjectAltName: string | undefined;
+}
+
+/**
+ * Reads the identities of a certificate. One from the cluster's own CA with nothing but its owner's name is a
+ * reader's: earlier releases of koi-setup do not know that role, and leave out its URI when they renew.
+ */
+export function identitiesOf(
+  { issuer, subject, subjectAltName = '' }: CertificateNames,
+  cluster: string,
+): ReturnType<typeof certifiedNames> {
+  const name = /^DNS:(.*)$/.exec(subjectAltName)?.[1] ?? '';
+  const isBare = NAME_PATTERN.test(name) && subject === `CN=${name}`;
+  if (isBare && issuer === `CN=${AUTHORITY_NAME}${cluster}`) {
+    return { identities: [{ role: 'reader', name }], strangers: [] };
+  }
+  return certifiedNames(subjectAltName, cluster);
 }
 
 /** The URIs among the entries. URIs of koi contain nothing that needs quotes, so entries with quotes are skipped. */

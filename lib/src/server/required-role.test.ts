@@ -27,6 +27,17 @@ test('a caller needs one of the roles in the table', (t) => {
   t.throws(() => requireRole(alice, '/x.Y/Z'));
 });
 
+test('a refused reader is told what to use instead', (t) => {
+  const reader: Caller = { ...alice, identities: [{ role: 'reader', name: 'monitor' }] };
+  for (const [path, message] of [
+    ['/koi.admin.v1.AdminService/GetSomethingNew', /can only read.*pki issue NAME --admin/],
+    [RELOAD, /can only read.*socket as root/],
+    [ATTACH, /can only read.*use koi.admin.v1.AdminService/],
+  ] as const) {
+    t.throws(() => requireRole(reader, path), { message });
+  }
+});
+
 test('without certificates everybody may do everything', (t) => {
   t.notThrows(() => requireRole(anybody, RELOAD));
 });

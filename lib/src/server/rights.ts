@@ -1,6 +1,6 @@
 // The table of rights: which roles, by the caller's certificate, may call which service. Nobody may call a service
 // that is not listed. The table in docs/reference/security.md is generated from this one.
-import { type IdentityRole, ROLES, writeIdentity } from '../base/identity.ts';
+import { type IdentityRole, onlyReads, ROLES, writeIdentity } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
 import { type Caller, mayBe } from './caller.ts';
 
@@ -8,6 +8,8 @@ export interface Right {
   readonly service: string;
   /** Callers with any of these roles may call the service. */
   readonly roles: readonly IdentityRole[];
+  /** The methods that a reader may call too. A new method is closed to readers until it is listed. */
+  readonly reads?: readonly string[];
   /** What the service itself requires in addition. */
   readonly condition: string;
 }
@@ -27,7 +29,16 @@ export const RIGHTS: readonly Right[] = [
   {
     service: 'koi.admin.v1.AdminService',
     roles: ['elector', 'admin', 'root'],
-    condition: 'an elector only to relay the call of an administrator that it names',
+    reads: [
+      'GetCluster',
+      'WatchCluster',
+      'GetNode',
+      'ListEvents',
+      'WatchEvents',
+      'ListFailures',
+      'Explain',
+    ],
+    condition: 'an elector only to relay a call',
   },
   {
     service: 'koi.local.v1.LocalService',
@@ -41,8 +52,9 @@ export const RIGHTS: readonly Right[] = [
 
 /** The roles that may call a method, by its path: `/koi.admin.v1.AdminService/GetCluster`. Empty: nobody may. */
 export function rolesFor(path: string): readonly IdentityRole[] {
-  const service = path.split('/')[1];
-  return RIGHTS.find((right) => right.service === service)?.roles ?? [];
+  const [, service, method = ''] = path.split('/');
+  const { roles = [], reads = [] } = RIGHTS.find((right) => right.service === service) ?? {};
+  return reads.includes(method) ? [...roles, 'reader'] : roles;
 }
 
 /** Throws if a caller has none of the roles that a method needs. */
@@ -54,8 +66,15 @@ export function requireRole(
   if (caller.trust === 'open' || roles.some((role) => mayBe(caller, role))) return;
   const who =
     caller.trust === 'socket' ? 'root' : caller.identities.map(writeIdentity).join(' and ');
-  throw koiError(
-    'PERMISSION_DENIED',
-    `${who} may not call ${path.slice(1)}: it needs the role ${roles.join(' or ')}`,
-  );
+  const why = onlyReads(caller.identities)
+    ? `its certificate can only read. ${remedyFor(roles)}`
+    : `it needs the role ${roles.join(' or ')}`;
+  throw koiError('PERMISSION_DENIED', `${who} may not call ${path.slice(1)}: ${why}`);
+}
+
+/** What a reader can do about a method that needs one of these roles. */
+function remedyFor(roles: readonly IdentityRole[]): string {
+  if (roles.includes('admin')) return 'Use one from `koi-setup pki issue NAME --admin`';
+  if (roles.includes('root')) return "Call the daemon's socket as root";
+  return "This call is for koi's daemons: use koi.admin.v1.AdminService";
 }

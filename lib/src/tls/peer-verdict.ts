@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
-import { certifiedNames, type Identity, writeIdentity } from '../base/identity.ts';
+import { type Identity, identitiesOf, writeIdentity } from '../base/identity.ts';
 import type { WallTime } from '../base/time.ts';
 import { describeMoment } from './certificate-expiry.ts';
 import { commonName } from './tls-files.ts';
@@ -39,7 +39,7 @@ export function judgePeer(
   if (certificate.validToDate.getTime() < Date.now()) {
     return describeCode('CERT_HAS_EXPIRED', certificate);
   }
-  const { identities, strangers } = certifiedNames(certificate.subjectAltName ?? '', cluster);
+  const { identities, strangers } = identitiesOf(certificate, cluster);
   if (identities.length === 0) {
     const others = strangers.map((one) => quoted(one)).join(', ');
     return others === ''

@@ -4,7 +4,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
-import { certifiedNames, type Identity, identityUri } from '../base/identity.ts';
+import { type Identity, identitiesOf, identityUri } from '../base/identity.ts';
 import type { WallTime } from '../base/time.ts';
 import type { TlsFiles } from '../config/config.ts';
 
@@ -50,7 +50,7 @@ export function readTlsMaterial(files: TlsFiles, cluster: string, wanted?: Ident
         'copy the files of one bundle',
     );
   }
-  const { identities, strangers } = certifiedNames(leaf.subjectAltName ?? '', cluster);
+  const { identities, strangers } = identitiesOf(leaf, cluster);
   if (identities.length === 0) {
     const names = strangers.map((one) => quoted(one)).join(', ') || 'no cluster';
     throw new TlsFileError(

@@ -287,11 +287,17 @@ is added.`)
     .option('--elector', 'a certificate for koi-elector')
     .option('--runner', 'a certificate for koi-runner')
     .option('--admin', 'a certificate for a user of koi-admin')
+    .option('--reader', 'a certificate that can only read, for monitoring')
     .option(...DIRECTORY)
     .details(`
 Without a role, names in the elector list of koi.yaml get elector and runner,
 all others runner.`)
-    .examples('pki issue d', 'pki issue alice --admin', 'pki issue d --elector --runner')
+    .examples(
+      'pki issue d',
+      'pki issue alice --admin',
+      'pki issue monitor --reader',
+      'pki issue d --elector --runner',
+    )
     .runs(() => import('./commands/pki-issue.ts'));
   pki
     .command('bundle <node>')

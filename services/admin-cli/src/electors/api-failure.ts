@@ -25,6 +25,8 @@ const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
 /** The elector's own text says whom it hears, and what to do. */
 const SEE_ELECTORS = '`koi-admin get-cluster` shows the state of each elector';
 
+const SEE_CERTIFICATES = '`koi-setup pki show` lists the certificates and when they expire';
+
 export const LOST_FOR_GOOD =
   'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others';
 
@@ -50,7 +52,7 @@ const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   OVERLOADED: 'try again in a moment',
   PERMISSION_DENIED:
     "run the command as root on a host with a running elector, or use --config and an administrator's certificate",
-  PEER_UNAUTHENTICATED: '`koi-setup pki show` lists the certificates and when they expire',
+  PEER_UNAUTHENTICATED: SEE_CERTIFICATES,
 };
 
 const UNSURE =
@@ -70,6 +72,17 @@ export function refusesCaller(error: unknown): boolean {
   return (
     error instanceof KoiError &&
     (error.reason === 'PERMISSION_DENIED' || error.reason === 'PEER_UNAUTHENTICATED')
+  );
+}
+
+/** The failure if an elector has not accepted a reader's certificate. Another elector may accept it. */
+export function unknownReader(error: unknown, isReader: boolean): Failure | undefined {
+  if (!isReader || !(error instanceof KoiError) || error.reason !== 'PEER_UNAUTHENTICATED')
+    return undefined;
+  return refused(
+    error.message,
+    SEE_CERTIFICATES,
+    'if this one is valid, upgrade koi on the electors: earlier releases know no readers',
   );
 }
 

@@ -1,10 +1,11 @@
 // `koi-setup pki bundle`: packs the configuration and certificates of one host or user into a tar archive.
 
+import { onlyReads } from '@koi/lib/base/identity';
 import { createFile } from '@koi/lib/base/replace-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { packBundle } from '../pki/host-files.ts';
 import { readClusterFile, textForNode } from '../pki/pki-config.ts';
-import { hostMaterial, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
+import { hostMaterial, nodeOf, type Pki, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
 import { copyCommand, type PkiPlace, pkiCommand, pkiRun } from '../pki/pki-session.ts';
 
 interface BundleOptions {
@@ -24,7 +25,7 @@ export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { t
   }
   const pki = readPki(place.directory);
   const material = hostMaterial(pki, name);
-  const config = tlsOnly ? undefined : await configFor(place, name, pki.cluster);
+  const config = tlsOnly ? undefined : await configFor(place, name, pki);
   const archive = packBundle(material, config, terminal.wall());
   if (to === undefined) {
     terminal.out(archive);
@@ -36,9 +37,11 @@ export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { t
 });
 
 /** The text of koi.yaml for a host or user. Throws if this host's koi.yaml is for another cluster. */
-async function configFor(place: PkiPlace, name: string, cluster: string): Promise<string> {
+async function configFor(place: PkiPlace, name: string, pki: Pki): Promise<string> {
+  const { cluster } = pki;
+  const isReader = onlyReads(nodeOf(pki, name).identities);
   const file = await readClusterFile(place.config);
-  if (file.config.cluster === cluster) return textForNode(file, name);
+  if (file.config.cluster === cluster) return textForNode(file, name, { isReader });
   throw refused(
     `${place.config} belongs to cluster ${file.config.cluster}, but the CA in ${place.directory} to ${cluster}`,
     'name the right paths with --config and --directory',

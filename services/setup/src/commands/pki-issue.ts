@@ -1,7 +1,7 @@
 // `koi-setup pki issue`: makes a key and a certificate for another host, or for a user.
 import type { Identity } from '@koi/lib/base/identity';
 import { parseConfig } from '@koi/lib/config/config-file';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { requireName } from '../pki/node-address.ts';
 import { readClusterText } from '../pki/pki-config.ts';
 import { addNode, lastDayOf, readPki } from '../pki/pki-directory.ts';
@@ -9,7 +9,7 @@ import { copyCommand, pkiCommand, pkiRun, step } from '../pki/pki-session.ts';
 
 type Role = Identity['role'];
 
-const CERTIFIED_ROLES = ['elector', 'runner', 'admin'] as const;
+const CERTIFIED_ROLES = ['elector', 'runner', 'admin', 'reader'] as const;
 
 /** The roles on the command line. Without any, the elector list in koi.yaml decides. */
 type WantedRoles = Partial<Record<Role, boolean>>;
@@ -18,10 +18,16 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
   requireName(name);
   const electors = await electorNames(place.config);
   const named = CERTIFIED_ROLES.filter((role) => wanted[role] === true);
+  if (named.includes('reader') && named.length > 1) {
+    throw misused(
+      'a certificate with --reader and another role could do more than read',
+      'use --reader alone, with a name of its own',
+    );
+  }
   if (named.length === 0 && electors === undefined) {
     throw refused(
       `the role of ${name} is unclear, because ${place.config} lists no electors`,
-      'add --elector, --runner or --admin, or name the configuration with --config',
+      'add --elector, --runner, --admin or --reader, or name the configuration with --config',
     );
   }
   const isListed = electors?.includes(name) === true;
@@ -41,7 +47,9 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
     const text = `${name} is not in the elector list of ${place.config}: add it there and on every other host`;
     next.push(step(text));
   }
-  const daemons = roles.filter((role) => role !== 'admin').map((role) => `koi-${role}`);
+  const daemons = roles
+    .filter((role) => role === 'elector' || role === 'runner')
+    .map((role) => `koi-${role}`);
   if (daemons.length === 0) {
     const text = `pack the bundle for ${name}, who unpacks it with tar -x and runs koi-admin --config ./koi.yaml`;
     next.push(step(text, pkiCommand(place, 'bundle', name, '--to', `${name}.tar`)));

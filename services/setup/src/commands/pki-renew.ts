@@ -122,7 +122,7 @@ async function copies(place: PkiPlace, nodes: readonly CertifiedNode[]) {
   const file = await readClusterFile(place.config).catch(() => undefined);
   const own = ownNameAmong(names, file?.config.name);
   const commands = nodes.map(({ name, identities }) => {
-    if (identities.every(({ role }) => role === 'admin')) {
+    if (identities.every(({ role }) => role === 'admin' || role === 'reader')) {
       return pkiCommand(place, 'bundle', name, '--tls-only', '--to', `${name}.tar`);
     }
     if (name !== own) return copyCommand(place, name, name, '--tls-only');

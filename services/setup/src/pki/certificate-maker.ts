@@ -11,7 +11,7 @@ import {
   webcrypto,
   X509Certificate,
 } from 'node:crypto';
-import { type Identity, identityUri } from '@koi/lib/base/identity';
+import { AUTHORITY_NAME, type Identity, identityUri } from '@koi/lib/base/identity';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { DAY } from '@koi/lib/tls/certificate-expiry';
 import * as x509 from '@peculiar/x509';
@@ -37,7 +37,7 @@ export interface CertifiedKey {
 export interface CertificateRequest {
   readonly cluster: string;
   readonly name: string;
-  /** One or more of elector, runner and admin. */
+  /** One or more of elector, runner and admin, or reader alone. */
   readonly roles: readonly Identity['role'][];
   /** The private key of the owner, as PEM. */
   readonly key: string;
@@ -56,8 +56,6 @@ export function makeKey(): string {
 export function validFor(lifetime: Duration, now: WallTime): Validity {
   return { from: now - BACKDATED, until: now + lifetime };
 }
-
-const AUTHORITY_NAME = 'koi CA of ';
 
 /** Makes the certificate of a cluster's CA, which signs itself. */
 export async function certifyAuthority(

@@ -123,7 +123,11 @@ function namesHostFiles(file: string, tls: unknown): boolean {
  * The configuration for another host or a user, with its name and the TLS files of a bundle. It has none of this host's
  * own addresses to listen on, and not its mode or its priorities.
  */
-export function textForNode({ file, text, config }: ClusterFile, name: string): string {
+export function textForNode(
+  { file, text, config }: ClusterFile,
+  name: string,
+  { isReader = false } = {},
+): string {
   // Throws if the configuration names other TLS files.
   const document = parseDocument(completeClusterText(file, text));
   const { contents } = document;
@@ -147,6 +151,8 @@ export function textForNode({ file, text, config }: ClusterFile, name: string): 
   const foreign = name !== config.name && !isWildcard(config.elector.listen);
   if (foreign && document.hasIn(place)) document.deleteIn(place);
   if (name !== config.name) removeOwnRole(document, config);
+  // Anybody who knows a webhook's address can send messages there.
+  if (isReader) document.delete('notify');
   const http = httpAddressFor(name, config);
   if (http === undefined && config.http !== undefined) document.delete('http');
   else if (http !== config.http) document.setIn(['http', 'listen'], http);

@@ -11,7 +11,7 @@ import { createHash, createPublicKey, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { certifiedNames, type Identity } from '@koi/lib/base/identity';
+import { type Identity, identitiesOf } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { createFile, draftOf, renameDurably, replaceFile } from '@koi/lib/base/replace-file';
 import type { WallTime } from '@koi/lib/base/time';
@@ -183,7 +183,7 @@ export function lastDayOf({ x509 }: StoredCertificate): string {
 function readNode(nodes: string, cluster: string, name: string): CertifiedNode {
   const file = join(nodes, name, 'host.pem');
   const certificate = readCertificate(readFileSync(file, 'utf8'), file, 'host');
-  const { identities } = certifiedNames(certificate.x509.subjectAltName ?? '', cluster);
+  const { identities } = identitiesOf(certificate.x509, cluster);
   return { name, identities: identities.filter((one) => one.name === name), ...certificate };
 }
 

@@ -1,4 +1,4 @@
-// Finds out which administrator has made a call, also if another elector has relayed it.
+// Finds out which administrator or reader has made a call, also if another elector has relayed it.
 import { readIdentity, writeIdentity } from '@koi/lib/base/identity';
 import { koiError } from '@koi/lib/rpc/errors';
 import { type CallContext, mayBe } from '@koi/lib/server/caller';
@@ -26,10 +26,14 @@ export function callAuthorOf(
   if (metadata.has(RELAYED_KEY)) return relayedAuthor(context, electors);
   const admin = caller.identities.find(({ role }) => role === 'admin');
   if (admin !== undefined) return writeIdentity(admin);
+  // The table of rights keeps a reader from commands, unless it is also an elector.
+  const reader = caller.identities.find(({ role }) => role === 'reader');
+  if (reader !== undefined && !mayBe(caller, 'elector')) return writeIdentity(reader);
   throw koiError(
     'PERMISSION_DENIED',
     `the admin API needs an administrator's certificate, and this one is for ` +
-      `${caller.identities.map(writeIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\``,
+      `${caller.identities.map(writeIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\`, ` +
+      'or with --reader if it only reads',
   );
 }
 
