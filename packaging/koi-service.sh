@@ -168,7 +168,7 @@ koi_tell_takeover() { # backlog in milliseconds; promotion in milliseconds; the 
   koi_tell_health koi_tell_takeover "takeover $1 $2 ${3:-}"
 }
 
-# In any script: names the rule that has decided how it ends. `koi-admin why` shows it.
+# In any script: names the rule that has decided how it ends. `koi-admin why -o wide` shows it.
 koi_tell_rule() { # follows-the-master
   koi_is_name koi_tell_rule follows-the-master "${1:-}" || return 1
   koi_tell_health koi_tell_rule "rule $1"

@@ -13,7 +13,7 @@ export function rulesPage(origin: string): string {
   });
   return `# Rules of the database agents
 ${origin}
-\`koi-admin why\` and \`koi-admin status -o wide\` show the rule that has ended a service's last scripts.
+\`koi-admin why -o wide\` and \`koi-admin status -o wide\` show the rule that has ended a service's last scripts.
 Look it up here: ${links.join(', ')}.
 
 Each [action](../reference/koi-service.md) has a table, and **the first rule that applies decides**. It orders a step,

@@ -15,6 +15,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Two hosts of {{ $labels.cluster }} report that they are master. Switch one of them off.
+      - alert: KoiDown
+        expr: max by (cluster, group) (koi_verdict{state="down"}) == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: A service of {{ $labels.cluster }} does not serve its clients. "koi-admin get-cluster" shows why.
       - alert: KoiFailoverNotPossible
         expr: max by (cluster, group) (koi_failover_possible) == 0
         for: 2m

@@ -27,7 +27,7 @@ here('init prints its lines, then does them, and does nothing twice', async (t) 
   t.is(await type('a', 'ls /usr/lib/koi 2>/dev/null || true'), '', 'nothing was done');
   const said = await type('a', `${SETUP} ${init}`);
   for (const name of guestNames) t.regex(said, new RegExp(`^starts koi on ${name}$`, 'm'));
-  t.regex(said, /\n +cluster koi, revision \d+, as a sees it\n +leader: [abc] /);
+  t.regex(said, /\n +cluster koi, as a sees it\n +leader: [abc] /);
 
   await cluster.typeEverywhere(() => 'systemctl stop koi-runner koi-elector');
   await cluster.addServices();

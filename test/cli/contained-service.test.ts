@@ -16,6 +16,7 @@ const CHECK = {
   text: 'it crashes',
 };
 const DOWN = { ...SHOP, state: ServiceState.STOPPED, restarts: 4n, checks: [CHECK] };
+const OUTAGE = 'shop on a fails the check keeps-running: it crashes';
 
 function groupWith(shop: object, state: RunnerState = RunnerState.MASTER) {
   return { master: 'a', epoch: 2n, runners: [{ name: 'a', state, services: [shop] }] };
@@ -32,10 +33,10 @@ async function ask(t: ExecutionContext, part: object, ...words: readonly string[
 }
 
 test('F4: DOWN comes before BLOCKED, as long as the master is heard', async (t) => {
-  const trouble = { blocked: ['b is away'], warnings: ['shop on a fails'] };
+  const trouble = { blocked: ['b is away'], warnings: [OUTAGE] };
   t.like(await ask(t, { ...groupWith(DOWN), ...trouble }, 'get-cluster', '--check'), {
     exit: 1,
-    out: 'DOWN: shop on a fails; a failover is blocked: b is away\n',
+    out: `DOWN: ${OUTAGE}; a failover is blocked: b is away\n`,
   });
   const silent = { ...groupWith(DOWN, RunnerState.DISCONNECTED), ...trouble };
   t.regex((await ask(t, silent, 'get-cluster', '--check')).out, /^BLOCKED/);
@@ -43,7 +44,7 @@ test('F4: DOWN comes before BLOCKED, as long as the master is heard', async (t) 
 
 test('F4: get-cluster names the service, and shows its restarts', async (t) => {
   const { out } = await ask(t, groupWith(DOWN), 'get-cluster');
-  t.regex(out, /^DOWN: shop on a$/m);
+  t.regex(out, /^DOWN: shop on a fails .*: it crashes$/m);
   t.regex(out, /shop +stopped .* 4 restarts$/m);
 });
 
@@ -52,7 +53,7 @@ test('F4, F6: why names the service, and a database that cannot be suspended', a
   const explanation = { master: 'a', candidates: [{ runner: 'a', master: true, services }] };
   const { address } = await startFake(t, { explanation });
   const { out } = await koiAdmin(['why', '--elector', address]);
-  t.regex(out, /^DOWN: shop on a$/m);
+  t.regex(out, /^DOWN: shop on a fails .*: it crashes$/m);
   t.regex(out, /db: an outage of the network would end its sessions, because it may need mount/);
 });
 

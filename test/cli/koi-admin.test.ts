@@ -11,7 +11,7 @@ const test = anyTest.serial;
 const LOST_FOR_GOOD =
   'koi-admin: hint: if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others\n';
 
-const TREE = `cluster shop, revision 41, as a sees it
+const TREE = `cluster shop, as a sees it
 leader: b (term 3)
 master: a (epoch 2)
 automatic failover: BLOCKED: no other runner is electable
@@ -21,14 +21,14 @@ electors
 └─ c  not heard  127.0.0.1:42013  priority 1
    its list has 2 electors
 runners
-├─ a  master                             up 3.0 h   heard 100 ms ago  epoch 2
-│  ├─ 01  database  promoted   status runs  needs a restart for max_connections
+├─ a  master
+│  ├─ 01  database  promoted   needs a restart for max_connections
 │  └─     web       promoting
-├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago
+├─ b  failed        passive  priority 7
 │  failed 12.0 s ago
 │  cannot become master: it is passive
 │  └─ web  failed  not promotable  start exited with 1
-└─ c  disconnected                                  never heard
+└─ c  disconnected                       never heard
    stopped by an administrator
    cannot become master: it has not reported
 `;
@@ -125,10 +125,12 @@ test('get-cluster shows delayed event loops, and the time left after a lost leas
   const { out } = await koiAdmin(['--elector', address, 'get-cluster']);
   const lines = out.split('\n');
   t.true(
-    lines.some((line) => line.endsWith('priority 2  no charter  away 3.2 s, 12.0 s ago')),
+    lines.some((line) =>
+      line.endsWith('priority 2  no charter  stood still for 3.2 s, 12.0 s ago'),
+    ),
     out,
   );
-  t.true(lines.includes('│  away 3.2 s, 12.0 s ago'), out);
+  t.true(lines.includes('│  stood still for 3.2 s, 12.0 s ago'), out);
   t.true(lines.includes(`│  lost its lease at 2023-11-15 22:13:20 UTC: ${text}`), out);
   t.is(lines.filter((line) => line.includes('lost its lease')).length, 1);
 });
@@ -157,8 +159,8 @@ test('get-cluster without a leader shows the known state and exits with 3', asyn
   t.is(
     out,
     TREE.replace('leader: b (term 3)', 'leader: nobody').replace(
-      'no other runner is electable',
-      'nobody leads',
+      'BLOCKED: no other runner is electable',
+      'UNKNOWN: nobody leads',
     ),
   );
   t.is(

@@ -108,7 +108,7 @@ test('it continues with another elector when its own dies, and shows this', asyn
   const [first, second] = [await startFake(t, {}), await startFake(t, {})];
   first.views.write(SHOP);
   second.views.write({ ...OFFICE, elector: 'b' });
-  const screen = new ScreenReader(80, 24);
+  const screen = new ScreenReader(80, 30);
   const config = writeElectors(t, first.address, second.address);
   const run = startKoiAdmin(['watch', '--config', config], { screen, wall: WALL });
   await screen.until('as a sees it');
@@ -116,6 +116,7 @@ test('it continues with another elector when its own dies, and shows this', asyn
   await screen.until('cluster shop, as b sees it');
   for (const news of [
     'a: the connection broke; asking another elector',
+    'automatic failover: UNKNOWN: this view is out of date',
     'b answers now',
     'leader: a (term 4)',
   ]) {
@@ -144,7 +145,7 @@ test('without a terminal it prints a line for each change', async (t) => {
 12:03:11 master: a (epoch 2)
 12:03:11 automatic failover: BLOCKED: no other runner is electable
 12:03:11 leader: nobody
-12:03:11 automatic failover: BLOCKED: nobody leads
+12:03:11 automatic failover: UNKNOWN: nobody leads
 12:03:11 leader: a (term 4)
 12:03:11 maintenance: on
 12:03:11 master: nobody

@@ -2,6 +2,7 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ClusterOptions } from './cluster-options.ts';
 import { TestCluster } from './test-cluster.ts';
 
 const FUNCTIONS = fileURLToPath(new URL('../../packaging/koi-service.sh', import.meta.url));
@@ -18,13 +19,13 @@ export class ReportingCluster {
     this.#directories = directories;
   }
 
-  static async start(): Promise<ReportingCluster> {
+  static async start(options: ClusterOptions = {}): Promise<ReportingCluster> {
     const directories = new Map<string, string>();
     const addServices = (host: string, services: string) => {
       directories.set(host, join(services, '..'));
       writeService(services);
     };
-    const cluster = await TestCluster.start({ http: true, web: false, addServices });
+    const cluster = await TestCluster.start({ http: true, web: false, addServices, ...options });
     return new ReportingCluster(cluster, directories);
   }
 

@@ -36,7 +36,7 @@ function shown(seen: Cluster): string {
 
 /** The output for an elector and a runner with the same name, in that order, each with its details. */
 function partsOf(name: string, seen: Cluster): readonly string[] {
-  const parts = shown(seen).split(/^(?=electors$|runners$|[├└]─ )/m);
+  const parts = shown(seen).split(/^(?=electors\b|runners$|[├└]─ )/m);
   return parts.filter((part) => new RegExp(`^[├└]─ ${name} `).test(part));
 }
 
@@ -56,7 +56,7 @@ test.serial('an elector that was paused for 3 s reports 2 s at least, even a lea
       seen.electors.some(({ name, longestAway }) => name === host && tellsStop(longestAway)),
     );
     const [part] = partsOf(host, after);
-    t.regex(part ?? '', / away (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
+    t.regex(part ?? '', / stood still for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
     t.is(after.master, before.master);
     // The log names the lease that the pause could have cost.
     t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.leaderLease \(800 ms\)/);
@@ -74,7 +74,10 @@ test.serial(
     const after = await cluster.until(`the runner of ${host} reports its pause`, (seen) =>
       seen.runners.some(({ name, longestAway }) => name === host && tellsStop(longestAway)),
     );
-    t.regex(partsOf(host, after)[1] ?? '', / away (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
+    t.regex(
+      partsOf(host, after).at(-1) ?? '',
+      / stood still for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m,
+    );
     t.is(after.master, before.master);
     t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.masterLease \(1\.6 s\)/);
     await cluster.untilSettled(before.master);

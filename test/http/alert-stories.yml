@@ -25,6 +25,17 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing",alertname=~"KoiFailover|KoiNoLeader"})
         exp_samples: [{ labels: '{alertname="KoiNoLeader"}', value: 1 }]
 
+  - name: the master's disk is full from minute 5
+    interval: 1m
+    input_series:
+      - { series: 'koi_verdict{cluster="shop",host="a",state="ready"}', values: 1x4 0x5 }
+      - { series: 'koi_verdict{cluster="shop",host="a",state="down"}', values: 0x4 1x5 }
+    promql_expr_test:
+      - { eval_time: 4m, expr: 'ALERTS', exp_samples: [] }
+      - eval_time: 7m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{ labels: '{alertname="KoiDown"}', value: 1 }]
+
   - name: a switchover, a short restart, a host that alone hears nobody, and a long lease
     interval: 1m
     input_series:

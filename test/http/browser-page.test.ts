@@ -63,12 +63,10 @@ test('it shows the master, and updates during a failover', async (t) => {
   const next = (await cluster.untilSettled()).master;
   t.true(after.includes(`${next} is master`));
   t.true(
-    after.includes(
-      `Not protected: a failover needs the vote of ${master}, which does not answer.\n`,
-    ),
+    after.includes(`BLOCKED: a failover needs the vote of ${master}, which does not answer.\n`),
   );
   t.regex(after, /^1 of 3 electors would be left/m);
-  t.is(await page.title(), `${next} is master · ${cluster.name}`);
+  t.is(await page.title(), `BLOCKED · ${next} is master · ${cluster.name}`);
   cluster.host(master).start();
   await untilSays(page, /another host takes over/);
 });

@@ -43,7 +43,7 @@ withBrowser(
     t.is(await page.locator('progress').getAttribute('value'), '1024');
     t.is(
       await page.innerText('#failover'),
-      `✗ Not protected: base on ${master} fails the check disk: ${REMEDY}.`,
+      `✗ BLOCKED: base on ${master} fails the check disk: ${REMEDY}.`,
     );
     t.true((await page.innerText('#reasons')).endsWith(`fails the check disk: ${REMEDY}`));
     t.regex(
@@ -59,6 +59,8 @@ withBrowser(
       `✗ check disk has failed (tried 10 min ago): ${REMEDY}`,
     );
     reporting.setReports(master, 'koi_tell_check keeps-running failed 10 crashes');
-    await page.getByText(`✗ DOWN: base on ${master}.`).waitFor();
+    await page
+      .getByText(`✗ DOWN: base on ${master} fails the check keeps-running: crashes.`)
+      .waitFor();
   },
 );

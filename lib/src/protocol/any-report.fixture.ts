@@ -148,6 +148,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   prepared: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   declinedSwitchover: fc.constantFrom(undefined, { number: 7, text: 'web: not now' }),
   httpProblem: fc.constantFrom(undefined, 'the port is taken'),
+  handingBack: fc.constantFrom(undefined, ['db']),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),
     { nil: undefined },

@@ -13,6 +13,7 @@ export const METRICS = {
   electors_heard: metric('gauge', 'The number of electors that this one hears, including itself.'),
   epoch: metric('gauge', 'The number of the last promotion.'),
   maintenance: metric('gauge', 'Whether the cluster is in maintenance.'),
+  verdict: metric('gauge', 'Whether the verdict is ready, blocked, down or unknown.', 'state'),
   failover_possible: metric('gauge', 'Whether another host would take over if the master failed.'),
   takeover_seconds: metric(
     'gauge',

@@ -1,5 +1,4 @@
 // Translates the checks and readings of services between the cores' types and protobuf.
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   type Check as WireCheck,
   CheckResult as WireCheckResult,
@@ -83,14 +82,4 @@ const serviceReadings = w.message('readings', {
 export function readingsUpTo(max: number) {
   type Init = ReturnType<typeof serviceReadings.toWire>;
   return w.listOf<Readings, WireReadings, Init>(serviceReadings, max);
-}
-
-/** A takeover would work, but monitoring must not be silent about a master that fails its clients. */
-export function masterServes({ runners, master }: Pick<Cluster, 'runners' | 'master'>): boolean {
-  return !runners
-    .filter(({ name }) => name === master)
-    .flatMap(({ services }) => services.flatMap((one) => checks.fromWire(one.checks, 'checks')))
-    .some(
-      ({ result, prevents, untried }) => result === 'failed' && prevents === 'serving' && !untried,
-    );
 }

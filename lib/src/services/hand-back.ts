@@ -1,7 +1,7 @@
 // What `koi-setup hand-back` tells a host, what the host answers, and what it stores in between.
 import * as v from 'valibot';
 
-/** The services that have left koi are below it, each with its note. */
+/** The services that have left koi are below it, each with its note. koi-runner reads the stages, too. */
 export const HANDED_BACK = '/etc/koi/handed-back';
 
 const Name = v.pipe(v.string(), v.regex(/^[^/.][^/]*$/));

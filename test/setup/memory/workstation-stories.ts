@@ -162,10 +162,10 @@ test('status: after an interrupted hand-back it is not READY, also on the witnes
 test('status: a master that fails its clients is not READY', async (t) => {
   const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'b' })];
   const checks = [{ name: 'answers', result: CheckResult.FAILED, prevents: Prevents.SERVING }];
-  const runners = [{ name: 'b', services: [{ checks }] }];
-  const cluster = async () => create(ClusterSchema, { master: 'b', runners });
+  const runners = [{ name: 'b', services: [{ name: 'db', checks }] }];
+  const cluster = async () => create(ClusterSchema, { leader: 'a', master: 'b', runners });
   t.is(await showStatus({ ...executorOn(world), cluster }, session, {}), 1);
-  t.regex(said.join(), /^DOWN: the master b fails a check/);
+  t.regex(said.join(), /^DOWN: db on b fails the check answers/);
 });
 
 test('status: the verdict names a contained service that is down, once', async (t) => {
@@ -173,13 +173,13 @@ test('status: the verdict names a contained service that is down, once', async (
   const failed = { result: CheckResult.FAILED, prevents: Prevents.SERVING };
   const checks = [{ ...failed, name: 'keeps-running', text: 'it keeps failing' }];
   const runners = [{ name: 'b', services: [{ name: 'shop', checks }] }];
-  const cluster = async () => create(ClusterSchema, { master: 'b', runners });
+  const cluster = async () => create(ClusterSchema, { leader: 'a', master: 'b', runners });
   const status = async () => ({
     ...printed({}),
     out: 'DOWN: shop on b\nautomatic failover: READY',
   });
   t.is(await showStatus({ ...executorOn(world), cluster, status }, session, {}), 1);
-  t.is(said.join().trim(), 'DOWN: shop on b: it keeps failing');
+  t.is(said.join().trim(), 'DOWN: shop on b fails the check keeps-running: it keeps failing');
 });
 
 test('without a leader, only electors that are stopped are to be started', async (t) => {

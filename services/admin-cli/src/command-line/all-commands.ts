@@ -62,7 +62,13 @@ function addQueries(program: AdminCommand): void {
       '--check',
       'one line and an exit code for monitoring: 0 READY, 1 BLOCKED or DOWN, 3 UNKNOWN',
     )
-    .examples('get-cluster', 'get-cluster --check', 'get-cluster -o json', 'status b')
+    .examples(
+      'get-cluster',
+      'get-cluster -o wide',
+      'get-cluster --check',
+      'get-cluster -o json',
+      'status b',
+    )
     .asks(() => import('../commands/get-cluster.ts'));
   program
     .command('get-node <node>')
@@ -111,7 +117,7 @@ printed only on a terminal. Exit codes: 0 yes, 1 no, 255 cannot tell.`)
     .argument('[runner]', 'explain only this runner')
     .option('--epoch <number>', 'explain an earlier master by its epoch', readNumber)
     .option(...GROUP)
-    .examples('why', 'why b', 'why --epoch 3')
+    .examples('why', 'why -o wide', 'why b', 'why --epoch 3')
     .asks(() => import('../commands/why.ts'));
   program
     .command('check-config')

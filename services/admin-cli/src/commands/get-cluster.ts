@@ -4,9 +4,8 @@ import {
   GetClusterResponseSchema,
   type GetNodeResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
-import type { Cluster, Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { outageOf } from '@koi/lib/protocol/service-outage';
-import { masterServes } from '@koi/lib/protocol/wire-health';
+import { type Cluster, type Elector, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { isWide, printPage } from '@koi/lib/terminal/answer';
 import {
   asClause,
@@ -20,16 +19,10 @@ import { line, type Page, section, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { LOST_FOR_GOOD } from '../electors/api-failure.ts';
 import { askCluster, showAnswer } from '../electors/ask-elector.ts';
-import {
-  clusterPage,
-  electorRow,
-  groupsOf,
-  obstacles,
-  runnerRow,
-  servicesOfMaster,
-  takeoverClause,
-} from '../render/cluster-page.ts';
+import { clusterPage, groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { electorRow, runnerRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
+import { takeoverClause } from '../render/verdict-lines.ts';
 
 export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
   if (name === undefined) return await (check ? checkCluster(session) : getCluster(session));
@@ -69,7 +62,7 @@ function leaderlessHints(electors: readonly Elector[], asked: string): readonly 
 async function checkCluster(session: CommandRun): Promise<ExitCode> {
   try {
     const response = await askCluster(session);
-    const { text, exit } = verdictOn(response.cluster);
+    const { text, exit } = checkLineOf(response.cluster);
     print(session, GetClusterResponseSchema, response, [text]);
     return exit;
   } catch (error) {
@@ -80,33 +73,46 @@ async function checkCluster(session: CommandRun): Promise<ExitCode> {
   }
 }
 
-function verdictOn(cluster: Cluster | undefined) {
-  if (cluster === undefined || cluster.leader === '') {
-    return { text: 'UNKNOWN: nobody leads', exit: EXIT.UNREACHABLE };
-  }
+function checkLineOf(cluster: Cluster | undefined) {
+  if (cluster === undefined) return { text: 'UNKNOWN: nobody leads', exit: EXIT.UNREACHABLE };
+  const { state, reason } = wholeVerdictIn(cluster);
   const { name, leader, master, epoch, groups } = cluster;
   const reasons = obstacles(cluster);
   const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
-  const isDown = groupsOf(cluster).some(({ view }) => servicesOfMaster(view).some(outageOf));
-  if (reasons.length > 0 && !isDown) {
+  if (state === VerdictState.BLOCKED) {
     return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };
   }
-  if (isDown || !groupsOf(cluster).every(({ view }) => masterServes(view))) {
-    const all = [...cluster.warnings, ...reasons.map((text) => `a failover is blocked: ${text}`)];
+  if (state === VerdictState.DOWN) {
+    const all = [
+      ...unwarnedOutages(cluster),
+      ...cluster.warnings,
+      ...reasons.map((text) => `a failover is blocked: ${text}`),
+    ];
     return { text: `DOWN: ${all.map(asClause).join('; ')}`, exit: EXIT.REFUSED };
   }
+  if (state !== VerdictState.READY) return { text: `UNKNOWN: ${reason}`, exit: EXIT.UNREACHABLE };
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
   const time = takeoverClause(cluster.takeover, ...groups.map(({ takeover }) => takeover));
   const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}`;
   return { text, exit: EXIT.DONE };
 }
 
+/** Most outages are among the warnings, too. */
+function unwarnedOutages(cluster: Cluster): readonly string[] {
+  return groupsOf(cluster).flatMap(({ name }) =>
+    verdictIn(cluster, name)
+      .outages.filter((outage) => !cluster.warnings.some((text) => text.includes(outage)))
+      .map((outage) => `${groupPrefix(name)}${outage}`),
+  );
+}
+
 /** The output of `koi-admin get-node` and `status NODE`: an elector, a runner or both. */
 function nodePage({ elector, runner, asked }: GetNodeResponse, wide: boolean): Page {
   const name = elector?.name ?? runner?.name ?? '';
+  const detail = wide ? 'full' : 'usual';
   return [
     line(span(`node ${name}`, 'heading'), `, as ${asked} sees it`),
-    ...(elector ? section('elector', [electorRow(elector, wide)]) : ['elector: none']),
-    ...(runner ? section('runner', [runnerRow(runner, wide)]) : ['runner: none has reported']),
+    ...(elector ? section('elector', [electorRow(elector, detail)]) : ['elector: none']),
+    ...(runner ? section('runner', [runnerRow(runner, detail)]) : ['runner: none has reported']),
   ];
 }

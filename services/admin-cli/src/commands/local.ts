@@ -13,8 +13,8 @@ import { isWide } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { askDaemons } from '../electors/ask-elector.ts';
-import { serviceRow } from '../render/cluster-page.ts';
 import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/format.ts';
+import { serviceRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 
 export const run: Run = async (session) => {
@@ -77,7 +77,7 @@ function runnerLines(runner: RunnerStanding, wide: boolean): Page {
   const lease = leaseLeft ? `, its lease runs for ${writeAge(leaseLeft)} more` : '';
   const given = released > 0n ? `, released ${released}` : '';
   const whose = runner.group === '' ? 'runner: ' : `group ${runner.group}: `;
-  const services = runner.services.map((service) => serviceRow(service, wide));
+  const services = runner.services.map((service) => serviceRow(service, wide ? 'full' : 'usual'));
   return [
     line(whose, runnerStateSpan(runner.state), `, ${held}${lease}${given}`),
     maintenance && line('maintenance: ', span('on', 'warning')),

@@ -69,7 +69,7 @@ function watchLines({ state, trouble, history }: WatchView, screen: Screen): rea
     trouble === ''
       ? line(name, `, as ${state?.elector} sees it`, span(' (q quits)', 'quiet'))
       : line(name, ': ', span(trouble, 'warning'));
-  const body = cluster === undefined ? [] : layOut(clusterBlocks(cluster, false, true), columns);
+  const body = cluster === undefined ? [] : layOut(clusterBlocks(cluster, 'live'), columns);
   const reserved = history.length > 0 ? Math.min(history.length, HISTORY_ROWS_MIN) + 1 : 0;
   const room = Math.max(0, rows - 1 - reserved);
   const more = span(`… ${body.length - room + 1} more lines: enlarge the window`, 'warning');

@@ -1,11 +1,14 @@
 // Follows the cluster for `koi-admin watch`, and describes what has changed with each update.
+import { create } from '@bufbuild/protobuf';
 import type { WatchClusterResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { line, type Page, span } from '@koi/lib/terminal/page';
+import { type Cluster, VerdictSchema, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { verdictIn } from '@koi/lib/protocol/shown-verdict';
+import { line, type Page, span, writeLine } from '@koi/lib/terminal/page';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
 import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/format.ts';
+import { verdictLines } from '../render/verdict-lines.ts';
 
 export interface WatchView {
   /** The last state that an elector sent; undefined: none yet. */
@@ -24,28 +27,46 @@ export async function followCluster(
 ) {
   let state: WatchClusterResponse | undefined;
   let before: Cluster | undefined;
-  const update = (trouble: string, changes = [trouble]) => {
+  const update = (trouble: string) => {
+    if (trouble !== '' && state?.cluster) state = { ...state, cluster: outdated(state.cluster) };
+    const changes = [trouble, ...differences(before, state?.cluster)].filter(Boolean);
+    before = state?.cluster ?? before;
     const time = span(new Date(session.terminal.wall()).toISOString().slice(11, 19), 'quiet');
     show({ state, trouble, history: changes.map((text) => line(time, ` ${text}`)) });
   };
   for await (state of watchReconnecting(session, clusterStream, signal, { onNotice: update })) {
-    update('', differences(before, state.cluster));
-    before = state.cluster ?? before;
+    update('');
   }
 }
 
+/** The last view of an elector that no longer answers. Its verdicts say nothing about the present. */
+function outdated(cluster: Cluster): Cluster {
+  const reason = 'this view is out of date';
+  const verdict = create(VerdictSchema, { state: VerdictState.UNKNOWN, reason });
+  const groups = cluster.groups.map((group) => ({ ...group, verdict }));
+  return { ...cluster, verdict, ungroupedVerdict: verdict, groups };
+}
+
 /** The facts that are shown at the start. */
-const ESSENTIAL = ['leader', 'master', 'automatic failover'];
+const ESSENTIAL = /^(leader|master|(group \S+: )?verdict)$/;
 
 /** A line for each fact that has changed, the most important first. */
 function differences(before: Cluster | undefined, now: Cluster | undefined): string[] {
   if (now === undefined) return [];
   const facts = factsOf(now);
-  if (before === undefined) return ESSENTIAL.map((what) => `${what}: ${facts.get(what)}`);
+  const describe = (what: string) => {
+    const fact = facts.get(what);
+    // A verdict is a whole line already.
+    return fact !== undefined && /(^|: )verdict$/.test(what)
+      ? fact
+      : `${what}: ${fact ?? 'removed'}`;
+  };
+  if (before === undefined)
+    return [...facts.keys()].filter((what) => ESSENTIAL.test(what)).map(describe);
   const old = factsOf(before);
   const all = new Set([...facts.keys(), ...old.keys()]);
   const changed = [...all].filter((what) => facts.get(what) !== old.get(what));
-  return changed.map((what) => `${what}: ${facts.get(what) ?? 'removed'}`);
+  return changed.map(describe);
 }
 
 /** The facts whose changes are shown. Ages are left out, because they would change all the time. */
@@ -58,9 +79,9 @@ function factsOf(cluster: Cluster): ReadonlyMap<string, string> {
   for (const { name: group, view } of groupsOf(cluster)) {
     const prefix = groupPrefix(group);
     const { master, epoch, manual, runners } = view;
-    const reasons = obstacles({ ...view, groups: [] }).join('; ');
+    const verdict = verdictLines(verdictIn(cluster, group), obstacles({ ...view, groups: [] }));
     facts.set(`${prefix}master`, master === '' ? 'nobody' : `${master} (epoch ${epoch})`);
-    facts.set(`${prefix}automatic failover`, reasons === '' ? 'READY' : `BLOCKED: ${reasons}`);
+    facts.set(`${prefix}verdict`, prefix + verdict.map((one) => writeLine(one, false)).join('; '));
     facts.set(`${prefix}manual mode`, manual ? 'on' : 'off');
     for (const { name, state, stopped, services } of runners) {
       const order = stopped ? ', stopped by an administrator' : '';

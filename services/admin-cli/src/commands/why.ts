@@ -1,12 +1,14 @@
 // `koi-admin why`: explains who is master and by which rule, who would be next, and what each failure would cause.
 import type { Candidate, ExplainResponse, Forecast } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
+import { earlierVerdict } from '@koi/lib/protocol/shown-verdict';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
-import { downLine, readinessLine, replicatedLines } from '../render/cluster-page.ts';
+import { replicatedLines } from '../render/cluster-page.ts';
 import { writeSecond } from '../render/format.ts';
-import { healthLines } from '../render/health-page.ts';
+import { healthLines, suspensionLines } from '../render/health-page.ts';
+import { verdictLines, warningLines } from '../render/verdict-lines.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
 export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = ''], options) => {
@@ -25,21 +27,34 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     .map((forecast) => forecastRow(forecast, wide));
   const rejected = decision?.rejected.filter((one) => concerned(one.runner)) ?? [];
   const next = runner === '' ? candidates.find((one) => one.electable && !one.master) : undefined;
-  const runners = candidates.map((one) => candidateRow(one, one === next));
+  const runners = candidates.map((one) => candidateRow(one, one === next, wide));
+  const services = candidates.find(({ master }) => master)?.services ?? [];
+  const verdict = response.verdict ?? earlierVerdict(response.master, blocked, services);
+  const withRules = past || wide;
+  const losers = rejected.map((one) =>
+    withRules ? rejectionRow(one) : { cells: [one.runner, one.reason] },
+  );
   return [
     span(text, 'heading'),
-    (runner === '' || rejected.length > 0) && decision && describeDecision(decision, wide),
-    ...section('not chosen then', rejected.map(rejectionRow)),
-    ...section('other events in that epoch', past || wide ? events.map(eventRow) : []),
+    withRules &&
+      (runner === '' || rejected.length > 0) &&
+      decision &&
+      describeDecision(decision, wide),
+    ...section('not chosen then', losers),
+    ...section('other events in that epoch', withRules ? events.map(eventRow) : []),
     ...replicatedLines(response),
-    leaseReserve && span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
+    leaseReserve &&
+      (wide || leaseReserve.tight) &&
+      span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
     response.advice !== '' && span(`advice: ${response.advice}`, 'warning'),
-    ...response.warnings.map((warning) => span(`warning: ${warning}`, 'warning')),
+    ...warningLines(response.warnings, verdict.outages),
     waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
-    ...section('if one thing fails now', forecasts),
-    downLine(response.master, candidates.find(({ master }) => master)?.services ?? []),
-    !past && readinessLine(blocked, response.takeover),
+    ...section(
+      `if one thing fails now${wide ? ' (times until the promotion starts)' : ''}`,
+      forecasts,
+    ),
+    ...(past ? [] : verdictLines(verdict, blocked, response.takeover)),
   ];
 }
 
@@ -57,19 +72,29 @@ function eventRow({ eventTime, rule, text }: Event): Row {
   return { cells: [span(writeSecond(eventTime), 'quiet'), rule, text] };
 }
 
-function candidateRow(candidate: Candidate, next: boolean): Row {
+function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
   const { runner, master, electable, rule, reason, since, services } = candidate;
   const able = next ? span('next', 'good') : span('electable');
   const unable = span('not electable', 'bad');
   const standing = master ? span('master', 'good') : electable ? able : unable;
   const why = since === undefined ? reason : `${reason} (since ${writeSecond(since)})`;
-  const below = services.flatMap((service) =>
-    healthLines(service, 'full').map((text) => line(`${service.name}: `, text)),
-  );
-  return { cells: [runner, standing, span(rule, 'quiet'), why], below };
+  const below = services.flatMap((service) => {
+    const brief = [...healthLines(service, 'brief'), ...suspensionLines(service)];
+    return (wide ? healthLines(service, 'full') : brief).map((text) =>
+      line(`${service.name}: `, text),
+    );
+  });
+  if (wide) return { cells: [runner, standing, span(rule, 'quiet'), why], below };
+  // The first line of the page has the master's reason.
+  const chosen = since === undefined ? '' : `since ${writeSecond(since)}`;
+  return { cells: [runner, standing, master ? chosen : why], below };
 }
+
+/** A forecast's time ends when the promotion starts. So it would contradict the verdict, which has the whole time. */
+const PROMOTION_START = / is promoted (at once|in about [\d.]+ \w+)/;
 
 function forecastRow({ text, master, blocked }: Forecast, wide: boolean): Row {
   const tone = master === '' ? 'bad' : blocked.length > 0 ? 'warning' : 'plain';
-  return { cells: [span(text, tone)], below: wide ? blocked.map((why) => span(why, 'quiet')) : [] };
+  if (!wide) return { cells: [span(text.replace(PROMOTION_START, ' takes over'), tone)] };
+  return { cells: [span(text, tone)], below: blocked.map((why) => span(why, 'quiet')) };
 }

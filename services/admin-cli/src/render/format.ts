@@ -53,7 +53,7 @@ export function writeAge(duration: Duration): string {
 /** P10: how long its event loop, process or machine was stopped recently; empty: it was not. */
 export function writeAbsence({ longestAway, sinceAway }: Absence): string {
   if (longestAway === undefined) return '';
-  return `away ${writeAge(longestAway)}${sinceAway ? `, ${writeAge(sinceAway)} ago` : ''}`;
+  return `stood still for ${writeAge(longestAway)}${sinceAway ? `, ${writeAge(sinceAway)} ago` : ''}`;
 }
 
 /** Date and time to the millisecond, in UTC: the hosts of a cluster may be in different time zones. */

@@ -17,8 +17,11 @@ import { writeAge } from './format.ts';
 /** Lags and progress that are older than this show their age. */
 const RECENT: Duration = 10_000;
 
-/** `live`: only what does not change all the time. `full`: with what is well, too. */
-export type Detail = 'live' | 'usual' | 'full';
+/**
+ * `brief`: only what a person needs. `live`: only what does not change all the time. `usual`: with ages and epochs.
+ * `full`: with what is well, too.
+ */
+export type Detail = 'brief' | 'live' | 'usual' | 'full';
 
 export function healthLines(service: Service, detail: Detail): readonly Span[] {
   const { checks, lags, progress, statusAge } = service;
@@ -36,7 +39,7 @@ export function healthLines(service: Service, detail: Detail): readonly Span[] {
   return [...notPassed, ...work.map((text) => span(`${text}${when}`)), ...rest];
 }
 
-function suspensionLines({ noSuspension }: Service): readonly Span[] {
+export function suspensionLines({ noSuspension }: Service): readonly Span[] {
   if (noSuspension === '') return [];
   return [
     span(`an outage of the network would end its sessions, because ${noSuspension}`, 'warning'),

@@ -27,6 +27,7 @@ import { ClientKeeper } from './clients/client-keeper.ts';
 import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
 import type { GroupLoads } from './group-loads.ts';
+import { servicesInHandBack } from './hand-back-notes.ts';
 import { stateDiskObjection } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { describeFound, RecordStore } from './record-store.ts';
@@ -140,6 +141,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   clients.place(places);
   const lock = new FolderLock(servicesDirectory);
   const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
+  let handingBack: readonly string[] = [];
   const readFolder = async () => {
     const contents = await folder.read();
     if (contents.kind === 'folder') {
@@ -149,6 +151,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     feed(contents);
     if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
     options.onFolder?.();
+    if (group === undefined) handingBack = await servicesInHandBack(config.file, servicesDirectory);
   };
   const ended = Promise.withResolvers<{ readonly detached: boolean }>();
   let lastReport: Report | undefined;
@@ -158,7 +161,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       lastReport = report;
       scriptTimes = report.scriptTimes ?? scriptTimes;
       const httpProblem = options.httpProblem?.();
-      const whole = httpProblem === undefined ? report : { ...report, httpProblem };
+      const whole = { ...report, httpProblem, handingBack };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.look(report);
     },

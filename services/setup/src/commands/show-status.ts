@@ -1,9 +1,9 @@
 // `koi-setup status`: shows the cluster and the verdict of `koi-admin get-cluster --check`, from any machine. It asks
 // all remembered hosts at once, so a host that is off causes no delay. It also names unfinished commands.
 
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { type Cluster, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import { masterServes } from '@koi/lib/protocol/wire-health';
+import { wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { printAnswer, printPage } from '@koi/lib/terminal/answer';
 import { EXIT, type ExitCode, Failure, unreachable } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
@@ -16,10 +16,9 @@ import {
   type ReachOptions,
   whyNoEntrance,
 } from '../hosts/cluster-entrance.ts';
-import { groupsIn, survey } from '../hosts/cluster-survey.ts';
+import { survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import type { Executor } from '../hosts/host-work.ts';
-import { outagesOfMaster } from '../hosts/service-outages.ts';
 import type { Said } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { collectNotes } from './host-notes.ts';
@@ -61,7 +60,7 @@ export async function showStatus(
     notes.filter((one) => typeof one !== 'string'),
     cluster,
   );
-  const outage = outageOf(unfinished, cluster);
+  const outage = view.verdict === EXIT.UNREACHABLE ? undefined : outageOf(unfinished, cluster);
   printView(session, view.said, unfinished, outage);
   const warnings = [
     ...notes.flatMap((why) =>
@@ -73,17 +72,13 @@ export async function showStatus(
   return outage !== undefined && view.verdict === EXIT.DONE ? EXIT.REFUSED : view.verdict;
 }
 
-/** Why clients may get no service, even if a failover would work. */
+/** The reason for the verdict DOWN. The page of an earlier release may lack it, and its runners report no hand-back. */
 function outageOf(unfinished: readonly UnfinishedCommand[], cluster: Cluster | undefined) {
+  const verdict = cluster && wholeVerdictIn(cluster);
+  if (verdict?.state === VerdictState.DOWN) return verdict.reason;
   const services = unfinished.flatMap(({ mayBeDown }) => mayBeDown).join(', ');
-  const abandoned = `koi has given up ${services}, and systemd has not taken over on all hosts`;
-  const failing = (cluster ? groupsIn(cluster) : []).filter((group) => !masterServes(group));
-  const reasons = failing.map(
-    (group) =>
-      outagesOfMaster(group).join('; ') ||
-      `the master ${group.master} fails a check that its clients need`,
-  );
-  return [...(services === '' ? [] : [abandoned]), ...reasons].join('; ') || undefined;
+  if (services === '') return undefined;
+  return `koi has given up ${services}, and systemd has not taken over on all hosts`;
 }
 
 function printView(

@@ -22,7 +22,7 @@ export interface UnfinishedCommand {
   readonly command: string;
   /** The state of the hosts, and what to type. */
   readonly text: string;
-  /** The services that neither koi nor systemd may be running. The cluster's verdict does not cover them. */
+  /** The services that neither koi nor systemd may be running. */
   readonly mayBeDown: readonly string[];
 }
 

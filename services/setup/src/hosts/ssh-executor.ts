@@ -138,8 +138,8 @@ export const SSH: Executor = {
     if (format === 'json') return await ask(host, `${show} --check`);
     const page = await ask(host, show);
     // A second question could have another answer than the page.
-    const isBlocked = page.succeeded && /automatic failover: BLOCKED/.test(page.out);
-    return isBlocked ? { ...page, succeeded: false, code: EXIT.REFUSED } : page;
+    const isUnready = page.succeeded && /automatic failover: BLOCKED|^DOWN: /m.test(page.out);
+    return isUnready ? { ...page, succeeded: false, code: EXIT.REFUSED } : page;
   },
   download: async (host) => parseTree(await answerOf(host, 'koi-setup pack-services', STEP_MAX)),
   async upload(host, tree, digest) {

@@ -239,12 +239,15 @@ async function releaseAll(notes: readonly HandBackNote[], config: Config): Promi
     starts.set(note, release(note, config));
     await Promise.allSettled(starts.values());
   }
-  return await forEach([...starts], async ([note, start]) => {
+  const answer = await forEach([...starts], async ([note, start]) => {
     const said = await start;
     const more = await releaseOf(note).finish?.(leaverOf(note, config), note.findings);
     await writeNote({ ...note, stage: 'released' });
     return [...said, ...(more ?? [])];
   });
+  // Otherwise the verdict stays DOWN until the runner next reads the notes.
+  call(['koi-admin', 'reconfigure', '--daemon', 'runner']);
+  return answer;
 }
 
 async function release(note: HandBackNote, config: Config): Promise<readonly string[]> {

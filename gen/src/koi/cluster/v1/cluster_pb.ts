@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/cluster.proto.
  */
 export const file_koi_cluster_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIq0ECgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIoCgdyZXN0YXJ0GBIgASgLMhcua29pLmNsdXN0ZXIudjEuUmVzdGFydBIrCgh0YWtlb3ZlchgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYFCABKAkSEAoIZ2l2ZW5fdXAYFSABKAkioQEKB1Jlc3RhcnQSDgoGbnVtYmVyGAEgASgEEg0KBWdyb3VwGAIgASgJEikKBHN0ZXAYAyABKA4yGy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0U3RlcBIMCgRsZWZ0GAQgAygJEgwKBGRvbmUYBSADKAkSDwoHZmFpbHVyZRgGIAEoCRIOCgZzeW5jZWQYByADKAkSDwoHcmV2aWV3cxgIIAEoCCJ+ChFSZXBsaWNhdGVkU2VydmljZRIPCgdzZXJ2aWNlGAEgASgJEg8KB2luX3N5bmMYAiADKAkSKQoFc2luY2UYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRleHQYBCABKAkSDgoGbnVtYmVyGAUgASgEItgCCgVHcm91cBIMCgRuYW1lGAEgASgJEg4KBm1hc3RlchgCIAEoCRINCgVlcG9jaBgDIAEoBBIOCgZtYW51YWwYBCABKAgSDgoGdGFyZ2V0GAUgASgJEicKB3J1bm5lcnMYBiADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgHIAEoCRIuCgt3YWl0aW5nX2ZvchgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGAkgAygJEjUKCnJlcGxpY2F0ZWQYCiADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIrCgh0YWtlb3ZlchgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYDCABKAkSEAoIZ2l2ZW5fdXAYDSABKAkqlgEKC0VsZWN0b3JSb2xlEhwKGEVMRUNUT1JfUk9MRV9VTlNQRUNJRklFRBAAEhkKFUVMRUNUT1JfUk9MRV9GT0xMT1dFUhABEhoKFkVMRUNUT1JfUk9MRV9DQU5ESURBVEUQAhIZChVFTEVDVE9SX1JPTEVfQ0xBSU1BTlQQAxIXChNFTEVDVE9SX1JPTEVfTEVBREVSEAQqvwEKC1Jlc3RhcnRTdGVwEhwKGFJFU1RBUlRfU1RFUF9VTlNQRUNJRklFRBAAEhYKElJFU1RBUlRfU1RFUF9CRUdJThABEhsKF1JFU1RBUlRfU1RFUF9TV0lUQ0hPVkVSEAISFQoRUkVTVEFSVF9TVEVQX1NUT1AQAxIWChJSRVNUQVJUX1NURVBfU1RBUlQQBBIXChNSRVNUQVJUX1NURVBfUkVWSUVXEAUSFQoRUkVTVEFSVF9TVEVQX09WRVIQBmIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSKuAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIosFCgdDbHVzdGVyEgwKBG5hbWUYASABKAkSEAoIcmV2aXNpb24YAiABKAQSDAoEdGVybRgDIAEoBBIOCgZsZWFkZXIYBCABKAkSDgoGbWFzdGVyGAUgASgJEg0KBWVwb2NoGAYgASgEEhMKC21haW50ZW5hbmNlGAcgASgIEg4KBm1hbnVhbBgIIAEoCBIOCgZ0YXJnZXQYCSABKAkSKQoIZWxlY3RvcnMYCiADKAsyFy5rb2kuY2x1c3Rlci52MS5FbGVjdG9yEicKB3J1bm5lcnMYCyADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgMIAEoCRIuCgt3YWl0aW5nX2ZvchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGA4gAygJEhAKCHdhcm5pbmdzGA8gAygJEiUKBmdyb3VwcxgQIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkdyb3VwEjUKCnJlcGxpY2F0ZWQYESADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIoCgdyZXN0YXJ0GBIgASgLMhcua29pLmNsdXN0ZXIudjEuUmVzdGFydBIrCgh0YWtlb3ZlchgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYFCABKAkSEAoIZ2l2ZW5fdXAYFSABKAkSKAoHdmVyZGljdBgWIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QSMgoRdW5ncm91cGVkX3ZlcmRpY3QYFyABKAsyFy5rb2kuY2x1c3Rlci52MS5WZXJkaWN0IlcKB1ZlcmRpY3QSKwoFc3RhdGUYASABKA4yHC5rb2kuY2x1c3Rlci52MS5WZXJkaWN0U3RhdGUSDgoGcmVhc29uGAIgASgJEg8KB291dGFnZXMYAyADKAkioQEKB1Jlc3RhcnQSDgoGbnVtYmVyGAEgASgEEg0KBWdyb3VwGAIgASgJEikKBHN0ZXAYAyABKA4yGy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0U3RlcBIMCgRsZWZ0GAQgAygJEgwKBGRvbmUYBSADKAkSDwoHZmFpbHVyZRgGIAEoCRIOCgZzeW5jZWQYByADKAkSDwoHcmV2aWV3cxgIIAEoCCJ+ChFSZXBsaWNhdGVkU2VydmljZRIPCgdzZXJ2aWNlGAEgASgJEg8KB2luX3N5bmMYAiADKAkSKQoFc2luY2UYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRleHQYBCABKAkSDgoGbnVtYmVyGAUgASgEIoIDCgVHcm91cBIMCgRuYW1lGAEgASgJEg4KBm1hc3RlchgCIAEoCRINCgVlcG9jaBgDIAEoBBIOCgZtYW51YWwYBCABKAgSDgoGdGFyZ2V0GAUgASgJEicKB3J1bm5lcnMYBiADKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDwoHd2FpdGluZxgHIAEoCRIuCgt3YWl0aW5nX2ZvchgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdibG9ja2VkGAkgAygJEjUKCnJlcGxpY2F0ZWQYCiADKAsyIS5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGVkU2VydmljZRIrCgh0YWtlb3ZlchgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzdWNjZXNzb3IYDCABKAkSEAoIZ2l2ZW5fdXAYDSABKAkSKAoHdmVyZGljdBgOIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QqlgEKC0VsZWN0b3JSb2xlEhwKGEVMRUNUT1JfUk9MRV9VTlNQRUNJRklFRBAAEhkKFUVMRUNUT1JfUk9MRV9GT0xMT1dFUhABEhoKFkVMRUNUT1JfUk9MRV9DQU5ESURBVEUQAhIZChVFTEVDVE9SX1JPTEVfQ0xBSU1BTlQQAxIXChNFTEVDVE9SX1JPTEVfTEVBREVSEAQqlAEKDFZlcmRpY3RTdGF0ZRIdChlWRVJESUNUX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTVkVSRElDVF9TVEFURV9SRUFEWRABEhkKFVZFUkRJQ1RfU1RBVEVfQkxPQ0tFRBACEhYKElZFUkRJQ1RfU1RBVEVfRE9XThADEhkKFVZFUkRJQ1RfU1RBVEVfVU5LTk9XThAEKr8BCgtSZXN0YXJ0U3RlcBIcChhSRVNUQVJUX1NURVBfVU5TUEVDSUZJRUQQABIWChJSRVNUQVJUX1NURVBfQkVHSU4QARIbChdSRVNUQVJUX1NURVBfU1dJVENIT1ZFUhACEhUKEVJFU1RBUlRfU1RFUF9TVE9QEAMSFgoSUkVTVEFSVF9TVEVQX1NUQVJUEAQSFwoTUkVTVEFSVF9TVEVQX1JFVklFVxAFEhUKEVJFU1RBUlRfU1RFUF9PVkVSEAZiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
 
 /**
  * An elector as the answering elector sees it.
@@ -205,7 +205,7 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
   /**
    * Why no automatic failover would happen if the master's host died now, one sentence each: "no other runner is
    * electable", "maintenance is on". A failed check that puts a failover in doubt counts too, and so does a takeover that
-   * would take longer than `timing.takeoverLimit`. Empty: one would (READY).
+   * would take longer than `timing.takeoverLimit`. Empty: one would.
    *
    * @generated from field: repeated string blocked = 14;
    */
@@ -261,6 +261,20 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
    * @generated from field: string given_up = 21;
    */
   givenUp: string;
+
+  /**
+   * The verdict on all services, also those in groups: the worst one. Absent: the elector has an earlier version of koi.
+   *
+   * @generated from field: koi.cluster.v1.Verdict verdict = 22;
+   */
+  verdict?: Verdict | undefined;
+
+  /**
+   * The verdict on the services in no group. Absent if `verdict` is absent.
+   *
+   * @generated from field: koi.cluster.v1.Verdict ungrouped_verdict = 23;
+   */
+  ungroupedVerdict?: Verdict | undefined;
 };
 
 /**
@@ -269,6 +283,41 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
  */
 export const ClusterSchema: GenMessage<Cluster> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_cluster, 1);
+
+/**
+ * The verdict that koi-admin, koi-setup, the web page, the metrics and the notifications show.
+ *
+ * @generated from message koi.cluster.v1.Verdict
+ */
+export type Verdict = Message<"koi.cluster.v1.Verdict"> & {
+  /**
+   * Treat a value that you do not know as VERDICT_STATE_UNKNOWN.
+   *
+   * @generated from field: koi.cluster.v1.VerdictState state = 1;
+   */
+  state: VerdictState;
+
+  /**
+   * The main reason for this state, as a sentence.
+   *
+   * @generated from field: string reason = 2;
+   */
+  reason: string;
+
+  /**
+   * What is down, one sentence each. Empty unless the state is VERDICT_STATE_DOWN.
+   *
+   * @generated from field: repeated string outages = 3;
+   */
+  outages: string[];
+};
+
+/**
+ * Describes the message koi.cluster.v1.Verdict.
+ * Use `create(VerdictSchema)` to create a new message.
+ */
+export const VerdictSchema: GenMessage<Verdict> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_cluster, 2);
 
 /**
  * A restart of the services of one host after the other. The leader carries it out, and the next leader continues it.
@@ -338,7 +387,7 @@ export type Restart = Message<"koi.cluster.v1.Restart"> & {
  * Use `create(RestartSchema)` to create a new message.
  */
 export const RestartSchema: GenMessage<Restart> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 2);
+  messageDesc(file_koi_cluster_v1_cluster, 3);
 
 /**
  * A service that replicates its data, and the hosts that together have every confirmed commit.
@@ -387,7 +436,7 @@ export type ReplicatedService = Message<"koi.cluster.v1.ReplicatedService"> & {
  * Use `create(ReplicatedServiceSchema)` to create a new message.
  */
 export const ReplicatedServiceSchema: GenMessage<ReplicatedService> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 3);
+  messageDesc(file_koi_cluster_v1_cluster, 4);
 
 /**
  * One group of services: each field as in Cluster.
@@ -485,6 +534,13 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
    * @generated from field: string given_up = 13;
    */
   givenUp: string;
+
+  /**
+   * The verdict on this group. Absent: the elector has an earlier version of koi.
+   *
+   * @generated from field: koi.cluster.v1.Verdict verdict = 14;
+   */
+  verdict?: Verdict | undefined;
 };
 
 /**
@@ -492,7 +548,7 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
  * Use `create(GroupSchema)` to create a new message.
  */
 export const GroupSchema: GenMessage<Group> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 4);
+  messageDesc(file_koi_cluster_v1_cluster, 5);
 
 /**
  * The present role of an elector.
@@ -548,6 +604,61 @@ export type ElectorRole = (typeof ElectorRole)[keyof typeof ElectorRole] | Unkno
  */
 export const ElectorRoleSchema: GenEnum<ElectorRole> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_cluster, 0);
+
+/**
+ * How a cluster or a group of services stands, from best to worst.
+ *
+ * @generated from enum koi.cluster.v1.VerdictState
+ */
+export const VerdictState = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: VERDICT_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * No outage is known, and another host would take over if the master's host died.
+   *
+   * @generated from enum value: VERDICT_STATE_READY = 1;
+   */
+  READY: 1,
+
+  /**
+   * Nobody is master, or a failover is impossible, doubtful or too slow. `blocked` has all reasons.
+   *
+   * @generated from enum value: VERDICT_STATE_BLOCKED = 2;
+   */
+  BLOCKED: 2,
+
+  /**
+   * The master fails its clients, or a hand-back has left a service to neither koi nor systemd. A failover may be blocked too.
+   *
+   * @generated from enum value: VERDICT_STATE_DOWN = 3;
+   */
+  DOWN: 3,
+
+  /**
+   * The answering elector knows no leader.
+   *
+   * @generated from enum value: VERDICT_STATE_UNKNOWN = 4;
+   */
+  UNKNOWN: 4,
+} as const;
+
+/**
+ * How a cluster or a group of services stands, from best to worst.
+ *
+ * @generated from enum koi.cluster.v1.VerdictState
+ */
+export type VerdictState = (typeof VerdictState)[keyof typeof VerdictState] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.VerdictState.
+ */
+export const VerdictStateSchema: GenEnum<VerdictState> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_cluster, 1);
 
 /**
  * What a rolling restart does at the moment.
@@ -616,5 +727,5 @@ export type RestartStep = (typeof RestartStep)[keyof typeof RestartStep] | Unkno
  * Describes the enum koi.cluster.v1.RestartStep.
  */
 export const RestartStepSchema: GenEnum<RestartStep> = /*@__PURE__*/
-  enumDesc(file_koi_cluster_v1_cluster, 1);
+  enumDesc(file_koi_cluster_v1_cluster, 2);
 

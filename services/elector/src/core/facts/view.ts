@@ -93,6 +93,16 @@ export interface MainReason {
   readonly planned: boolean;
 }
 
+/** From best to worst: see `VerdictState` in cluster.proto. */
+export const VERDICT_STATES = ['ready', 'blocked', 'down', 'unknown'] as const;
+
+export interface Verdict {
+  readonly state: (typeof VERDICT_STATES)[number];
+  readonly reason: string;
+  /** What is down, one sentence each. */
+  readonly outages: readonly string[];
+}
+
 export interface ClusterView extends CharterView {
   readonly replicated: readonly ReplicatedService[];
   readonly restart?: Restart;
@@ -205,6 +215,8 @@ export interface LeaseReserve extends LeaseLow {
 export interface ExplainView
   extends Pick<ClusterView, 'master' | 'epoch' | 'waiting' | 'blocked' | 'takeover' | 'warnings'> {
   readonly kind: 'explained';
+  /** For the present epoch only. */
+  readonly verdict?: Verdict;
   /** The decision that started the epoch. Undefined if the timeline no longer has it. */
   readonly decision: Decision | undefined;
   /** The other events of that epoch, and the event that ended it. */

@@ -16,6 +16,7 @@ import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
 import { leaseReserve } from './lease-reserve.ts';
 import { timesAdvice } from './times-advice.ts';
+import { verdictOf } from './verdict.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** Explains the present (epoch 0 or the current one) or an earlier epoch. */
@@ -34,6 +35,7 @@ export function explain(
 }
 
 function explainPresent(source: ViewSource, runner: string | undefined): ExplainView {
+  const view = describeCluster(source);
   const {
     master,
     epoch,
@@ -44,7 +46,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     replicated,
     runners,
     warnings = [],
-  } = describeCluster(source);
+  } = view;
   const { decision, events } = eventsOf(decisions, epoch);
   const candidates = candidatesOf(source, decision, runners).filter(
     (each) => runner === undefined || each.runner === runner,
@@ -60,6 +62,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     takeover,
     replicated,
     warnings,
+    verdict: verdictOf({ ...view, name: source.charter?.seenBy }),
     leaseReserve: leaseReserve(source),
     advice: timesAdvice({ ...source, events: decisions, leaders: leadersOf(source) }),
   };

@@ -12,6 +12,7 @@ import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb'
 import { countToWire, durationToWire, wallToWire } from '@koi/lib/rpc/wire-value';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { groupWarnings } from '../../core/views/cluster-view.ts';
+import { verdictOf, wholeVerdictOf } from '../../core/views/verdict.ts';
 import type { CertificateDates } from './certificate-dates.ts';
 
 /**
@@ -63,6 +64,8 @@ export function clusterToWire(
   return viewToWire(ClusterSchema, {
     ...view,
     name,
+    verdict: wholeVerdictOf(view),
+    ungroupedVerdict: verdictOf(view),
     electors: view.electors.map(({ standstill, ...elector }) => ({
       ...elector,
       ...expiryOf('elector', elector.name),
@@ -73,7 +76,11 @@ export function clusterToWire(
       ...withReport(runner),
       ...expiryOf('runner', runner.name),
     })),
-    groups: view.groups?.map((group) => ({ ...group, runners: group.runners.map(withReport) })),
+    groups: view.groups?.map((group) => ({
+      ...group,
+      verdict: verdictOf(group),
+      runners: group.runners.map(withReport),
+    })),
     warnings: [
       ...(certificates?.warnings() ?? []),
       ...(view.warnings ?? []),

@@ -9,8 +9,9 @@ import {
   type Value,
 } from '@koi/lib/protocol/metrics-text';
 import type { Elector } from '../../core/elector.ts';
-import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
+import { type ClusterView, type RunnerView, VERDICT_STATES } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
+import { verdictOf } from '../../core/views/verdict.ts';
 import type { CertificateDates } from '../admin/certificate-dates.ts';
 import type { Identity } from '../wire/wire.ts';
 
@@ -73,6 +74,10 @@ function metricsText(
   const epochs = each(({ epoch }) => epoch);
   add('epoch', epochs);
   add('maintenance', view.maintenance);
+  add(
+    'verdict',
+    groups.flatMap((group) => verdictSamples(group, group.labels)),
+  );
   const ready = each(({ blocked }) => blocked.length === 0);
   add('failover_possible', ready);
   const takeovers = groups.flatMap(({ takeover, labels }): Sample[] =>
@@ -123,6 +128,11 @@ function metricsText(
     add('certificate_expiry_timestamp_seconds', certificateEnd / 1_000);
   }
   return text();
+}
+
+function verdictSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
+  const present = verdictOf(view).state;
+  return VERDICT_STATES.map((state) => [state === present, { ...ofGroup, state }]);
 }
 
 function replicaSamples(

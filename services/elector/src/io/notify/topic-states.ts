@@ -6,6 +6,7 @@ import {
   describeFailedChecks,
 } from '../../core/choice/failed-checks.ts';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
+import { verdictOf } from '../../core/views/verdict.ts';
 
 export interface Standing {
   /** `unknown`: the last word stays. */
@@ -60,17 +61,13 @@ export function protectionOf(view: ClusterView, isNew: boolean): Standing {
 
 export function outageOf(view: ClusterView): Standing {
   const { maintenance, manual, master, waiting, runners } = view;
+  const { state, reason } = verdictOf(view);
+  if (state === 'down') return { state: maintenance ? 'planned' : 'bad', text: `down: ${reason}` };
   // No script runs, so koi sees nothing.
   if (maintenance) return { state: 'unknown', text: '' };
   const holder = masterOf(view);
-  const outage = holder && describeFailedChecks(holder.name, containedOutages(holder.report));
-  if (outage !== undefined) return { state: 'bad', text: `down: ${outage}` };
-  if (holder?.report !== undefined && isComplete(holder.report.services)) {
-    const fault = describeFailedChecks(holder.name, checksAgainst('serving', holder.report));
-    if (fault === undefined)
-      return { state: 'good', text: `up again: ${holder.name} serves as master` };
-    return { state: 'bad', text: `down: ${fault}` };
-  }
+  if (holder?.report !== undefined && isComplete(holder.report.services))
+    return { state: 'good', text: `up again: ${holder.name} serves as master` };
   const isMeant = manual || (runners.length > 0 && runners.every(({ stopped }) => stopped));
   const cause =
     master === undefined ? 'nobody is master' : `the master ${master} does not run its services`;

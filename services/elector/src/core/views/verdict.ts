@@ -1,0 +1,64 @@
+// Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages all show this verdict,
+// and have no rules of their own.
+import { isComplete } from '@koi/lib/protocol/report';
+import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
+import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
+import { lastOf, TOPICS } from '../timeline/protection-events.ts';
+
+/** The name is empty or absent for the services in no group. */
+type NamedView = ClusterView & { readonly name?: string | undefined };
+
+/** The verdict on one group, or on the services in no group. */
+export function verdictOf(view: NamedView): Verdict {
+  const { leader, master, mainReason, runners } = view;
+  if (leader === undefined) return { state: 'unknown', reason: 'nobody leads', outages: [] };
+  const holder = runners.find(({ name }) => name === master);
+  const outages = [...abandonedServices(runners), ...(holder ? outagesOn(holder, view) : [])];
+  if (outages.length > 0) return { state: 'down', reason: outages.join('; '), outages };
+  if (mainReason !== undefined) return { state: 'blocked', reason: mainReason.text, outages };
+  const failure = holder?.state === 'disconnected' ? 'stays silent' : 'fails';
+  return { state: 'ready', reason: `if ${master} ${failure}, another host takes over`, outages };
+}
+
+/** The worst verdict of all services, with the outages of all groups. */
+export function wholeVerdictOf(view: ClusterView): Verdict {
+  const ofGroups = (view.groups ?? []).map((group) => {
+    const { state, reason, outages } = verdictOf(group);
+    const named = (text: string) => `group ${group.name}: ${text}`;
+    return { state, reason: named(reason), outages: outages.map(named) };
+  });
+  const all = [verdictOf(view), ...ofGroups];
+  const outages = all.flatMap((one) => one.outages);
+  const rank = ({ state }: Verdict) => VERDICT_STATES.indexOf(state);
+  const { state, reason } = all.reduce((worst, one) => (rank(one) > rank(worst) ? one : worst));
+  return { state, reason: outages.join('; ') || reason, outages };
+}
+
+function outagesOn({ name, state, report }: RunnerView, view: NamedView): readonly string[] {
+  // The checks of a silent host are old, and so are all checks in maintenance. They only keep the verdict from READY.
+  const isCurrent = state === 'master' && !view.maintenance;
+  if (report === undefined || (!isCurrent && view.mainReason !== undefined)) return [];
+  const failing = report.services.flatMap((service) => {
+    const own = { services: [service] };
+    const checks = checksAgainst('serving', own);
+    return describeFailedChecks(name, checks.length > 0 ? checks : containedOutages(own)) ?? [];
+  });
+  if (failing.length > 0 || !isCurrent || isComplete(report.services)) return failing;
+  // A promotion or a restart becomes an outage when it has lasted so long that people were told.
+  const isReported =
+    lastOf(TOPICS.outage, view.decisions, view.name || undefined)?.rule === TOPICS.outage.bad;
+  return isReported ? [`the master ${name} does not run its services`] : [];
+}
+
+function abandonedServices(runners: readonly RunnerView[]): readonly string[] {
+  const hosts = runners.filter(
+    ({ state, report }) => state !== 'disconnected' && report?.handingBack !== undefined,
+  );
+  if (hosts.length === 0) return [];
+  const services = [...new Set(hosts.flatMap(({ report }) => report?.handingBack ?? []))].join(
+    ', ',
+  );
+  const names = hosts.map(({ name }) => name).join(', ');
+  const remedy = 'if `koi-setup hand-back` was interrupted, type it again';
+  return [`koi has given up ${services}, and systemd has not taken over on ${names}: ${remedy}`];
+}
