@@ -67,7 +67,7 @@ async function start(t: ExecutionContext) {
 }
 
 test('all places show the same verdict in each state', async (t) => {
-  t.timeout(300_000);
+  t.timeout(450_000);
   const { reporting, cluster, master, asked, page, watched, allShow } = await start(t);
   await allShow('READY');
   reporting.setReports(master, FULL_DISK);

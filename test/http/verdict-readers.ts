@@ -43,7 +43,9 @@ async function setupStatus(directory: string, elector: readonly string[]) {
   mkdirSync(directory, { recursive: true });
   const script = `#!/bin/sh\nexec ${words(KOI_ADMIN, ...elector)} "$@"\n`;
   writeFileSync(join(directory, 'koi-admin'), script, { mode: 0o755 });
-  const host = { ...thisHost('a'), wrapper: ['env', `PATH=${directory}:${process.env['PATH']}`] };
+  const { PATH = '' } = process.env;
+  if (!PATH.startsWith(directory)) process.env['PATH'] = `${directory}:${PATH}`;
+  const host = thisHost('a');
   const executor: Executor = {
     ...executorOn(clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'a' })),
     status: (_, format) => SSH.status(host, format),
