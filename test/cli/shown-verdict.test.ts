@@ -1,4 +1,4 @@
-// Tests that koi-admin shows the elector's verdict, judges for an elector that sends none, and keeps a healthy cluster short.
+// Tests that koi-admin shows the elector's verdict, judges if it gets none, and keeps a healthy cluster short.
 import { VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, Prevents, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';

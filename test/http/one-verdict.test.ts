@@ -1,4 +1,4 @@
-// Takes a real cluster through all verdicts, and compares the API, koi-admin, koi-setup, the metrics, the notifications,
+// Takes a real cluster through all verdicts, and compares the API, koi-admin, koi-setup, the metrics, the messages,
 // and the web page on a phone's screen.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';

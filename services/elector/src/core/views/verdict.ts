@@ -1,4 +1,4 @@
-// Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages all show this verdict,
+// Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
 import { isComplete } from '@koi/lib/protocol/report';
 import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
